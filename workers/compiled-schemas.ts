@@ -1,10 +1,15 @@
 import { payloadLimits } from '#engine/base/payload-limits.ts';
 import type { SchemaIds, SchemaName } from '#engine/base/schema-ids.ts';
+import { type ChannelLink, linkToServer } from '#engine/io/channel-link.ts';
 import { runWithTimeout } from '#engine/io/time-limit.ts';
 import { describeSchema } from '#engine/protocol/records/schema-reference.ts';
 import { compileValidator } from '#features/gateway/payload-checks/compile.ts';
-import { SchemaRequests } from '#features/gateway/payload-checks/schema-requests.ts';
-import type { SchemaResponse, StoredSchema } from '#features/gateway/payload-checks/schema-responses.ts';
+import {
+  type SchemaRequest,
+  type SchemaResponse,
+  type StoredSchema,
+  schemaService,
+} from '#features/gateway/payload-checks/schema-responses.ts';
 import type { PayloadValidator } from '#features/gateway/payload-checks/schema-violation.ts';
 
 export interface CompiledSchema {
@@ -20,7 +25,7 @@ interface CachedSchema extends CompiledSchema {
 
 /** An LRU cache of the schemas that this thread has compiled. */
 export class CompiledSchemas {
-  private requests: SchemaRequests | undefined;
+  private server: { readonly address: string; readonly link: ChannelLink } | undefined;
   private readonly cache = new Map<string, CachedSchema>();
   private cachedTextBytes = 0;
 
@@ -45,12 +50,14 @@ export class CompiledSchemas {
     return compiled;
   }
 
-  private requestSchema(ids: SchemaIds, request: Parameters<SchemaRequests['ask']>[0]): Promise<SchemaResponse | null> {
-    if (this.requests?.address !== ids.address) {
-      this.requests?.[Symbol.dispose]();
-      this.requests = new SchemaRequests(ids.address);
+  /** Resolves to null after a `LinkError`. */
+  private requestSchema({ address }: SchemaIds, request: SchemaRequest): Promise<SchemaResponse | null> {
+    if (this.server?.address !== address) {
+      this.server?.link[Symbol.dispose]();
+      this.server = { address, link: linkToServer(address) };
     }
-    return this.requests.ask(request);
+    const { link } = this.server;
+    return new Promise((resolve) => link.ask(schemaService, request, (_error, response) => resolve(response ?? null)));
   }
 
   private addToCache(key: string, schema: CachedSchema): void {

@@ -1,6 +1,7 @@
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { assert } from '#engine/base/assert.ts';
 import { limits } from '#engine/base/limits.ts';
+import type { ChannelLink } from '#engine/io/channel-link.ts';
 import { sharedMs, systemClock } from '#engine/io/clock.ts';
 import { collectWhenIdle } from '#engine/io/collect-when-idle.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
@@ -20,6 +21,7 @@ import {
 import { healthOf } from '#engine/metrics/health.ts';
 import { LagReports } from '#engine/metrics/lag-reports.ts';
 import { MetadataReader } from '#engine/metrics/metadata-reader.ts';
+import * as services from '#engine/metrics/metrics-services.ts';
 import type { MetricsMoment, MetricsSource } from '#engine/metrics/metrics-source.ts';
 import type { MetricsCommand, MetricsTask } from '#engine/metrics/metrics-task.ts';
 import { NodeCells } from '#engine/metrics/node-cells.ts';
@@ -31,7 +33,7 @@ import type { MirrorReport } from '#engine/protocol/mirror-report.ts';
 import type { TierReport } from '#engine/protocol/tier-report.ts';
 import { readReplicationRates } from '#engine/shard/partitions/replication-quotas.ts';
 import type { HttpReport } from '#engine/threads/http-report.ts';
-import { type MetricsChannel, openMetricsChannel } from './metrics-channel.ts';
+import { threadLink } from './thread-links.ts';
 
 /**
  * The thread that serves /metrics and /healthz, and exports metrics over OTLP. It reads shared memory, and queries the
@@ -43,13 +45,11 @@ class MetricsThread {
   private readonly source: MetricsSource;
   private readonly timer: NodeJS.Timeout;
   private readonly spaces: readonly SpaceMonitor[];
-  private readonly channels: readonly MetricsChannel[];
-  private readonly lag = new LagReports(systemClock, (shard) =>
-    this.channels[shard]!.postMessage({ kind: 'lagWanted' }),
-  );
+  private readonly toShards: readonly ChannelLink[];
+  private readonly links: readonly ChannelLink[];
+  private readonly lag = new LagReports(systemClock, (shard) => this.requestReports(shard));
+  private readonly shares: ShareTotals;
   private readonly closing = new AbortController();
-  private readonly fromTier: MetricsChannel;
-  private readonly fromMirrors: MetricsChannel;
   private tierReport: TierReport | undefined;
   private mirrorReports: readonly MirrorReport[] = [];
   private server: HttpServer | undefined;
@@ -58,28 +58,23 @@ class MetricsThread {
     this.task = task;
     this.port = port;
     this.spaces = task.directories.map(({ path }) => new SpaceMonitor(path));
-    const shares = new ShareTotals(task.maxPartitions);
+    this.shares = new ShareTotals(task.maxPartitions);
     this.source = {
       ...sourceOf(task, this.spaces),
       clients,
       lag: (nowMs) => this.lag.all(nowMs),
-      shares: (nowMs) => shares.all(nowMs),
+      shares: (nowMs) => this.shares.all(nowMs),
       tier: () => this.tierReport,
       mirrors: () => this.mirrorReports,
     };
-    this.fromMirrors = openMetricsChannel(task.directories, 'mirror', (message) => {
-      if (message.kind === 'mirrors') this.mirrorReports = message.reports;
-    });
-    this.fromTier = openMetricsChannel(task.directories, 'remote', (message) => {
-      if (message.kind === 'tier') this.tierReport = message.report;
-    });
-    this.channels = Array.from({ length: task.shards }, (_, shard) =>
-      openMetricsChannel(task.directories, shard, (message) => {
-        if (message.kind === 'lag') this.lag.reported(shard, message.report, sharedMs());
-        else if (message.kind === 'shares') shares.reported(shard, message.report, sharedMs());
-        else if (message.kind === 'push') clients?.take(message.push, sharedMs());
-      }),
-    );
+    this.toShards = Array.from({ length: task.shards }, (_, shard) => threadLink(task, 'metrics', shard));
+    this.links = [...this.toShards, threadLink(task, 'metrics', 'remote'), threadLink(task, 'metrics', 'mirror')];
+    for (const link of this.links) {
+      link.serve(services.clientPushed, (push) => clients?.take(push, sharedMs()));
+      link.serve(services.tierReported, (report) => (this.tierReport = report));
+      link.serve(services.mirrorsReported, (reports) => (this.mirrorReports = reports));
+      link.open();
+    }
     const note = (): void => {
       this.source.recent.note(sharedMs(), sumThreads(this.source.threads));
       for (const space of this.spaces) space.refresh();
@@ -92,6 +87,17 @@ class MetricsThread {
     // An export error terminates the thread, which is then restarted.
     if (task.otlp !== null) void this.export(task.otlp);
     collectWhenIdle();
+  }
+
+  /** After a failure, the shard's last reports stay in use until they are stale. */
+  private requestReports(shard: number): void {
+    const link = this.toShards[shard]!;
+    link.ask(services.shareActivityService, null, (error, report) => {
+      if (error === null) this.shares.reported(shard, report!, sharedMs());
+    });
+    link.ask(services.lagService, null, (error, report) => {
+      if (error === null) this.lag.reported(shard, report!, sharedMs());
+    });
   }
 
   private listen({ host, port }: NonNullable<MetricsTask['listener']>): void {
@@ -144,7 +150,7 @@ class MetricsThread {
     const { node } = this.source;
     const respondsTo = (shard: number): boolean =>
       node.getShardField(shard, 'isAlive') === 1 && node.getShardField(shard, 'lateMs') <= limits.lateShardMs;
-    if (this.task.measuresLag) await this.lag.refresh([...this.channels.keys()].filter(respondsTo));
+    if (this.task.measuresLag) await this.lag.refresh([...this.toShards.keys()].filter(respondsTo));
     // Drain pending messages first, because they may carry shared memory that rows already refer to.
     for (let next = receiveMessageOnPort(this.port); next !== undefined; next = receiveMessageOnPort(this.port)) {
       this.handleCommand(next.message as MetricsCommand);
@@ -167,9 +173,7 @@ class MetricsThread {
   private close(): void {
     this.closing.abort();
     clearInterval(this.timer);
-    for (const channel of this.channels) channel.close();
-    this.fromTier.close();
-    this.fromMirrors.close();
+    for (const link of this.links) link[Symbol.dispose]();
     this.server?.close();
     this.port.close();
   }

@@ -4,12 +4,13 @@ import { assert } from '#engine/base/assert.ts';
 import { systemClock } from '#engine/io/clock.ts';
 import { createLogger } from '#engine/io/logger.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { mirrorsReported } from '#engine/metrics/metrics-services.ts';
 import type { MirrorCommand } from '#engine/threads/mirror-task.ts';
 import type { RemoteReport, RemoteTask } from '#engine/threads/remote-task.ts';
 import { Mirrors } from '#features/mirror/mirrors.ts';
-import { openMetricsChannel } from './metrics-channel.ts';
-import { serveShard } from './mirror-channel.ts';
+import { prepareService, reportsService } from './mirror-services.ts';
 import { brokerConnection } from './remote-connection.ts';
+import { threadLink } from './thread-links.ts';
 
 const reportEveryMs = 1000;
 
@@ -20,6 +21,7 @@ const report = (message: RemoteReport): void => port.postMessage(message);
 
 try {
   const { nodeId, values } = parseBrokerConfig(task.properties);
+  const logger = createLogger({ thread: 'mirror', level: task.logLevels });
   const mirrors = new Mirrors({
     nodeId,
     local: brokerConnection(task, `millrace-mirror-${nodeId}`),
@@ -27,19 +29,27 @@ try {
     maxRequestBytes: values.number('socket.request.max.bytes'),
     defaultReplicationFactor: values.number('default.replication.factor'),
     stateReplicationFactor: values.number('offsets.topic.replication.factor'),
-    logger: createLogger({ thread: 'mirror', level: task.logLevels }),
+    logger,
   });
-  let isServing = false;
+  const links = Array.from({ length: task.shards }, (_, shard) => threadLink(task, 'mirror', shard));
+  for (const link of links) {
+    link.serve(reportsService, (_, reply) => reply(null, mirrors.reports()));
+    link.serveAsync(prepareService, (request) =>
+      mirrors.prepare(request).catch((error: unknown) => {
+        logger.error({ err: error, mirror: request.mirror }, 'a promotion could not be prepared');
+        throw error;
+      }),
+    );
+  }
   port.on('message', async (command: MirrorCommand) => {
     // Appends in flight are not waited for: the next leader finds out where the logs end.
     if (command.kind === 'close') process.exit(0);
     await mirrors.apply(command);
-    if (isServing) return;
-    isServing = true;
-    for (let shard = 0; shard < task.shards; shard++) serveShard(task.directories, shard, mirrors);
+    // Requests are served only once the thread knows the mirrors.
+    for (const link of links) link.open();
   });
-  const toMetrics = openMetricsChannel(task.directories, 'mirror', () => {});
-  setInterval(() => toMetrics.postMessage({ kind: 'mirrors', reports: mirrors.reports() }), reportEveryMs);
+  const toMetrics = threadLink(task, 'metrics', 'mirror');
+  setInterval(() => toMetrics.notify(mirrorsReported, mirrors.reports()), reportEveryMs);
   report({ kind: 'ready' });
 } catch (error) {
   report({ kind: 'refused', message: (error as Error).message });

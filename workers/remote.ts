@@ -13,13 +13,13 @@ import { systemClock } from '#engine/io/clock.ts';
 import { createLogger } from '#engine/io/logger.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { tierReported } from '#engine/metrics/metrics-services.ts';
 import { Tier } from '#engine/remote/tier.ts';
 import type { RemoteReport, RemoteTask } from '#engine/threads/remote-task.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
-import { openMetricsChannel } from './metrics-channel.ts';
-import { openRemoteLink } from './remote-channel.ts';
 import { remoteConnection } from './remote-connection.ts';
+import { threadLink } from './thread-links.ts';
 
 const reportEveryMs = 1000;
 
@@ -29,7 +29,7 @@ const task = workerData as RemoteTask;
 const report = (message: RemoteReport): void => port.postMessage(message);
 
 try {
-  const links = Array.from({ length: task.shards }, (_, shard) => openRemoteLink(task.directories, shard));
+  const links = Array.from({ length: task.shards }, (_, shard) => threadLink(task, 'remote', shard));
   const tier = new Tier(parseBrokerConfig(task.properties), links, {
     clock: systemClock,
     spent: bufferCollector(),
@@ -42,8 +42,8 @@ try {
     readSegment: ({ root, path, sizeBytes }) => fileBody(join(root, path), sizeBytes),
   });
   tier.start();
-  const toMetrics = openMetricsChannel(task.directories, 'remote', () => {});
-  setInterval(() => toMetrics.postMessage({ kind: 'tier', report: tier.report() }), reportEveryMs);
+  const toMetrics = threadLink(task, 'metrics', 'remote');
+  setInterval(() => toMetrics.notify(tierReported, tier.report()), reportEveryMs);
   // Exit without waiting for uploads in flight: the next leader deletes incomplete ones.
   port.once('message', () => {
     tier.close();

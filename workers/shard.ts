@@ -9,6 +9,7 @@ import { OperationWatch } from '#engine/base/operation-watch.ts';
 import type { Listener } from '#engine/base/transport.ts';
 import type { LeavingConnection } from '#engine/connections/moved-connection.ts';
 import { buildCommit } from '#engine/io/build-commit.ts';
+import type { ChannelLink } from '#engine/io/channel-link.ts';
 import { sharedMs, systemClock } from '#engine/io/clock.ts';
 import { collectWhenIdle } from '#engine/io/collect-when-idle.ts';
 import { digests } from '#engine/io/digests.ts';
@@ -32,10 +33,13 @@ import { fetchToken } from '#engine/io/oauth-token.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import { turnTimer } from '#engine/io/turn-timer.ts';
 import { decodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
+import { clientPushed, lagService, shareActivityService } from '#engine/metrics/metrics-services.ts';
 import { Shard } from '#engine/shard/shard.ts';
 import type { LoopTimes, ShardEnvironment, WakeUps } from '#engine/shard/shard-start.ts';
+import { statsService } from '#engine/shard/shard-stats.ts';
 import type { ShardCommand, ShardDirectory, ShardReport, ShardTask } from '#engine/shard/shard-task.ts';
 import { ClientLog } from '#engine/threads/client-log.ts';
+import { Link } from '#engine/threads/link.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { canDuplicateDescriptors } from '#native/descriptors.ts';
@@ -43,10 +47,10 @@ import { recordWalk } from '#native/record-walk.ts';
 import manifest from '#package.json' with { type: 'json' };
 import { BackgroundPool } from './background.ts';
 import { controlCodec } from './control-codec.ts';
-import { type MetricsChannel, openMetricsChannel } from './metrics-channel.ts';
-import { mirrorThreadCalls } from './mirror-channel.ts';
+import { mirrorThreadCalls } from './mirror-services.ts';
 import { ClientPatterns } from './patterns.ts';
 import { ScrubThread } from './scrub-thread.ts';
+import { threadLink } from './thread-links.ts';
 
 const idleCheckMs = 1000;
 
@@ -101,7 +105,15 @@ class ShardThread {
   private readonly logger;
   private readonly clientLog: ClientLog;
   private readonly tls: ThreadTls;
-  private readonly toMetrics: MetricsChannel;
+  private readonly toCoordinator = new Link({
+    clock: systemClock,
+    send: (message) => {
+      this.report({ kind: 'link', message });
+      return true;
+    },
+  });
+  private readonly toMetrics: ChannelLink;
+  private readonly toMirror: ChannelLink;
   private listeners: Listener[] = [];
   private isClosing = false;
   /** False if this Node version cannot transfer sockets in messages. */
@@ -130,19 +142,28 @@ class ShardThread {
       shard: task.start.memory.mesh.self,
     });
     this.descriptors = new DescriptorCache(task.descriptorBudget);
+    this.toMetrics = threadLink(task, 'metrics', task.start.memory.mesh.self);
+    this.toMirror = threadLink(task, 'mirror', task.start.memory.mesh.self);
     const environment = this.createEnvironment(tier);
     this.shard = new Shard(task.start, overrides.environment?.(environment) ?? environment);
     turnTimer.onEnd = (durationMs) => this.shard.metrics.countTurn(durationMs);
     overrides.started?.(this.shard);
-    this.toMetrics = openMetricsChannel(task.directories, task.start.memory.mesh.self, () => {
-      this.toMetrics.postMessage({ kind: 'shares', report: this.shard.shares.report() });
-      this.shard.monitoring.lag.find((report) => this.toMetrics.postMessage({ kind: 'lag', report }));
-    });
+    this.openLinks();
     this.idleTimer = setInterval(() => this.shard.tick(), idleCheckMs);
     this.pulseTimer = setInterval(() => this.beat(), limits.pulseIntervalMs);
     task.port.on('message', (command: ShardCommand) => this.handleCommand(command));
     this.report({ kind: 'ready', threadId });
     collectWhenIdle();
+  }
+
+  private openLinks(): void {
+    const { shard, toCoordinator, toMetrics, toMirror } = this;
+    toCoordinator.serve(statsService, (_, reply) => reply(null, shard.stats()));
+    toCoordinator.peerStarted();
+    toMetrics.serve(shareActivityService, (_, reply) => reply(null, shard.shares.report()));
+    toMetrics.serve(lagService, (_, reply) => shard.monitoring.lag.find((report) => reply(null, report)));
+    toMetrics.open();
+    toMirror.open();
   }
 
   private openDisk({ path, state: memory }: ShardDirectory): RealDisk {
@@ -205,9 +226,9 @@ class ShardThread {
         : {}),
       askForCheckpoints: (which) => this.report({ kind: 'checkpoint', which }),
       logLost: (row) => this.report({ kind: 'logLost', row }),
-      clientPushed: (push) => this.toMetrics.postMessage({ kind: 'push', push }),
+      clientPushed: (push) => this.toMetrics.notify(clientPushed, push),
       ...(tier && { tier }),
-      mirrorThread: mirrorThreadCalls(task.directories, task.start.memory.mesh.self),
+      mirrorThread: mirrorThreadCalls(this.toMirror),
       volumeSpace,
       digests,
       tokenChecker: (settings) => tokenChecker(settings, logger),
@@ -248,8 +269,8 @@ class ShardThread {
         this.shard.renewLink(command.link);
         this.report({ kind: 'linkRenewed', thread: command.link.thread });
         break;
-      case 'stats':
-        this.report({ kind: 'stats', number: command.number, stats: this.shard.stats() });
+      case 'link':
+        this.toCoordinator.receive(command.message);
         break;
       case 'adopt':
         this.adopt(command);
@@ -366,9 +387,10 @@ class ShardThread {
 
   private close(): void {
     this.isClosing = true;
-    this.toMetrics.close();
+    this.toMetrics[Symbol.dispose]();
     this.stopListening();
     this.shard.close((failedDirectories) => {
+      this.toMirror[Symbol.dispose]();
       clearInterval(this.idleTimer);
       clearInterval(this.pulseTimer);
       this.report({ kind: 'closed', failedDirectories: [...failedDirectories] });

@@ -1,8 +1,12 @@
+import type { ThreadIndex } from '../base/brands.ts';
 import type { ControllerClient } from '../controller-access/channel/controller-client.ts';
+import { systemClock } from '../io/clock.ts';
 import { wakeThread } from '../io/net/native-sockets.ts';
 import { Sleeper } from '../ring/wait.ts';
+import { controlLinks } from '../threads/control-links.ts';
+import { forwardService } from '../threads/forwarding.ts';
+import type { Link, LinkMessage } from '../threads/link.ts';
 import { type ControlCodec, type LinkDescription, Mesh } from '../threads/mesh.ts';
-import type { ControlMessage, ForwardReply } from '../threads/messages.ts';
 import { arenaOf, type ThreadMemory } from '../threads/thread-memory.ts';
 import { Turn } from '../threads/turn.ts';
 
@@ -18,42 +22,32 @@ export interface CoordinatorThreadOptions {
  * The coordinator's end of the rings: takes requests that shards forward to the controller, and returns its responses.
  */
 export class CoordinatorThread {
-  private readonly options: CoordinatorThreadOptions;
   private readonly mesh: Mesh;
+  private readonly links: ReadonlyMap<ThreadIndex, Link>;
   private readonly turn: Turn;
   /** Waiting on the doorbell does not keep an event loop alive; this timer does. */
   private readonly keepAlive = setInterval(() => this.turn.request(), 1000);
 
-  constructor(options: CoordinatorThreadOptions) {
-    this.options = options;
-    const { memory, codec, defer, fatal } = options;
+  constructor({ memory, codec, toController, defer, fatal }: CoordinatorThreadOptions) {
     const { self, doorbells } = memory.mesh;
-    const onControl = (thread: number, message: unknown): void => this.receive(thread, message as ControlMessage);
+    const onControl = (thread: number, message: unknown): void =>
+      this.links.get(thread)!.receive(message as LinkMessage);
     this.mesh = new Mesh(memory.mesh, { arena: arenaOf(memory), codec, onControl, wake: wakeThread });
+    this.links = controlLinks(this.mesh, systemClock);
+    for (const link of this.links.values()) {
+      link.serve(forwardService, (message, reply) => toController.forward(message, (body) => reply(null, body)));
+    }
     const sleeper = new Sleeper(doorbells, self, () => this.turn.request());
     this.turn = new Turn(this.mesh, sleeper, defer, () => false, fatal);
     this.turn.request();
   }
 
   renewLink(link: LinkDescription): void {
-    this.mesh.renew(link);
+    if (this.mesh.renew(link) !== undefined) this.links.get(link.thread)!.peerStarted();
     this.turn.request();
   }
 
   close(): void {
     clearInterval(this.keepAlive);
-  }
-
-  private receive(thread: number, message: ControlMessage): void {
-    if (message.type !== 'forward') throw new Error(`the coordinator got a message of type ${message.type}`);
-    const asker = this.mesh.link(thread);
-    const onResponse = (body: Uint8Array | null): void => {
-      // Drop the reply, because the dead thread's replacement reuses the same request IDs.
-      if (asker.isDead) return;
-      const sent = this.mesh.sendControl(thread, { type: 'forwardReply', id: message.id, body } satisfies ForwardReply);
-      if (!sent)
-        this.mesh.sendControl(thread, { type: 'forwardReply', id: message.id, body: null } satisfies ForwardReply);
-    };
-    this.options.toController.forward(message, onResponse);
   }
 }

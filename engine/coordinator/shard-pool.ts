@@ -3,8 +3,10 @@ import type { Socket } from 'node:net';
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
 import type { Piscina } from 'piscina';
 import type { Logger } from '../base/logger.ts';
+import { systemClock } from '../io/clock.ts';
 import { takeDescriptor } from '../io/net/hand-over.ts';
 import type { ShardCommand, ShardReport, ShardTask } from '../shard/shard-task.ts';
+import { Link } from '../threads/link.ts';
 import { ConnectionRelay } from './connection-relay.ts';
 import type { NodeOptions } from './node-options.ts';
 import { minShards, plannedShards } from './planned-shards.ts';
@@ -52,6 +54,8 @@ export function bootThreads(options: Pick<NodeOptions, 'config' | 'shardEntry' |
 
 /** The threads of the shards: a pool with one task for each thread, which lasts as long as the process. */
 export class ShardPool {
+  /** The link over each shard's port. */
+  readonly links: readonly Link[];
   private readonly options: ShardPoolOptions;
   private readonly pool: ShardRunner;
   private readonly ports: (MessagePort | undefined)[] = [];
@@ -70,16 +74,19 @@ export class ShardPool {
       send: (shard, command) => this.send(shard, command),
     });
     this.pool = options.threads;
+    this.links = Array.from({ length: options.shards }, (_, shard) => this.linkTo(shard));
   }
 
   start(shard: number): void {
     const { port1, port2 } = new MessageChannel();
     this.ports[shard] = port1;
+    this.links[shard]!.peerStarted();
     port1.on('message', (report: ShardReport) => {
       if (report.kind === 'ready') this.watchExit(shard, report.threadId);
       if (report.kind === 'handOver') this.relay.take(shard, report);
       else if (report.kind === 'adopted') this.relay.adopted(report.fd);
       else if (report.kind === 'pass') this.pass(shard, report);
+      else if (report.kind === 'link') this.links[shard]!.receive(report.message);
       else this.options.onReport(shard, report);
     });
     const task = { ...this.options.taskOf(shard), port: port2 };
@@ -104,6 +111,7 @@ export class ShardPool {
 
   async close(): Promise<void> {
     this.isClosing = true;
+    for (const link of this.links) link.close();
     for (const port of this.ports) port?.close();
     await this.pool.destroy();
   }
@@ -111,6 +119,16 @@ export class ShardPool {
   /** Disables restarts for shutdown. */
   expectExits(): void {
     this.isClosing = true;
+  }
+
+  private linkTo(shard: number): Link {
+    return new Link({
+      clock: systemClock,
+      send: (message) => {
+        this.send(shard, { kind: 'link', message });
+        return true;
+      },
+    });
   }
 
   /** The socket is not read in transit, so the new shard receives all of its data. */
@@ -134,6 +152,7 @@ export class ShardPool {
     if (this.isClosing && error === undefined) return;
     this.ports[shard]?.close();
     this.ports[shard] = undefined;
+    this.links[shard]!.peerStopped();
     const exited = this.exits[shard] ?? Promise.resolve();
     this.exits[shard] = undefined;
     exited.then(() => {

@@ -9,7 +9,7 @@ import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import type { MetadataDescription } from '../metadata/columns/shared-metadata.ts';
 import type { PublisherMessage } from '../metadata/delta.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
-import type { ShardStats } from '../shard/shard-stats.ts';
+import { type ShardStats, statsService } from '../shard/shard-stats.ts';
 import type { ShardReport, ShardTask } from '../shard/shard-task.ts';
 import type { LinkDescription } from '../threads/mesh.ts';
 import { ProcessMemory, type ThreadMemory } from '../threads/thread-memory.ts';
@@ -21,7 +21,6 @@ import { backgroundThreads } from './planned-shards.ts';
 import type { ShardFailures } from './shard-failures.ts';
 import { ShardPool, type ShardRunner } from './shard-pool.ts';
 import { ShardScaler } from './shard-scaler.ts';
-import { ShardStatsRequests } from './shard-stats-requests.ts';
 
 const coordinatorArenaSlabs = 16;
 /** The retry interval for a restarted shard that cannot open its listeners. */
@@ -65,7 +64,6 @@ export class ShardThreads {
   private readonly memory: ProcessMemory;
   private readonly pool: ShardPool;
   private readonly milestones = new Milestones();
-  private readonly statsRequests = new ShardStatsRequests((shard, command) => this.pool.send(shard, command));
   readonly handoffs: Handoffs;
   private readonly scaler: ShardScaler;
   private scalerTimer: NodeJS.Timeout | undefined;
@@ -180,9 +178,10 @@ export class ShardThreads {
     await this.pool.close();
   }
 
-  /** Each shard's resource usage and pending work. */
+  /** Each shard's resource usage and pending work. Rejects with a `LinkError` if a shard does not respond. */
   stats(): Promise<ShardStats[]> {
-    return this.statsRequests.ask(this.options.placement.runningShards);
+    const links = this.pool.links.slice(0, this.options.placement.runningShards);
+    return Promise.all(links.map((link) => link.call(statsService, null)));
   }
 
   private sendListen(shard: number): void {
@@ -267,9 +266,6 @@ export class ShardThreads {
         break;
       case 'listenFailed':
         this.listenFailed(shard, report);
-        break;
-      case 'stats':
-        this.statsRequests.onResponse(report.number, report.stats);
         break;
       case 'closed':
         if (!this.closing.delete(shard)) break;

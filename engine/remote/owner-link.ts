@@ -1,4 +1,5 @@
-import { type Link, MovedError, type Service } from './link.ts';
+import type { Link, Service } from '../threads/link.ts';
+import { MovedError } from '../threads/link-error.ts';
 
 /** The link to the shard that owns one replica. It follows the replica through handoffs, even during an upload. */
 export class OwnerLink {

@@ -3,8 +3,8 @@ import type { LogConfig } from '../base/log-config.ts';
 import type { Backlog, SealedSegment, SegmentBounds } from '../log/sealed-segments.ts';
 import type { BrokerConfigs } from '../metadata/delta.ts';
 import type { TierStatus } from '../protocol/tier-report.ts';
+import type { Service } from '../threads/link.ts';
 import type { Lineage } from './lineage.ts';
-import type { Service } from './link.ts';
 import type { TieredPartition } from './segment-metadata.ts';
 
 export interface Survey {
@@ -80,7 +80,7 @@ export interface TieringStatuses {
 export const fatesOf: Service<readonly TieredPartition[], TieringStatuses> = { name: 'fatesOf' };
 
 /** From a shard, for `millrace status`. */
-export const status: Service<null, TierStatus> = { name: 'status' };
+export const status: Service<null, TierStatus> = { name: 'status', timeoutMs: 10_000 };
 
 /** From a shard: leaders, topics or settings have changed. */
-export const somethingChanged: Service<null, null> = { name: 'somethingChanged' };
+export const somethingChanged: Service<null, void> = { name: 'somethingChanged' };

@@ -1,5 +1,5 @@
 import type { Uuid } from '../base/brands.ts';
-import type { Link } from './link.ts';
+import type { Link } from '../threads/link.ts';
 import type { Remover } from './remover.ts';
 import { type TieredPartition, tieredKey } from './segment-metadata.ts';
 import { fatesOf } from './shard-services.ts';

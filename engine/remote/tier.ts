@@ -3,9 +3,10 @@ import { Semaphore } from '../base/semaphore.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import type { TierReport, TierStatus } from '../protocol/tier-report.ts';
+import type { Link } from '../threads/link.ts';
+import { LinkError } from '../threads/link-error.ts';
 import { TierCounts } from './counts.ts';
 import { TierHealth } from './health.ts';
-import { type Link, LinkError } from './link.ts';
 import { type MetadataSettings, metadataSettings } from './metadata-settings.ts';
 import { OwnerLink } from './owner-link.ts';
 import { TierReads } from './read/serve-reads.ts';
@@ -67,10 +68,7 @@ export class Tier {
       reads.serve(link);
       link.onConnected = () => this.scheduleSurvey(0);
       link.serve(services.status, (_, reply) => reply(null, this.status()));
-      link.serve(services.somethingChanged, (_, reply) => {
-        this.scheduleSurvey(gatherMs);
-        reply(null, null);
-      });
+      link.serve(services.somethingChanged, () => this.scheduleSurvey(gatherMs));
     }
   }
 

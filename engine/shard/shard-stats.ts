@@ -2,6 +2,7 @@ import type { ThreadIndex } from '../base/brands.ts';
 import type { Connections } from '../connections/connections.ts';
 import type { ShardReplicas } from '../replica/shard-replicas.ts';
 import type { ArenaStats } from '../ring/arena.ts';
+import type { Service } from '../threads/link.ts';
 import type { Mesh } from '../threads/mesh.ts';
 import type { Waiters } from '../threads/waiters.ts';
 import type { DelayedFetches } from './fetch/delayed-fetches.ts';
@@ -68,3 +69,6 @@ export function countStats({ mesh, fetch, connections, waiters, heapBudget, repl
     partitions: replicas.liveCount,
   };
 }
+
+/** The coordinator thread requests these from a shard. */
+export const statsService: Service<null, ShardStats> = { name: 'stats', timeoutMs: 5000 };

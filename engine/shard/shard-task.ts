@@ -3,9 +3,9 @@ import type { TlsMaterial } from '../base/tls.ts';
 import type { LeavingConnection, MovedConnection } from '../connections/moved-connection.ts';
 import type { PublisherMessage } from '../metadata/delta.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
+import type { LinkMessage } from '../threads/link.ts';
 import type { HandoffCommand, HandoffReport } from './handoff/handoff-messages.ts';
 import type { ShardStart } from './shard-start.ts';
-import type { ShardStats } from './shard-stats.ts';
 
 /** The part of a message port that a shard needs. */
 export interface ShardPort {
@@ -78,7 +78,7 @@ export type ShardCommand =
   | { readonly kind: 'receive'; readonly socket: PassedSocket; readonly address: string; readonly listener: string }
   /** Moves the connections with these ids (`Peer.id`) to the shard `to`, each as soon as it can. */
   | { readonly kind: 'moveConnections'; readonly to: number; readonly ids: readonly number[] | 'all' }
-  | { readonly kind: 'stats'; readonly number: number }
+  | { readonly kind: 'link'; readonly message: LinkMessage }
   | { readonly kind: 'renewLink'; readonly link: ShardStart['memory']['mesh']['links'][number] }
   /** The checkpoint files now reflect the shared columns as of the request. */
   | { readonly kind: 'checkpointed'; readonly which: CheckpointFiles }
@@ -93,7 +93,7 @@ export type ShardCommand =
 export type ShardReport =
   | HandoffReport
   | { readonly kind: 'ready'; readonly threadId: number }
-  | { readonly kind: 'stats'; readonly number: number; readonly stats: ShardStats }
+  | { readonly kind: 'link'; readonly message: LinkMessage }
   | { readonly kind: 'segmentsAdded'; readonly number: number }
   | { readonly kind: 'deltaApplied'; readonly imageOffset: number }
   /** Asks for the checkpoint files to be written; `checkpointed` confirms it. At most one of each kind is in flight. */

@@ -1,4 +1,4 @@
-import type { DirectoryId } from '../base/brands.ts';
+import type { DirectoryId, ThreadIndex } from '../base/brands.ts';
 import { limits } from '../base/limits.ts';
 import { loggerOf } from '../base/logger.ts';
 import { Slices } from '../base/slices.ts';
@@ -16,9 +16,9 @@ import type { CheckpointFiles } from '../replica/host.ts';
 import type { ShardReplicas } from '../replica/shard-replicas.ts';
 import { Sleeper } from '../ring/wait.ts';
 import { CredentialTable } from '../security/sasl/credential-table.ts';
+import type { Link } from '../threads/link.ts';
 import { MemoryShortage } from '../threads/memory-shortage.ts';
 import type { LinkDescription, Mesh } from '../threads/mesh.ts';
-import type { ControlMessage } from '../threads/messages.ts';
 import { activity, Pulse } from '../threads/pulse.ts';
 import { Turn } from '../threads/turn.ts';
 import { Waiters } from '../threads/waiters.ts';
@@ -69,6 +69,7 @@ export class Shard {
   private readonly environment: ShardEnvironment;
   readonly metadata: SharedMetadata;
   private readonly mesh: Mesh;
+  private readonly links: ReadonlyMap<ThreadIndex, Link>;
   private readonly turn: Turn;
   readonly metrics: Metrics;
   private readonly pulse: Pulse;
@@ -121,7 +122,7 @@ export class Shard {
     this.config = new ShardConfig(start.properties, topics, decodeOverrides, lookUp, start.schemaIds);
     this.access = new ShardAccess(start, environment, this.config);
     this.metrics.listeners = this.config.effective.fixed.listeners.map(({ listener }) => listener);
-    this.mesh = shardMesh(start.memory, environment, this.shortage, (thread, message) => this.receive(thread, message));
+    ({ mesh: this.mesh, links: this.links } = shardMesh(start.memory, environment, this.shortage));
     const requestTurn = (): void => this.turn.request();
     this.checkpoints = { all: this.checkpointRequests('all'), 'log-starts': this.checkpointRequests('log-starts') };
     this.replication = this.createReplication();
@@ -162,8 +163,9 @@ export class Shard {
     const slots = Math.ceil(this.config.number('max.incremental.fetch.session.cache.slots') / placement.homeShards);
     const sessionLimits = { slots, bytes: limits.fetchSessionBytes, evictionMs: 120_000 };
     this.fetchSessions = new FetchSessionCache(sessionLimits, environment.random, self, start.shards);
-    this.requests = new ShardRequests(this.mesh, requestHandler(this, this.produceRouter, environment.sharedMs));
-    this.forwarder = new Forwarder(this.mesh, start.shards);
+    this.requests = new ShardRequests(this.links, self, requestHandler(this, this.produceRouter, environment.sharedMs));
+    // The controller has a single thread, so it only takes requests that fit a chunk.
+    this.forwarder = new Forwarder(this.links.get(start.shards)!, this.mesh.arena.description.largestBytes);
     this.monitoring = new ShardMonitor(this, start, environment, () => this.cluster);
     this.shares = this.createShares();
     this.scrubbing = new ShardScrubbing(this.coordinatorParts());
@@ -197,7 +199,7 @@ export class Shard {
     if (dead === undefined) return;
     this.produceRouter.failPeer(dead);
     this.fetch.failPeer(dead);
-    this.requests.failPeer(description.thread);
+    this.links.get(description.thread)!.peerStarted();
     this.turn.request();
   }
 
@@ -448,25 +450,6 @@ export class Shard {
     this.dirty = [];
     for (const submittable of dirty) submittable.submit();
     this.environment.appended?.();
-  }
-
-  private receive(thread: number, message: ControlMessage): void {
-    switch (message.type) {
-      case 'forwardReply':
-        this.forwarder.replied(message);
-        break;
-      case 'ask':
-        this.requests.asked(thread, message);
-        break;
-      case 'response':
-        this.requests.onResponse(message);
-        break;
-      case 'cancel':
-        this.requests.cancelled(thread, message);
-        break;
-      default:
-        throw new Error(`a shard got a message of type ${message.type}`);
-    }
   }
 
   /** Applies the changes of a published image, after those of earlier ones. `applied` may be called at once. */

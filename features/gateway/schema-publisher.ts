@@ -6,7 +6,7 @@ import { digestOf } from '../common/schemas/guid.ts';
 import type { KafkaSchemaLog } from '../common/schemas/schema-log.ts';
 import type { RegistryState } from '../common/schemas/state.ts';
 import type { SchemaVersion } from '../common/schemas/types.ts';
-import { SchemaResponses } from './payload-checks/schema-responses.ts';
+import { serveSchemas } from './payload-checks/schema-responses.ts';
 
 /** The polling interval while the topic is missing or unreadable. */
 const checkIntervalMs = 200;
@@ -18,7 +18,7 @@ export class SchemaPublisher implements AsyncDisposable {
   readonly #closing = new AbortController();
   #following: Promise<void> = Promise.resolve();
   #isFull = false;
-  #responses: SchemaResponses | undefined;
+  #responses: Disposable | undefined;
 
   constructor(memory: SharedArrayBuffer, logger: Logger) {
     this.#ids = new SchemaIds(memory);
@@ -49,7 +49,7 @@ export class SchemaPublisher implements AsyncDisposable {
 
   /** Starts reading the schema topic once a topic needs validation, and continues until disposal. */
   follow(log: KafkaSchemaLog, state: RegistryState): void {
-    this.#responses = new SchemaResponses(this.#ids.address, state);
+    this.#responses = serveSchemas(this.#ids.address, state);
     this.#ids.whenWanted().then(() => {
       if (!this.#closing.signal.aborted) this.#following = this.#follow(log);
     });

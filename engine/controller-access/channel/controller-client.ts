@@ -14,7 +14,7 @@ import { ProtocolError } from '../../protocol/protocol-error.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { MessageCodec } from '../../protocol/types.ts';
 import { Writer } from '../../protocol/writer.ts';
-import { type ForwardMessage, ownOrigin } from '../../threads/messages.ts';
+import { type ForwardMessage, ownOrigin } from '../../threads/forwarding.ts';
 import { brokerRequest, clientRequest, isNotControllerResponse, type LocalController } from './channel-requests.ts';
 import type { ChannelOutcome, ControllerChannel } from './controller-channel.ts';
 import { leaderHighWatermark } from './leader-high-watermark.ts';
@@ -86,7 +86,7 @@ export class ControllerClient {
 
   /** Sends a request of this broker's own, in one version. Null: no controller responded. */
   sendOwn(key: number, version: number, body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
-    this.forward({ type: 'forward', id: 0, apiKey: key, version, ...ownOrigin, isOfBroker: true, body }, onResponse);
+    this.forward({ apiKey: key, version, ...ownOrigin, isOfBroker: true, body }, onResponse);
   }
 
   /** Every shard has applied the image up to and including `imageOffset`. */

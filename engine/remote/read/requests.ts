@@ -2,8 +2,8 @@
 import type { EpochStart } from '../../log/epoch-checkpoint.ts';
 import type { OffsetAndTimestamp } from '../../log/offset-lookup.ts';
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
+import type { Service } from '../../threads/link.ts';
 import type { Lineage } from '../lineage.ts';
-import type { Service } from '../link.ts';
 import type { TieredPartition } from '../segment-metadata.ts';
 
 /** The requesting replica. */

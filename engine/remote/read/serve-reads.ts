@@ -3,7 +3,7 @@ import type { IndexKind } from '../../base/segment-store.ts';
 import { parseEpochs } from '../../log/epoch-checkpoint.ts';
 import { noSuchOffset, type OffsetAndTimestamp } from '../../log/offset-lookup.ts';
 import { decodeProducerSnapshot } from '../../log/producer-snapshot.ts';
-import type { Link } from '../link.ts';
+import type { Link } from '../../threads/link.ts';
 import { withLostEpochs } from '../lost-epochs.ts';
 import { missingRanges } from '../missing-offsets.ts';
 import type { RemoteSegment, TieredPartition } from '../segment-metadata.ts';

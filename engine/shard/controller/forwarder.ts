@@ -1,7 +1,9 @@
-import type { ThreadIndex } from '../../base/brands.ts';
 import type { Request } from '../../broker/request.ts';
-import type { Mesh } from '../../threads/mesh.ts';
-import { type ForwardMessage, type ForwardOrigin, type ForwardReply, ownOrigin } from '../../threads/messages.ts';
+import { type ForwardMessage, type ForwardOrigin, forwardService, ownOrigin } from '../../threads/forwarding.ts';
+import type { Link } from '../../threads/link.ts';
+
+/** Null: there is no response, because of a `LinkError` or for a reason that `forwardService` names. */
+type OnResponse = (body: Uint8Array | null) => void;
 
 export function originOf({ clientId, identity }: Request): ForwardOrigin {
   return { clientId, identity };
@@ -9,31 +11,23 @@ export function originOf({ clientId, identity }: Request): ForwardOrigin {
 
 /** Forwards controller requests to the coordinator thread as raw bytes, and returns the responses. */
 export class Forwarder {
-  private readonly mesh: Mesh;
-  private readonly coordinator: ThreadIndex;
-  private readonly waiting = new Map<number, (body: Uint8Array | null) => void>();
-  private nextId = 1;
+  private readonly link: Link;
+  private readonly maxBodyBytes: number;
 
-  constructor(mesh: Mesh, coordinator: ThreadIndex) {
-    this.mesh = mesh;
-    this.coordinator = coordinator;
+  constructor(link: Link, maxBodyBytes: number) {
+    this.link = link;
+    this.maxBodyBytes = maxBodyBytes;
   }
 
   /** Sends the request's body, or `body` in its place (a request that the broker makes on a client's behalf). */
-  forward(request: Request, onResponse: (body: Uint8Array | null) => void, body?: Uint8Array): void {
+  forward(request: Request, onResponse: OnResponse, body?: Uint8Array): void {
     const { bytes, end } = request.exchange;
     const sent = body ?? bytes.slice(request.bodyStart, end);
     this.send(request.api.key, request.version, originOf(request), sent, onResponse);
   }
 
-  send(
-    apiKey: number,
-    version: number,
-    origin: ForwardOrigin,
-    body: Uint8Array,
-    onResponse: (body: Uint8Array | null) => void,
-  ): void {
-    this.sendFrom(origin, false, apiKey, version, body, onResponse);
+  send(apiKey: number, version: number, origin: ForwardOrigin, body: Uint8Array, onResponse: OnResponse): void {
+    this.ask({ apiKey, version, ...origin, isOfBroker: false, body }, onResponse);
   }
 
   /**
@@ -41,57 +35,17 @@ export class Forwarder {
    * `onResponse` gets null if no controller responded within half a minute: the request may have been carried out or
    * not.
    */
-  sendOwn(apiKey: number, version: number, body: Uint8Array, onResponse: (body: Uint8Array | null) => void): void {
-    this.sendFrom(ownOrigin, true, apiKey, version, body, onResponse);
+  sendOwn(apiKey: number, version: number, body: Uint8Array, onResponse: OnResponse): void {
+    this.ask({ apiKey, version, ...ownOrigin, isOfBroker: true, body }, onResponse);
   }
 
   /** Sends a request that the broker makes on behalf of a client. The client itself needs no permission for it. */
-  sendForClient(
-    apiKey: number,
-    version: number,
-    body: Uint8Array,
-    onResponse: (body: Uint8Array | null) => void,
-  ): void {
-    this.sendFrom(ownOrigin, false, apiKey, version, body, onResponse, true);
+  sendForClient(apiKey: number, version: number, body: Uint8Array, onResponse: OnResponse): void {
+    this.ask({ apiKey, version, ...ownOrigin, isOfBroker: false, isForClient: true, body }, onResponse);
   }
 
-  private sendFrom(
-    origin: ForwardOrigin,
-    isOfBroker: boolean,
-    apiKey: number,
-    version: number,
-    body: Uint8Array,
-    onResponse: (body: Uint8Array | null) => void,
-    isForClient = false,
-  ): void {
-    // The controller has a single thread, so it only takes requests that fit a chunk.
-    if (body.length > this.mesh.arena.description.largestBytes) {
-      onResponse(null);
-      return;
-    }
-    const id = this.nextId;
-    this.nextId += 1;
-    this.waiting.set(id, onResponse);
-    const sent = this.mesh.sendControl(this.coordinator, {
-      type: 'forward',
-      id,
-      apiKey,
-      version,
-      clientId: origin.clientId,
-      identity: origin.identity,
-      isOfBroker,
-      isForClient,
-      body,
-    } satisfies ForwardMessage);
-    if (!sent) {
-      this.waiting.delete(id);
-      onResponse(null);
-    }
-  }
-
-  replied({ id, body }: ForwardReply): void {
-    const onResponse = this.waiting.get(id);
-    this.waiting.delete(id);
-    onResponse?.(body);
+  private ask(message: ForwardMessage, onResponse: OnResponse): void {
+    if (message.body.length > this.maxBodyBytes) onResponse(null);
+    else this.link.ask(forwardService, message, (_error, body) => onResponse(body ?? null));
   }
 }

@@ -1,103 +1,44 @@
 import type { ThreadIndex } from '../../base/brands.ts';
-import type { Mesh } from '../../threads/mesh.ts';
-import type { AskMessage, CancelMessage, ResponseMessage } from '../../threads/messages.ts';
+import type { Cancelable, Link, Service } from '../../threads/link.ts';
 import type { ShardRequest, ShardResponse } from './shard-requests.ts';
 
 /**
- * Serves a request from any thread, synchronously or not. The returned function cancels a pending request, which then
+ * Serves a request from any shard, synchronously or not. The returned function cancels a pending request, which then
  * needs no response.
  */
 export type Responder = (request: ShardRequest, respond: (response: unknown) => void) => (() => void) | undefined;
 
-/** Cancels a request, so that its response is no longer awaited. */
-export interface PendingShardRequest {
-  cancel(): void;
-}
+/** It has no timeout, because requests such as JoinGroup and ShareFetch wait for as long as their clients ask. */
+const shardService: Service<ShardRequest, unknown> = { name: 'shard' };
 
-/** Infrequent requests between threads, each a control message with a response. */
+/** Sends each request to the shard that owns its subject: over the link to it, or directly if it is this shard. */
 export class ShardRequests {
-  private readonly mesh: Mesh;
+  private readonly links: ReadonlyMap<ThreadIndex, Link>;
+  private readonly self: ThreadIndex;
   private readonly responder: Responder;
-  private readonly waiting = new Map<number, { thread: ThreadIndex; onResponse: (response: unknown) => void }>();
-  /** Requests from other threads that can be cancelled, by thread and number. */
-  private readonly open = new Map<ThreadIndex, Map<number, () => void>>();
-  private nextId = 1;
 
-  constructor(mesh: Mesh, responder: Responder) {
-    this.mesh = mesh;
+  constructor(links: ReadonlyMap<ThreadIndex, Link>, self: ThreadIndex, responder: Responder) {
+    this.links = links;
+    this.self = self;
     this.responder = responder;
+    for (const link of links.values()) {
+      link.serveCancelable(shardService, (request, reply) => responder(request, (response) => reply(null, response)));
+    }
   }
 
-  /**
-   * `onResponse` gets undefined if the thread died before it could respond, or if the request or the response is too
-   * large.
-   */
+  /** `onResponse` gets undefined for any `LinkError`. Each API has its own error code for that. */
   ask<Request extends ShardRequest>(
-    thread: ThreadIndex,
+    shard: ThreadIndex,
     request: Request,
     onResponse: (response: ShardResponse<Request> | undefined) => void,
-  ): PendingShardRequest {
-    // A control message has no type, so both ends rely on `ShardResponse`.
+  ): Cancelable {
+    // One service carries all kinds of requests, so both ends rely on `ShardResponse`.
     const responded = onResponse as (response: unknown) => void;
-    if (thread === this.mesh.self) return this.requestLocally(request, responded);
-    const id = this.nextId;
-    this.nextId += 1;
-    this.waiting.set(id, { thread, onResponse: responded });
-    const sent = this.mesh.sendControl(thread, { type: 'ask', id, request } satisfies AskMessage);
-    if (!sent) {
-      this.waiting.delete(id);
-      responded(undefined);
-    }
-    return {
-      cancel: () => {
-        if (!this.waiting.delete(id)) return;
-        this.mesh.sendControl(thread, { type: 'cancel', id } satisfies CancelMessage);
-      },
-    };
+    if (shard === this.self) return this.askLocally(request, responded);
+    return this.links.get(shard)!.ask(shardService, request, (_error, response) => responded(response));
   }
 
-  asked(thread: ThreadIndex, { id, request }: AskMessage): void {
-    const asker = this.mesh.link(thread);
-    let hasResponse = false;
-    const cancel = this.responder(request as ShardRequest, (response) => {
-      hasResponse = true;
-      // A dead thread's successor reuses its request IDs.
-      if (asker.isDead) return;
-      this.open.get(thread)?.delete(id);
-      const sent = this.mesh.sendControl(thread, { type: 'response', id, response } satisfies ResponseMessage);
-      if (!sent) this.mesh.sendControl(thread, { type: 'response', id, response: undefined } satisfies ResponseMessage);
-    });
-    if (cancel === undefined || hasResponse) return;
-    const open = this.open.get(thread) ?? new Map<number, () => void>();
-    this.open.set(thread, open);
-    open.set(id, cancel);
-  }
-
-  onResponse({ id, response }: ResponseMessage): void {
-    const waiting = this.waiting.get(id);
-    this.waiting.delete(id);
-    waiting?.onResponse(response);
-  }
-
-  cancelled(thread: ThreadIndex, { id }: CancelMessage): void {
-    const open = this.open.get(thread);
-    const cancel = open?.get(id);
-    open?.delete(id);
-    cancel?.();
-  }
-
-  failPeer(thread: ThreadIndex): void {
-    const open = this.open.get(thread);
-    this.open.delete(thread);
-    for (const cancel of open?.values() ?? []) cancel();
-    for (const [id, waiting] of this.waiting) {
-      if (waiting.thread !== thread) continue;
-      this.waiting.delete(id);
-      waiting.onResponse(undefined);
-    }
-  }
-
-  private requestLocally(request: ShardRequest, onResponse: (response: unknown) => void): PendingShardRequest {
+  private askLocally(request: ShardRequest, onResponse: (response: unknown) => void): Cancelable {
     let isOver = false;
     const cancel = this.responder(request, (response) => {
       if (isOver) return;

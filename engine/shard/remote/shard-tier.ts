@@ -5,12 +5,13 @@ import type { Slices } from '../../base/slices.ts';
 import type { Backlog } from '../../log/sealed-segments.ts';
 import type { ClusterView, ShardDelta } from '../../metadata/delta.ts';
 import type { TierStatusResponse } from '../../protocol/tier-report.ts';
-import { type Link, type LinkReply, MovedError, type Service } from '../../remote/link.ts';
 import { remoteMetadataTopic } from '../../remote/metadata-records.ts';
 import type { TieredPartition } from '../../remote/segment-metadata.ts';
 import * as services from '../../remote/shard-services.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { Link, LinkReply, Service } from '../../threads/link.ts';
+import { MovedError } from '../../threads/link-error.ts';
 import type { RoutedRequests } from '../handoff/routed-requests.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import { ShardReads } from './read/shard-reads.ts';
@@ -25,8 +26,6 @@ export interface ShardTierParts {
   /** A getter, because the requests are created after the tier. */
   readonly requests: () => RoutedRequests;
 }
-
-const statusWaitMs = 10_000;
 
 /**
  * The side of tiered storage that runs on a shard. It serves the remote thread, which decides what is uploaded and
@@ -98,22 +97,15 @@ export class ShardTier {
   }
 
   status(onResponse: (response: TierStatusResponse) => void): void {
-    let hasResponse = false;
-    const respond = (status: TierStatusResponse): void => {
-      late.cancel();
-      if (!hasResponse) onResponse(status);
-      hasResponse = true;
-    };
-    const late = this.parts.clock.schedule(statusWaitMs, () => respond('silent'));
-    this.link.ask(services.status, null, (_, status) => respond(status ?? 'silent'));
+    this.link.ask(services.status, null, (_error, status) => onResponse(status ?? 'silent'));
   }
 
   applied(delta: ShardDelta): void {
     this.imageOffset = delta.imageOffset;
     const changes = delta.lead.length + delta.topicConfigs.length + delta.removedTopics.length;
     if (changes === 0 && !delta.hasNewTopics && delta.brokerConfigs === null) return;
-    // A failure is harmless, because the remote thread checks everything when it starts.
-    this.link.ask(services.somethingChanged, null, () => {});
+    // A lost notification is harmless, because the remote thread checks everything when it starts.
+    this.link.notify(services.somethingChanged, null);
   }
 
   /** Serves requests about one replica. Those that reach the wrong shard are redirected to its owner. */

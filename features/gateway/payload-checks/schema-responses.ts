@@ -1,17 +1,15 @@
 import { createHash } from 'node:crypto';
-import { BroadcastChannel } from 'node:worker_threads';
 import { payloadLimits } from '#engine/base/payload-limits.ts';
 import type { SchemaName } from '#engine/base/schema-ids.ts';
+import { serveAll } from '#engine/io/channel-link.ts';
+import type { Service } from '#engine/threads/link.ts';
 import { digestOf } from '../../common/schemas/guid.ts';
 import type { RegistryState } from '../../common/schemas/state.ts';
 import type { SchemaVersion } from '../../common/schemas/types.ts';
 import { type Dependency, InvalidSchema } from '../registry/schema-format.ts';
 import { dependenciesOf } from '../registry/schemas.ts';
 
-/** A request from a background thread, which gets the response on its own channel. */
 export interface SchemaRequest {
-  readonly replyTo: string;
-  readonly number: number;
   readonly subject: string;
   readonly schema: SchemaName;
   /** The fingerprint of the thread's cached schema, or null. */
@@ -34,37 +32,20 @@ export interface StoredSchema {
   readonly textBytes: number;
 }
 
-export interface NumberedResponse {
-  readonly number: number;
-  readonly response: SchemaResponse;
-}
+/** A request is not retried, because a thread that has just restarted has not read the schemas yet. */
+export const schemaService: Service<SchemaRequest, SchemaResponse> = {
+  name: 'schema',
+  timeoutMs: payloadLimits.responseMs,
+};
 
 /** Serves schemas to this process's background threads, which validate records against them. */
-export class SchemaResponses implements Disposable {
-  private readonly state: RegistryState;
-  private readonly channel: BroadcastChannel;
-
-  constructor(address: string, state: RegistryState) {
-    this.state = state;
-    this.channel = new BroadcastChannel(address);
-    this.channel.onmessage = ({ data }: { data: unknown }) => this.respond(data as SchemaRequest);
-  }
-
-  [Symbol.dispose](): void {
-    this.channel.close();
-  }
-
-  private respond(request: SchemaRequest): void {
-    const reply = new BroadcastChannel(request.replyTo);
-    reply.postMessage({ number: request.number, response: responseTo(this.state, request) } satisfies NumberedResponse);
-    reply.close();
-  }
+export function serveSchemas(address: string, state: RegistryState): Disposable {
+  return serveAll(address, (link) =>
+    link.serve(schemaService, (request, reply) => reply(null, responseTo(state, request))),
+  );
 }
 
-function responseTo(
-  state: RegistryState,
-  { subject, schema, fingerprint }: Pick<SchemaRequest, 'subject' | 'schema' | 'fingerprint'>,
-): SchemaResponse {
+function responseTo(state: RegistryState, { subject, schema, fingerprint }: SchemaRequest): SchemaResponse {
   const content = state
     .versions(subject)
     .findLast(

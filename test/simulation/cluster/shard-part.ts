@@ -15,7 +15,7 @@ import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/s
 import type { ImageChanges } from '#engine/metadata/image/states.ts';
 import { Publisher } from '#engine/publisher/publisher.ts';
 import type { Partition } from '#engine/replica/partition.ts';
-import type { ForwardMessage } from '#engine/threads/messages.ts';
+import type { ForwardMessage } from '#engine/threads/forwarding.ts';
 import { SeveralShards, type ThreadOptions } from '../handoffs/several-shards.ts';
 import type { TierWorld } from '../tier/tier-world.ts';
 import type { NodeClock } from '../world/node-clock.ts';

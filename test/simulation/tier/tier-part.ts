@@ -5,9 +5,9 @@ import type { ByteStream } from '#engine/base/object-store.ts';
 import { promised } from '#engine/base/promised.ts';
 import type { Random } from '#engine/base/random.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
-import { Link } from '#engine/remote/link.ts';
 import { Tier } from '#engine/remote/tier.ts';
 import { ShardTier, type ShardTierParts } from '#engine/shard/remote/shard-tier.ts';
+import { Link } from '#engine/threads/link.ts';
 import { codecsOfShard } from '../../support/worlds/shard-surroundings.ts';
 import type { TierWorld } from './tier-world.ts';
 
@@ -30,9 +30,13 @@ export function startTier(
   const ofTier = Array.from(
     { length: shards },
     (_, shard) =>
-      new Link('one life', (message) => {
-        const copy = structuredClone(message);
-        (ofShards[shard]?.clock ?? clock).schedule(0, () => ofShards[shard]?.link.receive(copy));
+      new Link({
+        clock,
+        send: (message) => {
+          const copy = structuredClone(message);
+          (ofShards[shard]?.clock ?? clock).schedule(0, () => ofShards[shard]?.link.receive(copy));
+          return true;
+        },
       }),
   );
   let lives = 0;
@@ -45,9 +49,14 @@ export function startTier(
   const environment = { clock, random, logger, store, topic, readSegment, checksum, compression };
   new Tier(parseBrokerConfig(properties), ofTier, environment).start();
   return (shard, shardsClock) => {
-    const link = new Link(`life ${++lives}`, (message) => {
-      const copy = structuredClone(message);
-      clock.schedule(0, () => ofTier[shard]!.receive(copy));
+    const link = new Link({
+      clock: shardsClock,
+      firstId: ++lives * 2 ** 32,
+      send: (message) => {
+        const copy = structuredClone(message);
+        clock.schedule(0, () => ofTier[shard]!.receive(copy));
+        return true;
+      },
     });
     ofShards[shard] = { link, clock: shardsClock };
     return (parts) => new ShardTier(parts, link);

@@ -1,4 +1,5 @@
 /** A Millrace node inside the test's process, so that tests can inject shard failures and inspect shard state. */
+
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BroadcastChannel } from 'node:worker_threads';
@@ -8,6 +9,7 @@ import { type LogLevel, levelsFrom } from '#engine/io/logger.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { ShardStats } from '#engine/shard/shard-stats.ts';
 import type { ShardCommand } from '#engine/shard/shard-task.ts';
+import { LinkError } from '#engine/threads/link-error.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { controlCodec } from '#workers/control-codec.ts';
@@ -121,11 +123,15 @@ export class EmbeddedNode {
     return this.logger.lines.filter(({ message }) => message === 'a shard died').length;
   }
 
-  /** Retries if a shard dies before it can respond. */
+  /** Retries while a shard is dead or blocked. */
   async stats(): Promise<ShardStats[]> {
     for (;;) {
-      const stats = await Promise.race([this.node.stats(), sleep(1000, undefined)]);
-      if (stats !== undefined) return stats;
+      try {
+        return await this.node.stats();
+      } catch (error) {
+        if (!(error instanceof LinkError) || error.reason === 'closed') throw error;
+        await sleep(50);
+      }
     }
   }
 

@@ -1,7 +1,7 @@
 /** `__remote_log_metadata` in memory, and links between a tier and its shards on one thread. */
 import type { Clock } from '#engine/base/clock.ts';
-import { Link } from '#engine/remote/link.ts';
 import type { MetadataTopic, MetadataTopicRecord, MetadataTopicShape } from '#engine/remote/metadata-topic.ts';
+import { Link } from '#engine/threads/link.ts';
 
 const recordsPerRead = 500;
 
@@ -70,9 +70,13 @@ export class MemoryMetadataTopic implements MetadataTopic {
 /** The two ends of a link. Messages are copied, and arrive when the clock next moves. */
 export function linkedPair(clock: Clock): { shardLink: Link; tierLink: Link } {
   const end = (other: () => Link): Link =>
-    new Link('one life', (message) => {
-      const copy = structuredClone(message);
-      clock.schedule(0, () => other().receive(copy));
+    new Link({
+      clock,
+      send: (message) => {
+        const copy = structuredClone(message);
+        clock.schedule(0, () => other().receive(copy));
+        return true;
+      },
     });
   const shardLink: Link = end(() => tierLink);
   const tierLink: Link = end(() => shardLink);

@@ -3,6 +3,7 @@
 import { LogLevels } from '#engine/base/log-levels.ts';
 import { SchemaIds } from '#engine/base/schema-ids.ts';
 import { LostClients } from '#engine/broker/lost-clients.ts';
+import { systemClock } from '#engine/io/clock.ts';
 import { digests } from '#engine/io/digests.ts';
 import { kerberos } from '#engine/io/kerberos.ts';
 import { fetchToken } from '#engine/io/oauth-token.ts';
@@ -17,9 +18,11 @@ import { CleanerSlots } from '#engine/shard/partitions/cleaner-slots.ts';
 import { MoveShares } from '#engine/shard/partitions/move-shares.ts';
 import { allocateReplicationRates } from '#engine/shard/partitions/replication-quotas.ts';
 import { HeapBudget } from '#engine/shard/shard-ingress.ts';
+import { controlLinks } from '#engine/threads/control-links.ts';
+import { type ForwardMessage, forwardService } from '#engine/threads/forwarding.ts';
+import type { LinkMessage } from '#engine/threads/link.ts';
 import { MemoryShortage } from '#engine/threads/memory-shortage.ts';
 import { type LinkDescription, Mesh } from '#engine/threads/mesh.ts';
-import type { ControlMessage, ForwardMessage, ForwardReply } from '#engine/threads/messages.ts';
 import { NodeTotal } from '#engine/threads/node-total.ts';
 import { Pulse } from '#engine/threads/pulse.ts';
 import type { ProcessMemory } from '#engine/threads/thread-memory.ts';
@@ -82,21 +85,24 @@ export function startCoordinatorEnd(memory: ProcessMemory, { defer, forward, fai
   const mesh: Mesh = new Mesh(description, {
     arena: new Arena({ ...arenaLimits, holders: threads, self, buffer: arena.buffer }),
     codec: controlCodec(),
-    onControl: (thread, received) => {
-      const message = received as ControlMessage;
-      if (message.type !== 'forward') return;
-      forward({ ...message, body: message.body.slice() }, (body) => {
-        mesh.sendControl(thread, { type: 'forwardReply', id: message.id, body } satisfies ForwardReply);
-        turn.request();
-      });
-    },
+    onControl: (thread, message) => links.get(thread)!.receive(message as LinkMessage),
   });
+  // The coordinator sends no requests, so its links never use the clock.
+  const links = controlLinks(mesh, systemClock);
+  for (const link of links.values()) {
+    link.serve(forwardService, (message, reply) =>
+      forward({ ...message, body: message.body.slice() }, (body) => {
+        reply(null, body);
+        turn.request();
+      }),
+    );
+  }
   const sleeper = new Sleeper(description.doorbells, self, () => turn.request());
   const turn: Turn = new Turn(mesh, sleeper, defer, () => false, failed);
   turn.request();
   return {
     renewLink(link: LinkDescription): void {
-      mesh.renew(link);
+      if (mesh.renew(link) !== undefined) links.get(link.thread)!.peerStarted();
       turn.request();
     },
   };

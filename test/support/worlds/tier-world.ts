@@ -1,4 +1,5 @@
 /** A model of one partition's leader, with a real `Tier` and an in-memory bucket and metadata topic. */
+
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '#engine/base/clock.ts';
@@ -8,13 +9,13 @@ import type { SegmentBounds } from '#engine/log/sealed-segments.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { Catalog } from '#engine/remote/catalog.ts';
-import type { Link } from '#engine/remote/link.ts';
 import { decodeRemoteEvent } from '#engine/remote/metadata-records.ts';
 import type { ListedSegment } from '#engine/remote/partition-catalog.ts';
 import { segmentState } from '#engine/remote/segment-metadata.ts';
 import * as services from '#engine/remote/shard-services.ts';
 import { Tier } from '#engine/remote/tier.ts';
 import { emptyBatchFor } from '#engine/scrub/repair/made-batches.ts';
+import type { Link } from '#engine/threads/link.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';

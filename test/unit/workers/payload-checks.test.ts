@@ -6,7 +6,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { digestOf } from '#features/common/schemas/guid.ts';
 import { RegistryState } from '#features/common/schemas/state.ts';
 import type { SchemaVersion } from '#features/common/schemas/types.ts';
-import { SchemaResponses } from '#features/gateway/payload-checks/schema-responses.ts';
+import { serveSchemas } from '#features/gateway/payload-checks/schema-responses.ts';
 import { SchemaPublisher } from '#features/gateway/schema-publisher.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
@@ -21,7 +21,7 @@ const publisher = new SchemaPublisher(memory, new MemoryLogger());
 const state = new RegistryState(publisher.changed.bind(publisher));
 const ids = new SchemaIds(memory);
 ids.markLoaded();
-const responses = new SchemaResponses(ids.address, state);
+const responses = serveSchemas(ids.address, state);
 after(() => responses[Symbol.dispose]());
 
 function register(id: number, schema: unknown, more: Partial<SchemaVersion> = {}): SchemaVersion {

@@ -2,7 +2,6 @@ import { assert } from '../../../base/assert.ts';
 import type { Clock, Timer } from '../../../base/clock.ts';
 import { Fifo } from '../../../base/fifo.ts';
 import { errorCode } from '../../../protocol/errors.ts';
-import type { Link } from '../../../remote/link.ts';
 import { BoundedCache, type Cached } from '../../../remote/read/bounded-cache.ts';
 import {
   pageService,
@@ -14,6 +13,7 @@ import {
 import { Slab } from '../../../remote/read/slab.ts';
 import type { Partition } from '../../../replica/partition.ts';
 import type { TierPage } from '../../../replica/tier.ts';
+import type { Link } from '../../../threads/link.ts';
 
 const mib = 1024 * 1024;
 /** A shard's memory limit for cached pages and reads in flight. Further reads wait. */

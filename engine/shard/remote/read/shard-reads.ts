@@ -1,7 +1,6 @@
 import type { Clock } from '../../../base/clock.ts';
 import { lookupTimestamp, noSuchOffset, type OffsetAndTimestamp } from '../../../log/offset-lookup.ts';
 import { errorCode } from '../../../protocol/errors.ts';
-import type { Link, Service } from '../../../remote/link.ts';
 import {
   ageService,
   beginningService,
@@ -11,6 +10,7 @@ import {
 } from '../../../remote/read/requests.ts';
 import type { Partition } from '../../../replica/partition.ts';
 import type { OffsetOrError, ReplicaTier, TierPage } from '../../../replica/tier.ts';
+import type { Link, Service } from '../../../threads/link.ts';
 import { PageReads, requestingLog } from './page-reads.ts';
 
 /** The minimum timeout for a remote read. */

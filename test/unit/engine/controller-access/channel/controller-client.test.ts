@@ -11,18 +11,16 @@ import type { DescribeQuorumResponse } from '#engine/protocol/generated/describe
 import { Reader } from '#engine/protocol/reader.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { ownIdentity } from '#engine/security/identity.ts';
-import type { ForwardMessage } from '#engine/threads/messages.ts';
+import type { ForwardMessage } from '#engine/threads/forwarding.ts';
 import { ChannelCluster } from '../../../../support/worlds/channel-cluster.ts';
 import { directory1, settings, supportedFeatures } from '../../../../support/worlds/controller-fixture.ts';
-
-let nextId = 1;
 
 /** A client's request as its shard forwards it. */
 async function message(key: number, version: number, request: object): Promise<ForwardMessage> {
   const writer = new Writer();
   (await apiRow(key)!.loadRequest()).encode(writer, request, version);
   const who = { clientId: 'admin', identity: { ...ownIdentity, host: '10.1.2.3' } };
-  return { type: 'forward', id: nextId++, apiKey: key, version, ...who, isOfBroker: false, body: writer.toBytes() };
+  return { apiKey: key, version, ...who, isOfBroker: false, body: writer.toBytes() };
 }
 
 class Forwarded<Res> {

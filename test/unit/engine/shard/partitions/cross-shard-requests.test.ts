@@ -1,88 +1,50 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Responder, ShardRequests } from '#engine/shard/partitions/cross-shard-requests.ts';
+import { controlLinks } from '#engine/threads/control-links.ts';
+import type { LinkMessage } from '#engine/threads/link.ts';
 import type { Mesh } from '#engine/threads/mesh.ts';
+import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
-interface Sent {
-  readonly thread: number;
-  readonly message: { readonly type: string; readonly id: number; readonly response?: unknown };
-}
-
-/** One thread's endpoint and its sent messages. If `fits` is false, every message is too large. */
-function thread(responder: Responder, fits = true) {
-  const sent: Sent[] = [];
-  const links = new Map([1, 2].map((number) => [number, { isDead: false }]));
+/** Shard 0 with its links to shards 1 and 2, and its sent messages. If `fits` is false, every message is too large. */
+function shard(responder: Responder, fits = true) {
+  const sent: [thread: number, message: LinkMessage][] = [];
   const mesh = {
-    self: 0,
-    link: (number: number) => links.get(number),
-    sendControl: (number: number, message: Sent['message']) => {
-      if (fits) sent.push({ thread: number, message });
+    links: [{ thread: 1 }, { thread: 2 }],
+    sendControl: (thread: number, message: LinkMessage) => {
+      if (fits) sent.push([thread, message]);
       return fits;
     },
   };
-  return { requests: new ShardRequests(mesh as unknown as Mesh, responder), sent, links };
+  const links = controlLinks(mesh as unknown as Mesh, new SteppedClock());
+  return { requests: new ShardRequests(links, 0, responder), sent, links };
 }
 
-test('a canceled request is canceled at the responder, and its response is dropped', () => {
-  const { requests, sent } = thread(() => undefined);
+test('a shard that dies takes only its own requests with it, in both directions', () => {
+  const cancelled: unknown[] = [];
+  const open = new Map<unknown, (response: unknown) => void>();
+  const { requests, sent, links } = shard((request, respond) => {
+    open.set(request, respond);
+    return () => cancelled.push(request);
+  });
   const responses: unknown[] = [];
-  const asked = requests.ask(1, { kind: 'barrier' }, (response) => responses.push(response));
-  asked.cancel();
-  asked.cancel();
-  assert.deepEqual(
-    sent.map(({ message }) => [message.type, message.id]),
-    [
-      ['ask', 1],
-      ['cancel', 1],
-    ],
-  );
-  requests.onResponse({ type: 'response', id: 1, response: 'late' });
-  assert.deepEqual(responses, []);
+  for (const peer of [1, 2]) {
+    requests.ask(peer, { kind: 'barrier' }, (response) => responses.push([peer, response]));
+    links.get(peer)!.receive({ kind: 'request', id: 0, service: 'shard', request: `of ${peer}` });
+  }
+  sent.length = 0;
+  links.get(1)!.peerStarted();
+  assert.deepEqual([responses, cancelled], [[[1, undefined]], ['of 1']]);
+  for (const respond of open.values()) respond('done');
+  assert.deepEqual(sent, [[2, { kind: 'response', id: 0, response: 'done' }]]);
+  links.get(2)!.receive({ kind: 'response', id: 0, response: true });
+  assert.deepEqual(responses.at(-1), [2, true]);
 });
 
-test('the responder drops canceled requests, and all requests of a thread that died', () => {
-  const cancelled: string[] = [];
-  const open = new Map<string, (response: unknown) => void>();
-  const { requests, sent } = thread((request, respond) => {
-    const { name } = request as unknown as { name: string };
-    open.set(name, respond);
-    return () => cancelled.push(name);
-  });
-  for (const [id, name] of ['a', 'b', 'c'].entries()) requests.asked(1, { type: 'ask', id, request: { name } });
-  requests.asked(2, { type: 'ask', id: 0, request: { name: 'd' } });
-  open.get('a')!('done');
-  requests.cancelled(1, { type: 'cancel', id: 0 });
-  assert.deepEqual(cancelled, [], 'already completed');
-  requests.cancelled(1, { type: 'cancel', id: 1 });
-  assert.deepEqual(cancelled, ['b']);
-  requests.failPeer(1);
-  assert.deepEqual(cancelled, ['b', 'c']);
-  open.get('d')!('also done');
-  assert.deepEqual(
-    sent.map(({ thread: to, message }) => [to, message.response]),
-    [
-      [1, 'done'],
-      [2, 'also done'],
-    ],
-  );
-});
-
-test('a response to a thread that died meanwhile is not sent to its successor', () => {
-  let respond: (response: unknown) => void = () => {};
-  const { requests, sent, links } = thread((_request, given) => {
-    respond = given;
-    return undefined;
-  });
-  requests.asked(1, { type: 'ask', id: 7, request: {} });
-  links.get(1)!.isDead = true;
-  respond('late');
-  assert.deepEqual(sent, []);
-});
-
-test('a request to this thread is served locally, once, and not after it was canceled', () => {
+test('a request to this shard is served locally, once, and not after it was canceled', () => {
   let respond: (response: unknown) => void = () => {};
   let cancels = 0;
-  const { requests } = thread((_request, given) => {
+  const { requests } = shard((_request, given) => {
     respond = given;
     return () => {
       cancels += 1;
@@ -99,8 +61,14 @@ test('a request to this thread is served locally, once, and not after it was can
 });
 
 test('a request that is too large gets no result', () => {
-  const { requests } = thread(() => undefined, false);
+  const { requests } = shard(() => undefined, false);
   const responses: unknown[] = [];
   requests.ask(1, { kind: 'barrier' }, (response) => responses.push(response)).cancel();
   assert.deepEqual(responses, [undefined]);
+});
+
+test('requests to another shard are not limited in number, because every member of a group may wait in one', () => {
+  const { requests, sent } = shard(() => undefined);
+  for (let count = 0; count < 20_000; count++) requests.ask(1, { kind: 'barrier' }, () => assert.fail('it completed'));
+  assert.equal(sent.length, 20_000);
 });

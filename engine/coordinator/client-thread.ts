@@ -1,12 +1,11 @@
-import { Worker } from 'node:worker_threads';
 import { assert } from '../base/assert.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { ConfigError } from '../metadata/config/types.ts';
 import type { RemoteReport, RemoteTask } from '../threads/remote-task.ts';
 import type { NodeOptions } from './node-options.ts';
 import { registeredEndpoint } from './node-settings.ts';
+import { ThreadSupervisor } from './thread-supervisor.ts';
 
-const restartMs = 1000;
 const closeMs = 2000;
 
 export interface ClientThreadKind {
@@ -18,87 +17,65 @@ export interface ClientThreadKind {
   readonly listener: string;
 }
 
-/**
- * Runs a thread that is a Kafka client of its own broker, and restarts it if it dies. Producers and shards are
- * unaffected.
- */
+/** A thread that is a Kafka client of its own broker: its task, and the outcome of its start. */
 export class ClientThread {
-  private readonly options: NodeOptions;
-  private readonly kind: ClientThreadKind;
-  private readonly task: RemoteTask;
-  private readonly started: (() => void) | undefined;
-  private worker: Worker | undefined;
-  private retry: NodeJS.Timeout | undefined;
-  private isClosing = false;
+  private readonly supervisor: ThreadSupervisor<RemoteReport>;
+  /** Set while a thread starts. The first thread's failure goes to the caller of `start`, and later ones to the log. */
+  private failed: ((error: unknown) => void) | undefined;
+  private readonly firstStart = Promise.withResolvers<void>();
 
-  /** `started` is called for each new thread, before anything else can be sent to it. */
+  /** `onStart` is called for each new thread, before anything else can be sent to it. */
   constructor(
-    options: NodeOptions,
-    kind: ClientThreadKind,
+    { config, properties, logLevels, logger }: NodeOptions,
+    { name, purpose, entry, listener }: ClientThreadKind,
     shards: number,
     paths: readonly string[],
-    started?: () => void,
+    onStart: () => void = () => {},
   ) {
-    const { config, properties, logLevels } = options;
-    this.options = options;
-    this.kind = kind;
-    this.started = started;
-    this.task = {
-      listener: kind.listener,
-      address: ownAddress(config, kind.listener),
+    assert(entry !== undefined, 'a node lacks the module of a thread that it needs');
+    const task: RemoteTask = {
+      listener,
+      address: ownAddress(config, listener),
       properties,
       shards,
       logLevels: logLevels.buffer,
       directories: paths.map((path) => ({ path })),
     };
-  }
-
-  /** The message is lost if no thread runs. */
-  send(message: object): void {
-    this.worker?.postMessage(message);
+    this.failed = this.firstStart.reject;
+    this.supervisor = new ThreadSupervisor({
+      name,
+      subject: `the thread for ${purpose}`,
+      entry,
+      logger,
+      task: () => task,
+      closeMs,
+      onStart,
+      onReport: (report) => {
+        if (report.kind === 'ready') this.firstStart.resolve();
+        else this.failed?.(new ConfigError(report.message));
+        this.failed = undefined;
+      },
+      onExit: (_code, error) => {
+        if (error !== undefined) this.failed?.(error);
+        this.failed = (err) => logger.error({ err }, `${purpose} did not start`);
+        return true;
+      },
+    });
   }
 
   /** Rejects if the thread's settings are invalid, but not if its peers are unreachable. */
   start(): Promise<void> {
-    const { logger } = this.options;
-    const { name, purpose, entry } = this.kind;
-    assert(entry !== undefined, 'a node lacks the module of a thread that it needs');
-    const worker = new Worker(entry, { name, workerData: this.task });
-    this.worker = worker;
-    this.started?.();
-    return new Promise((resolve, reject) => {
-      worker.on('message', (report: RemoteReport) => {
-        worker.unref();
-        if (report.kind === 'ready') resolve();
-        else reject(new ConfigError(report.message));
-      });
-      worker.on('error', (error) => {
-        logger.error({ err: error }, `the thread for ${purpose} died`);
-        reject(error);
-      });
-      worker.on('exit', () => this.exited());
-    });
+    this.supervisor.start();
+    return this.firstStart.promise;
   }
 
-  async close(): Promise<void> {
-    this.isClosing = true;
-    clearTimeout(this.retry);
-    const { worker } = this;
-    if (worker === undefined) return;
-    const exited = new Promise((resolve) => worker.once('exit', resolve));
-    worker.ref();
-    worker.postMessage({ kind: 'close' });
-    const late = setTimeout(() => void worker.terminate(), closeMs);
-    await exited;
-    clearTimeout(late);
+  /** The message is lost if no thread runs. */
+  send(message: object): void {
+    this.supervisor.send(message);
   }
 
-  private exited(): void {
-    this.worker = undefined;
-    if (this.isClosing) return;
-    const failed = (error: unknown): void =>
-      this.options.logger.error({ err: error }, `${this.kind.purpose} did not start`);
-    this.retry = setTimeout(() => this.start().catch(failed), restartMs).unref();
+  close(): Promise<void> {
+    return this.supervisor.close();
   }
 }
 

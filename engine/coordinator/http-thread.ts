@@ -1,7 +1,7 @@
-import { Worker } from 'node:worker_threads';
 import type { Logger } from '../base/logger.ts';
 import { type ConfiguredHttpListener, httpAddress } from '../metadata/config/http-listeners.ts';
 import type { HttpReport } from '../threads/http-report.ts';
+import { ThreadSupervisor } from './thread-supervisor.ts';
 
 export interface HttpThreadOptions {
   readonly name: string;
@@ -25,15 +25,12 @@ export interface HttpThreadOptions {
 }
 
 const youngHeapMb = 4;
-const restartMs = 1000;
 const usualCloseMs = 10_000;
 
-/** Runs a thread that serves HTTP. Its failures do not affect the rest of the node. */
+/** A thread that serves HTTP: the listeners that it opens, and what is logged about them. */
 export class HttpThread {
   private readonly options: HttpThreadOptions;
-  private worker: Worker | undefined;
-  private retry: NodeJS.Timeout | undefined;
-  private isClosing = false;
+  private readonly supervisor: ThreadSupervisor<HttpReport>;
   /** The port of its first listener; undefined before it listens. */
   port: number | undefined;
   private readonly firstStart = Promise.withResolvers<void>();
@@ -42,6 +39,18 @@ export class HttpThread {
   constructor(options: HttpThreadOptions) {
     this.options = options;
     this.listeners = options.listeners;
+    const { name, entry, logger, task, heapMb, closeMs = usualCloseMs } = options;
+    this.supervisor = new ThreadSupervisor({
+      name,
+      subject: `the ${name} thread`,
+      entry,
+      logger,
+      task: () => task(this.listeners),
+      resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: youngHeapMb },
+      closeMs,
+      onReport: (report) => this.onReport(report),
+      onExit: (code) => this.onExit(code),
+    });
   }
 
   /** Resolves when the first thread listens, cannot listen, or has died; at once if there are no listeners. */
@@ -50,59 +59,30 @@ export class HttpThread {
   }
 
   start(): void {
-    if (this.listeners.length > 0) this.run();
+    if (this.listeners.length > 0) this.supervisor.start();
     else this.startWhenNeeded();
+  }
+
+  send(command: object): void {
+    this.supervisor.send(command);
+  }
+
+  close(): Promise<void> {
+    return this.supervisor.close();
   }
 
   private startWhenNeeded(): void {
     this.listeners = [];
     this.firstStart.resolve();
-    this.options.whenNeeded?.().then(() => {
-      if (!this.isClosing) this.run();
-    });
-  }
-
-  private run(): void {
-    const { name, entry, logger, task, heapMb } = this.options;
-    const worker = new Worker(entry, {
-      name,
-      workerData: task(this.listeners),
-      resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: youngHeapMb },
-    });
-    this.worker = worker;
-    // The thread does not keep the process alive.
-    worker.unref();
-    worker.on('message', (report: HttpReport) => this.onReport(report));
-    worker.on('error', (error) => logger.error({ err: error }, `the ${name} thread died`));
-    worker.on('exit', (code) => this.exited(worker, code));
-  }
-
-  send(command: object): void {
-    this.worker?.postMessage(command);
-  }
-
-  async close(): Promise<void> {
-    this.isClosing = true;
-    clearTimeout(this.retry);
-    const { worker } = this;
-    const { closeMs = usualCloseMs } = this.options;
-    if (worker === undefined) return;
-    const exited = new Promise<void>((resolve) => worker.once('exit', () => resolve()));
-    // The event loop must continue while `close` waits for the thread's end.
-    worker.ref();
-    this.send({ kind: 'close' });
-    // Terminate the thread if its shutdown hangs.
-    const late = setTimeout(() => void worker.terminate(), closeMs);
-    await exited;
-    clearTimeout(late);
+    this.options.whenNeeded?.().then(() => this.supervisor.start());
   }
 
   private onReport(report: HttpReport): void {
     const { listeners } = this;
     const { name, logger, served, notServed, key } = this.options;
+    if (report.kind === 'listening' || report.kind === 'refused') this.firstStart.resolve();
     if (report.kind === 'listening') {
       this.port = report.ports[0];
-      this.firstStart.resolve();
       logger.info({}, served(listeners.map((each, index) => httpAddress(each, report.ports[index]!))));
     } else if (report.kind === 'warning') {
       logger.warn({ reason: report.reason }, report.message);
@@ -115,16 +95,10 @@ export class HttpThread {
     }
   }
 
-  private exited(worker: Worker, code: number): void {
-    if (this.worker === worker) this.worker = undefined;
+  private onExit(code: number): boolean {
     this.firstStart.resolve();
-    if (this.isClosing) return;
-    // The thread exited cleanly because it could not open its listeners.
-    if (code === 0) {
-      this.startWhenNeeded();
-      return;
-    }
-    this.retry = setTimeout(() => this.run(), restartMs);
-    this.retry.unref();
+    // A thread exits cleanly if it cannot open its listeners, and a restart would not help.
+    if (code === 0 && !this.supervisor.isClosing) this.startWhenNeeded();
+    return code !== 0;
   }
 }

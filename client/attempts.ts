@@ -1,3 +1,4 @@
+import { backoffDelayMs } from '#engine/base/backoff.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { KafkaError, NoResponse } from './errors.ts';
 import type { ClientSettings } from './settings.ts';
@@ -46,7 +47,7 @@ export class Attempts {
    */
   async another(): Promise<boolean> {
     const { retryBackoffMs, retryBackoffMaxMs } = this.settings;
-    const plainMs = Math.min(retryBackoffMaxMs, retryBackoffMs * 2 ** Math.min(this.failures++, 20));
+    const plainMs = backoffDelayMs(retryBackoffMs, retryBackoffMaxMs, this.failures++);
     const waitMs = plainMs * (1 - jitter + 2 * jitter * Math.random());
     if (waitMs >= this.remainingMs) return false;
     await sleep(waitMs, undefined, { signal: this.signal }).catch((cause) => {

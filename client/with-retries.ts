@@ -1,5 +1,6 @@
 /** Retries of whole operations. `Attempts` retries single requests, within the client's own timeout. */
 
+import { backoffDelayMs } from '#engine/base/backoff.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { KafkaError, NoResponse } from './errors.ts';
 import { monotonicMs, sleep } from './timers.ts';
@@ -40,5 +41,5 @@ export async function withRetries<T>(
 
 /** Waits exponentially longer after each attempt, which is counted from 0. */
 export function backOff(attempt: number, signal?: AbortSignal): Promise<void> {
-  return sleep(Math.min(5 * 2 ** attempt, maxBackoffMs), undefined, { signal });
+  return sleep(backoffDelayMs(5, maxBackoffMs, attempt), undefined, { signal });
 }

@@ -1,3 +1,4 @@
+import { Backoff } from '../base/backoff.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import { type OpenProbeConnection, type ProbeConnection, probeIntervalMs } from '../base/host-line.ts';
 import { handshakeLimits } from '../base/io-limits.ts';
@@ -44,7 +45,7 @@ export class MonitoredHost {
   private openedMs = 0;
   private timer: Timer | null = null;
   private lostProbes = 0;
-  private backoffMs = initialBackoffMs;
+  private readonly backoff = new Backoff(initialBackoffMs, maxBackoffMs);
 
   constructor(options: MonitoredHostOptions) {
     this.options = options;
@@ -63,8 +64,7 @@ export class MonitoredHost {
   }
 
   private scheduleReconnect(): void {
-    this.schedule(this.backoffMs, () => this.openSpare());
-    this.backoffMs = Math.min(2 * this.backoffMs, maxBackoffMs);
+    this.schedule(this.backoff.nextMs(), () => this.openSpare());
   }
 
   private openSpare(): void {
@@ -105,7 +105,7 @@ export class MonitoredHost {
       this.schedule(lateMs - quietMs, () => this.check(line));
       // The acknowledgement in the TCP handshake does not prove that probes get through.
       if (ageMs - quietMs < probeIntervalMs / 2) return;
-      this.backoffMs = initialBackoffMs;
+      this.backoff.reset();
       this.transitionTo('reachable');
     } else if (this.state === 'unknown') this.schedule(probeIntervalMs / 2, () => this.check(line));
     else {

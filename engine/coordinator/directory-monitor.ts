@@ -1,3 +1,4 @@
+import { backoffDelayMs } from '../base/backoff.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import { type DirectoryHealth, directoryCondition, isUnwritable } from '../base/directory-health.ts';
 import type { VolumeSpace } from '../base/disk.ts';
@@ -62,6 +63,7 @@ export class DirectoryMonitor {
   private sinceSlowMs = Number.POSITIVE_INFINITY;
   private sinceUnwritableMs = Number.POSITIVE_INFINITY;
   private recoveryMs = 0;
+  private relapseCount = 0;
 
   constructor(options: DirectoryMonitorOptions) {
     this.options = options;
@@ -142,8 +144,8 @@ export class DirectoryMonitor {
     if (isUnwritable(condition)) {
       if (!isUnwritable(health.condition)) {
         const maxMs = recoveryTimeouts.max * this.timeoutMs;
-        const isRelapse = this.sinceUnwritableMs <= 2 * maxMs;
-        this.recoveryMs = isRelapse ? Math.min(2 * this.recoveryMs, maxMs) : recoveryTimeouts.first * this.timeoutMs;
+        this.relapseCount = this.sinceUnwritableMs <= 2 * maxMs ? this.relapseCount + 1 : 0;
+        this.recoveryMs = backoffDelayMs(recoveryTimeouts.first * this.timeoutMs, maxMs, this.relapseCount);
       }
       this.sinceUnwritableMs = 0;
     }

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { createRemoteJWKSet, customFetch, type JWKSCacheInput, type JWTVerifyGetKey, jwksCache } from 'jose';
+import { Backoff } from '../base/backoff.ts';
 import type { Logger } from '../base/logger.ts';
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
 import { requestFromProvider } from './provider-request.ts';
@@ -24,16 +25,16 @@ export function providerKeys(settings: OauthSettings, logger: Logger): JWTVerify
     [customFetch]: fetchKeys,
     [jwksCache]: fetched,
   });
-  let failures = 0;
+  const backoff = new Backoff(retryBackoffMs, retryBackoffMaxMs);
   let notBeforeMs = 0;
   let renewal: Promise<void> | undefined;
 
   const renew = async (): Promise<void> => {
     try {
       await keys.reload();
-      failures = 0;
+      backoff.reset();
     } catch (error) {
-      notBeforeMs = Date.now() + Math.min(retryBackoffMs * 2 ** failures++, retryBackoffMaxMs);
+      notBeforeMs = Date.now() + backoff.nextMs();
       const reason = (error as Error).message;
       logger.warn({ url, reason }, 'the OAuth signing keys (JWKS) could not be refreshed; the old ones stay in use');
     }

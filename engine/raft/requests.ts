@@ -1,3 +1,4 @@
+import { backoffDelayMs } from '../base/backoff.ts';
 import type { LeaderEpoch, NodeId } from '../base/brands.ts';
 import { emptySnapshot, type RaftCore } from './core.ts';
 import type {
@@ -113,7 +114,7 @@ function handleEndEpoch(core: RaftCore, id: number, request: EndEpochRequest) {
     const place = request.preferred.findIndex((key) => sameReplica(key, core.local));
     const position = place === -1 ? Math.max(1, request.preferred.length) : place;
     const backoffMs =
-      position === 0 ? 0 : Math.min(options.retryBackoffMs * 2 ** position, options.electionBackoffMaxMs);
+      position === 0 ? 0 : backoffDelayMs(options.retryBackoffMs, options.electionBackoffMaxMs, position);
     role.fetchDeadlineMs = core.nowMs + backoffMs + (position === 0 ? 0 : core.random.below(options.retryBackoffMs));
     role.hasFetched = false;
   }

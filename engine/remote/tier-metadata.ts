@@ -1,3 +1,4 @@
+import { Backoff } from '../base/backoff.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { pause } from '../base/pause.ts';
@@ -140,7 +141,7 @@ export class TierMetadata {
   private async follow(shape: () => MetadataTopicShape): Promise<void> {
     const { topic, clock, health, retryMs } = this.options;
     const startedMs = clock.monotonicMs();
-    let failureCount = 0;
+    const backoff = new Backoff(Math.max(1, retryMs), longestRetryMs);
     let isChecked = false;
     while (!this.isClosed) {
       try {
@@ -148,13 +149,13 @@ export class TierMetadata {
         isChecked = true;
         this.applyRecords([]);
         this.applyRecords(await topic.read(this.positions));
-        failureCount = 0;
+        backoff.reset();
         health.succeeded('metadata');
       } catch (error) {
         if (this.isClosed) return;
         isChecked = false;
         if (this.isLoaded || clock.monotonicMs() - startedMs > startGraceMs) health.failed('metadata', error);
-        await pause(clock, Math.min(longestRetryMs, Math.max(1, retryMs) * 2 ** failureCount++));
+        await pause(clock, backoff.nextMs());
       }
     }
   }

@@ -1,3 +1,4 @@
+import { backoffDelayMs } from '../base/backoff.ts';
 import type { NodeId, PartitionRow } from '../base/brands.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
@@ -68,7 +69,7 @@ const firstRejectionMs = 100;
 
 /** A failed connection is tried again sooner than a partition: usually the broker is just starting. */
 export function failureDelayMs(earlierFailures: number, backoffMs: number): number {
-  return Math.min(backoffMs, 20 * 2 ** Math.min(earlierFailures, 10));
+  return backoffDelayMs(20, backoffMs, Math.min(earlierFailures, 10));
 }
 
 /**
@@ -344,7 +345,7 @@ export class Fetcher {
       return;
     }
     // A new leader whose metadata lags may reject thousands of partitions at once, but usually not for long.
-    this.delay(entry, firstRejectionMs * 2 ** entry.rejectionCount++);
+    this.delay(entry, backoffDelayMs(firstRejectionMs, this.options.settings().backoffMs, entry.rejectionCount++));
     const { topic, partition } = entry.followed;
     const { leader } = this.options;
     this.lines.info(

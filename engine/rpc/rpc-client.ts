@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts';
+import { backoffDelayMs } from '../base/backoff.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import { rpcLimits } from '../base/limits.ts';
 import type { RequestSender } from '../base/request-sender.ts';
@@ -134,9 +135,10 @@ export class RpcClient implements RequestSender {
   /** Reconnects immediately if the peer has responded since the last failure. */
   #backOff(): void {
     const { reconnectBackoffMs, reconnectBackoffMaxMs } = rpcLimits;
-    const delayMs = this.#failures === 0 ? 0 : reconnectBackoffMs * 2 ** Math.min(10, this.#failures - 1);
+    const delayMs =
+      this.#failures === 0 ? 0 : backoffDelayMs(reconnectBackoffMs, reconnectBackoffMaxMs, this.#failures - 1);
     this.#failures++;
-    this.#retry = this.#options.clock.schedule(Math.min(delayMs, reconnectBackoffMaxMs), () => {
+    this.#retry = this.#options.clock.schedule(delayMs, () => {
       this.#retry = null;
       if (this.#queue.size > 0) this.#connect();
     });

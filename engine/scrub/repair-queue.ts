@@ -1,3 +1,4 @@
+import { Backoff } from '../base/backoff.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { Semaphore } from '../base/semaphore.ts';
@@ -19,7 +20,7 @@ interface Entry {
   readonly suspects: Set<number>;
   usesPageCache: boolean;
   unresolved: readonly Corruption[];
-  backoffMs: number;
+  readonly backoff: Backoff;
   dueMs: number;
 }
 
@@ -70,7 +71,7 @@ export class RepairQueue {
     for (const [name, entry] of this.entries) {
       const lateMs = clock.monotonicMs() - entry.dueMs;
       if (entry.suspects.size + entry.unresolved.length === 0) {
-        if (lateMs > entry.backoffMs) this.entries.delete(name);
+        if (lateMs > entry.backoff.delayMs) this.entries.delete(name);
       } else if (lateMs >= 0 || !logs.has(entry.log)) await this.repair(entry.log, []);
     }
     this.isRunning = false;
@@ -87,9 +88,8 @@ export class RepairQueue {
       const scope = { offsets: all.includes(-1) ? null : all, usesPageCache: entry.usesPageCache, acceptedLoss };
       entry.dueMs = Number.POSITIVE_INFINITY;
       const outcomes = await logs.ask(log, (item) => ({ kind: 'repairLog' as const, ...item, ...scope }));
-      if (outcomes?.some(({ state }) => state === 'repaired') === true) entry.backoffMs = firstBackoffMs;
-      entry.dueMs = clock.monotonicMs() + entry.backoffMs;
-      entry.backoffMs = Math.min(2 * entry.backoffMs, maxBackoffMs);
+      if (outcomes?.some(({ state }) => state === 'repaired') === true) entry.backoff.reset();
+      entry.dueMs = clock.monotonicMs() + entry.backoff.nextMs();
       if (outcomes === null && logs.has(log)) {
         for (const offset of found) entry.suspects.add(offset);
         return false;
@@ -136,7 +136,7 @@ export class RepairQueue {
       suspects: new Set(),
       usesPageCache: false,
       unresolved: [],
-      backoffMs: firstBackoffMs,
+      backoff: new Backoff(firstBackoffMs, maxBackoffMs),
       dueMs: 0,
     };
     this.entries.set(nameOf(log), entry);

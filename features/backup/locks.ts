@@ -2,8 +2,10 @@
  * Makes prune mutually exclusive with backups and new pins. Each command writes its lock before checking for
  * conflicting ones, so if two start together, at least one sees the other. Backups do not exclude each other.
  */
+
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffDelayMs } from '#engine/base/backoff.ts';
 import { listAll, type ObjectStore } from '#engine/base/object-store.ts';
 import { CommandError } from '../common/command-error.ts';
 import { type BackupDestination, folders } from './format/destination.ts';
@@ -61,7 +63,7 @@ export class Lock implements AsyncDisposable {
         `${staleMs / 1000} s`;
       if (performance.now() >= untilMs) throw new CommandError(text);
       if (round === 0) onWait?.(text);
-      await sleep(randomInt(50, Math.min(100 * 2 ** round, 5000)), undefined, { signal });
+      await sleep(randomInt(50, backoffDelayMs(100, 5000, round)), undefined, { signal });
     }
   }
 

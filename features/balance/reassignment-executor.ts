@@ -1,5 +1,7 @@
 /** Executes reassignments in batches while monitoring the cluster. All persistent state lives in the cluster. */
+
 import { partitionName } from '#client/call-leaders.ts';
+import { Backoff } from '#engine/base/backoff.ts';
 import { CommandError } from '../common/command-error.ts';
 import { LeaseLost } from '../common/lease/lease.ts';
 import { countText } from '../common/text/count-text.ts';
@@ -171,7 +173,7 @@ export class ReassignmentExecutor {
   ): Promise<void> {
     const { cluster } = this;
     let best = { work: Infinity, atMs: 0 };
-    for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(longestPauseMs, pauseMs * 1.5)) {
+    for (const backoff = new Backoff(firstPauseMs, longestPauseMs, 1.5); ; backoff.grow()) {
       const askedMs = cluster.nowMs();
       const now = await cluster.readProgress(moves);
       const nowMs = cluster.nowMs();
@@ -191,7 +193,7 @@ export class ReassignmentExecutor {
       const undone = astray.length === 0 ? null : `another command has changed ${partitionName(astray[0].of)}`;
       await this.adjustThrottleOrStop(healthProblemIn(now, start, this.settings.slowestResponseMs) ?? undone, copying);
       if (nowMs - this.reportedAtMs >= progressEveryMs) this.reportProgress(estimate);
-      await cluster.sleep(Math.max(pauseMs, Math.min(progressEveryMs, pollPauseFactor * (nowMs - askedMs))));
+      await cluster.sleep(Math.max(backoff.delayMs, Math.min(progressEveryMs, pollPauseFactor * (nowMs - askedMs))));
     }
   }
 

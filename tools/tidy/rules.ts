@@ -25,6 +25,12 @@ export const bans: readonly Ban[] = [
     instead: "Kafka's term: max, min, response, request, error, maintenance, authentication",
     scope: 'all',
   },
+  {
+    pattern: /Ms\)? \* 2 \*\* |Ms \*= 2\b|(\w+Ms) = .*Math\.min\((?:2 \* [\w.#]*\1|[\w.#]*\1 \* 2),/,
+    instead: 'Backoff or backoffDelayMs of engine/base/backoff.ts',
+    scope: 'all',
+    paths: /^(?!test\/)/,
+  },
   { pattern: /\bDate\.now\(|\bnew Date\(\)/, instead: 'the injected Clock', scope: 'pure' },
   { pattern: /\bMath\.random\(/, instead: 'the injected Random', scope: 'pure' },
   { pattern: /\bperformance\.now\(/, instead: 'the injected Clock', scope: 'pure' },

@@ -1,7 +1,9 @@
 // Sends signed requests to one bucket, classifies their errors and retries them.
+
 import type { Agent, IncomingHttpHeaders } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { isIP } from 'node:net';
+import { Backoff } from '../../base/backoff.ts';
 import { readAll, type StopSignal, StoreError, type StoreFailure } from '../../base/object-store.ts';
 import { sizeOf } from '../pieces.ts';
 import { pause, untilStopped } from '../stopping.ts';
@@ -92,7 +94,7 @@ function parseErrorResponse(what: string, { status, headers, text }: S3Response)
 /** Tracks the attempts of one request. */
 export class Retries {
   private readonly retryForMs: number;
-  private failedCount = 0;
+  private readonly backoff = new Backoff(firstWaitMs, maxWaitMs);
   private startMs = performance.now();
 
   constructor(retryForMs: number) {
@@ -101,18 +103,18 @@ export class Retries {
 
   /** Bytes have arrived, so the retry count starts again. */
   reset(): void {
-    this.failedCount = 0;
+    this.backoff.reset();
     this.startMs = performance.now();
   }
 
   /** Backs off before the next attempt, or rethrows the error. */
   async failed(error: unknown, what: string, signal: StopSignal | undefined): Promise<void> {
     if (!(error instanceof RetriableError)) throw error;
-    const ownMs = firstWaitMs * 2 ** this.failedCount++ * (1 + Math.random());
+    const ownMs = this.backoff.nextMs() * (1 + Math.random());
     const waitMs = Math.min(Math.max(ownMs, error.waitMs), maxWaitMs);
-    const isLast = this.failedCount >= tryCount && error.reason !== 'throttled';
+    const isLast = this.backoff.count >= tryCount && error.reason !== 'throttled';
     if (isLast || performance.now() + waitMs > this.startMs + this.retryForMs) {
-      throw new StoreError(error.reason, `${error.message} (try ${this.failedCount})`);
+      throw new StoreError(error.reason, `${error.message} (try ${this.backoff.count})`);
     }
     await pause(waitMs, signal, what);
   }

@@ -4,7 +4,7 @@ import { controllerChannelLimits as limits } from '../../base/limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import { ControllerConnection, type RpcConnection } from './controller-connection.ts';
-import { Backoff } from './retry-backoff.ts';
+import { RetryTimer } from './retry-timer.ts';
 
 export interface ControllerNode {
   readonly id: NodeId;
@@ -74,7 +74,7 @@ interface Pending {
  */
 export class ControllerChannel {
   readonly #options: ControllerChannelOptions;
-  readonly #backoff: Backoff;
+  readonly #retryTimer: RetryTimer;
   /** In arrival order. */
   readonly #pending = new Set<Pending>();
   #bytes = 0;
@@ -84,7 +84,7 @@ export class ControllerChannel {
 
   constructor(options: ControllerChannelOptions) {
     this.#options = options;
-    this.#backoff = new Backoff(options.clock, options.random, () => this.#pump());
+    this.#retryTimer = new RetryTimer(options.clock, options.random, () => this.#pump());
   }
 
   get size(): number {
@@ -109,27 +109,27 @@ export class ControllerChannel {
   leaderChanged(): void {
     const connection = this.#connection;
     if (connection !== null && this.#options.leaderId() !== connection.node.id) this.#disconnect();
-    this.#backoff.reset();
+    this.#retryTimer.reset();
     this.#pump();
   }
 
   /** Refuses all waiting and later requests. */
   close(): void {
     this.#isClosed = true;
-    this.#backoff.reset();
+    this.#retryTimer.reset();
     this.#disconnect();
     for (const pending of [...this.#pending]) this.#finish(pending, { kind: 'refused' });
   }
 
   #pump(): void {
-    if (this.#isClosed || this.#pending.size === 0 || this.#backoff.isWaiting) return;
+    if (this.#isClosed || this.#pending.size === 0 || this.#retryTimer.isWaiting) return;
     if (this.#options.isOwnActive()) {
       this.#disconnect();
       for (const pending of this.#pending) if (!pending.isSent) this.#sendLocally(pending);
       return;
     }
     const connection = this.#connectionToLeader();
-    if (connection === null) this.#backoff.start();
+    if (connection === null) this.#retryTimer.start();
     else if (connection.isReady) this.#sendAll(connection);
   }
 
@@ -204,11 +204,11 @@ export class ControllerChannel {
     const isAwaited = this.#pending.has(pending) && pending.attempt === attempt;
     if (isAwaited && pending.request.isMisdirected(version, body, isOwn)) {
       pending.isSent = false;
-      if (isOwn) this.#backoff.start();
+      if (isOwn) this.#retryTimer.start();
       else this.#retryElsewhere();
       return;
     }
-    this.#backoff.succeeded();
+    this.#retryTimer.succeeded();
     if (isAwaited) this.#finish(pending, { kind: 'response', version, body, isOwn });
     this.#pump();
   }
@@ -216,7 +216,7 @@ export class ControllerChannel {
   /** Closes the connection. Its requests are retried on the next one. */
   #retryElsewhere(): void {
     this.#disconnect();
-    if (this.#pending.size > 0 && !this.#isClosed) this.#backoff.start();
+    if (this.#pending.size > 0 && !this.#isClosed) this.#retryTimer.start();
   }
 
   #disconnect(): void {

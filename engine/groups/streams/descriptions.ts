@@ -2,6 +2,7 @@
  * Descriptions of topologies (KIP-1331). Apache Kafka hands them to a plugin. Here a description is part of the record
  * of its topology, so it moves with the coordinator and ends with the group.
  */
+import { backoffDelayMs } from '../../base/backoff.ts';
 import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import {
@@ -24,8 +25,8 @@ import type { ServedStreamsGroup } from './served-streams-group.ts';
 /** Whether the member whose heartbeat is being handled should send a description. One member at a time is asked. */
 export function asksForDescription({ now }: GroupContext, served: ServedStreamsGroup): boolean {
   if (served.group.topology?.description !== null || now.monotonicMs < served.descriptionDueMs) return false;
-  const pauseMs = streamsLimits.descriptionPauseMs * 2 ** served.descriptionRequests;
-  served.descriptionDueMs = now.monotonicMs + Math.min(pauseMs, streamsLimits.longestDescriptionPauseMs);
+  const { descriptionPauseMs: firstMs, longestDescriptionPauseMs: maxMs } = streamsLimits;
+  served.descriptionDueMs = now.monotonicMs + backoffDelayMs(firstMs, maxMs, served.descriptionRequests);
   served.descriptionRequests += 1;
   return true;
 }

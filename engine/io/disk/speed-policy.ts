@@ -1,3 +1,4 @@
+import { Backoff } from '../../base/backoff.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 
 export interface SpeedThresholds {
@@ -25,7 +26,7 @@ export class SpeedPolicy {
   private readonly thresholds: SpeedThresholds;
   private slowSumMs = 0;
   private slowWindowEndMs = longAgo;
-  private cooldownMs: number;
+  private readonly cooldown: Backoff;
   private cooldownUntilMs = longAgo;
   private bulkSumBytes = 0;
   private bulkWindowEndMs = longAgo;
@@ -33,7 +34,7 @@ export class SpeedPolicy {
 
   constructor(thresholds: SpeedThresholds = diskLimits.speed) {
     this.thresholds = thresholds;
-    this.cooldownMs = thresholds.firstQuietMs;
+    this.cooldown = new Backoff(thresholds.firstQuietMs, thresholds.maxQuietMs);
   }
 
   isDirect(nowMs: number): boolean {
@@ -56,13 +57,13 @@ export class SpeedPolicy {
 
   /** Notes how long a write on another thread has waited for the disk. */
   offloaded(blockedMs: number, bytes: number, nowMs: number): void {
-    if (this.isSlow(blockedMs, bytes) && !this.isDirect(nowMs)) this.cooldownUntilMs = nowMs + this.cooldownMs;
+    if (this.isSlow(blockedMs, bytes) && !this.isDirect(nowMs)) this.cooldownUntilMs = nowMs + this.cooldown.delayMs;
   }
 
   /** Notes an operation on this thread. Returns true if it ends direct writes. */
   direct(durationMs: number, bytes: number, nowMs: number): boolean {
     if (!this.isSlow(durationMs, bytes)) return false;
-    const { slowWindowMs, stallMs, firstQuietMs, maxQuietMs } = this.thresholds;
+    const { slowWindowMs, stallMs, maxQuietMs } = this.thresholds;
     if (nowMs >= this.slowWindowEndMs) {
       this.slowWindowEndMs = nowMs + slowWindowMs;
       this.slowSumMs = 0;
@@ -72,8 +73,9 @@ export class SpeedPolicy {
     this.slowSumMs = 0;
     // Short delays may come from a busy CPU, so only a repeated long one lengthens the quiet time.
     const isRepeated = durationMs >= stallMs && nowMs - this.cooldownUntilMs <= maxQuietMs;
-    this.cooldownMs = isRepeated ? Math.min(2 * this.cooldownMs, maxQuietMs) : firstQuietMs;
-    this.cooldownUntilMs = nowMs + this.cooldownMs;
+    if (isRepeated) this.cooldown.grow();
+    else this.cooldown.reset();
+    this.cooldownUntilMs = nowMs + this.cooldown.delayMs;
     return true;
   }
 

@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { Backoff } from '../../base/backoff.ts';
 import type { Timer } from '../../base/clock.ts';
 import { LogError } from '../../log/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
@@ -60,7 +61,7 @@ export class Deliveries {
   /** A round is in flight, or is backing off after a failure. */
   private isBusy = false;
   private isStopped = false;
-  private failures = 0;
+  private readonly backoff = new Backoff(firstPauseMs, longestPauseMs);
   /**
    * If the dead-letter topic rejects one record of a round, the retry writes those before it again. To limit such
    * duplicates, the round after a failure has one record, and the size doubles from there.
@@ -154,20 +155,20 @@ export class Deliveries {
     const { index, host, target, areDead } = this.options;
     this.maxRecords = problem === null ? Math.min(2 * this.maxRecords, recordsAtOnce) : 1;
     if (problem === null) {
-      this.failures = 0;
+      this.backoff.reset();
       this.isBusy = false;
       this.check();
       return;
     }
     index.putBack(taken);
     // The first failure may be a topic that is being created, or a log that was just moved.
-    if (this.failures > 0) {
+    if (this.backoff.count > 0) {
       const what = areDead
         ? 'dead letters cannot be written; they remain pending'
         : 'due records cannot be delivered; they remain pending';
       host.clientLog.warn({ partition: target.name, problem }, what);
     }
-    this.sleep(Math.min(firstPauseMs * 2 ** this.failures++, longestPauseMs), Number.NEGATIVE_INFINITY);
+    this.sleep(this.backoff.nextMs(), Number.NEGATIVE_INFINITY);
   }
 
   private writeDeadLetters(records: readonly DueRecord[], delivered: DeliveryCallback): void {

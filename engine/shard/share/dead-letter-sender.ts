@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { Backoff } from '../../base/backoff.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Compression } from '../../base/codec.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -55,7 +56,7 @@ export class DeadLetterSender {
   problem: string | null = null;
   private readonly options: SenderOptions;
   private retry: Timer | undefined;
-  private retryMs = firstRetryMs;
+  private readonly backoff = new Backoff(firstRetryMs, longestRetryMs);
   private failingSinceMs = 0;
   private isClosed = false;
 
@@ -173,7 +174,7 @@ export class DeadLetterSender {
       host.count('shareDeadLetters', letters.length);
       this.isSending = false;
       this.problem = null;
-      this.retryMs = firstRetryMs;
+      this.backoff.reset();
       resume();
     });
   }
@@ -186,11 +187,10 @@ export class DeadLetterSender {
     this.isSending = false;
     if (this.problem === null) this.failingSinceMs = host.clock.monotonicMs();
     this.problem = problem;
-    this.retry = host.clock.schedule(this.retryMs, () => {
+    this.retry = host.clock.schedule(this.backoff.nextMs(), () => {
       this.retry = undefined;
       resume();
     });
-    this.retryMs = Math.min(this.retryMs * 2, longestRetryMs);
     if (this.mustDrop()) this.drop();
   }
 }

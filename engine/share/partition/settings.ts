@@ -1,3 +1,5 @@
+import { backoffDelayMs } from '../../base/backoff.ts';
+
 /** The configuration of a share group, as the leaders of its partitions use it. */
 export interface ShareSettings {
   readonly lockMs: number;
@@ -24,5 +26,5 @@ export interface ShareSettings {
 
 /** The backoff doubles with each failed delivery. */
 export function redeliveryDelayMs({ backoffMs, backoffMaxMs }: ShareSettings, deliveryCount: number): number {
-  return deliveryCount === 0 ? 0 : Math.min(backoffMs * 2 ** (deliveryCount - 1), backoffMaxMs);
+  return deliveryCount === 0 ? 0 : backoffDelayMs(backoffMs, backoffMaxMs, deliveryCount - 1);
 }

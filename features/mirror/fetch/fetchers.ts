@@ -1,4 +1,5 @@
 /** Keeps the partitions of one mirror that this broker leads aligned and fetched. */
+import { Backoff } from '#engine/base/backoff.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
 import type { Timer } from '#engine/base/clock.ts';
 import { deletionGraceMs, type MirrorDefinition } from '#engine/base/mirror.ts';
@@ -46,7 +47,7 @@ export class MirrorFetchers implements FetcherOwner {
   private readonly fetcherOf = new Map<MirroredPartition, MirrorFetcher>();
   private alignTimer: Timer | undefined;
   private recheckTimer: Timer | undefined;
-  private retryMs = backoffMs.min;
+  private readonly backoff = new Backoff(backoffMs.min, backoffMs.max);
   private lastRoundMs = Number.NEGATIVE_INFINITY;
   private throttledUntilMs = 0;
   private warnedMs = Number.NEGATIVE_INFINITY;
@@ -218,7 +219,7 @@ export class MirrorFetchers implements FetcherOwner {
   private warn(error: string): void {
     const { name, environment } = this.options;
     const nowMs = environment.clock.monotonicMs();
-    if (this.retryMs < backoffMs.max || nowMs - this.warnedMs < 60_000) return;
+    if (this.backoff.delayMs < backoffMs.max || nowMs - this.warnedMs < 60_000) return;
     this.warnedMs = nowMs;
     environment.logger.warn({ mirror: name, reason: error }, 'partitions cannot be mirrored at present');
   }
@@ -228,9 +229,9 @@ export class MirrorFetchers implements FetcherOwner {
     const { clock } = this.options.environment;
     this.waiting.add(partition);
     if (this.alignTimer !== undefined) return;
-    const isRepeated = clock.monotonicMs() - this.lastRoundMs < backoffMs.max;
-    this.retryMs = isRepeated ? Math.min(2 * this.retryMs, backoffMs.max) : backoffMs.min;
-    this.alignTimer = clock.schedule(this.retryMs, () => {
+    if (clock.monotonicMs() - this.lastRoundMs < backoffMs.max) this.backoff.grow();
+    else this.backoff.reset();
+    this.alignTimer = clock.schedule(this.backoff.delayMs, () => {
       this.alignTimer = undefined;
       this.lastRoundMs = clock.monotonicMs();
       const partitions = [...this.waiting];

@@ -1,3 +1,4 @@
+import { backoffDelayMs } from '#engine/base/backoff.ts';
 import * as shape from '#engine/base/json-shapes.ts';
 import type { MirrorTable } from '#engine/base/mirror-store.ts';
 import { Semaphore } from '#engine/base/semaphore.ts';
@@ -65,9 +66,10 @@ export class SyncRunner {
   async runPeriodically(): Promise<void> {
     const { signal, definition } = this.context;
     // Retry early at first, so that offsets for newly mirrored records need not wait a whole interval.
-    for (let earlyPauseMs = firstEarlyPauseMs; !signal.aborted; earlyPauseMs *= 2) {
+    for (let round = 0; !signal.aborted; round++) {
       const { isEarly } = await this.run('periodic');
-      await pause(Math.min(definition.refreshIntervalMs, isEarly ? earlyPauseMs : Infinity), signal);
+      const intervalMs = definition.refreshIntervalMs;
+      await pause(isEarly ? backoffDelayMs(firstEarlyPauseMs, intervalMs, round) : intervalMs, signal);
     }
   }
 

@@ -98,6 +98,22 @@ test('the tidy rules detect their violations', () => {
   assert.equal(tidy('x.ts', 'const maxRows = readResponse(atMost);\n', false).length, 0);
 });
 
+test('the tidy rules tell a backoff that is written out from other doublings', () => {
+  const backoffs = [
+    'sleep(Math.min(firstMs * 2 ** failures++, maxMs));',
+    'this.retryMs = isRepeated ? Math.min(2 * this.retryMs, maxMs) : firstMs;',
+    'queue.pauseMs = Math.min(queue.pauseMs * 2, maxMs);',
+    'pauseMs *= 2;',
+  ];
+  for (const line of backoffs) assert.equal(tidy('x.ts', line, false).length, 1, line);
+  const others = [
+    'const bytes = 3 * 2 ** log;',
+    'deadlineMs = Math.min(deadlineMs, nowMs + 2 * retryMs);',
+    'this.stepMs = Math.max(firstStepMs, 2 * this.stepMs);',
+  ];
+  for (const line of others) assert.equal(tidy('x.ts', line, false).length, 0, line);
+});
+
 test('types and classes have unique names', () => {
   assert.deepEqual(sharedNamesInTree(), []);
 });

@@ -1,3 +1,4 @@
+import { backoffDelayMs } from '../../../base/backoff.ts';
 import type { NodeId } from '../../../base/brands.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { errorCode } from '../../../protocol/errors.ts';
@@ -43,7 +44,8 @@ interface CallQueue {
   readonly id: string;
   readonly calls: Call[];
   isSent: boolean;
-  pauseMs: number;
+  /** How often the first call was retried. */
+  retryCount: number;
 }
 
 const retryTimeoutMs = 30_000;
@@ -110,7 +112,7 @@ export class StateClient implements ShareStateService {
     const id = shareKeyText(step.key);
     let queue = this.queues.get(id);
     if (queue === undefined) {
-      this.queues.set(id, (queue = { id, calls: [], isSent: false, pauseMs: initialBackoffMs }));
+      this.queues.set(id, (queue = { id, calls: [], isSent: false, retryCount: 0 }));
       this.send(queue);
     }
     const last = queue.calls.length > (queue.isSent ? 1 : 0) ? queue.calls.at(-1) : undefined;
@@ -171,11 +173,10 @@ export class StateClient implements ShareStateService {
       retriableErrors.has(result.errorCode) ||
       (result.errorCode === errorCode.UNKNOWN_TOPIC_OR_PARTITION && exists(step.key));
     if (isRetriable && !this.isClosed && clock.monotonicMs() < giveUpAtMs) {
-      clock.schedule(queue.pauseMs, () => this.send(queue));
-      queue.pauseMs = Math.min(2 * queue.pauseMs, maxBackoffMs);
+      clock.schedule(backoffDelayMs(initialBackoffMs, maxBackoffMs, queue.retryCount++), () => this.send(queue));
       return;
     }
-    queue.pauseMs = initialBackoffMs;
+    queue.retryCount = 0;
     queue.calls.shift();
     if (queue.calls.length === 0) this.queues.delete(queue.id);
     else this.send(queue);

@@ -11,11 +11,12 @@ import type { RpcAuthentication } from '../rpc/rpc-authentication.ts';
 import { RpcClient } from '../rpc/rpc-client.ts';
 import { ServedVersions } from '../rpc/served-versions.ts';
 import type { Connect } from './partitions/broker-connection.ts';
+import type { ShardEnvironment } from './shard-start.ts';
 
-export interface BrokerCallsOptions {
+interface BrokerCallsOptions {
   readonly nodeId: NodeId;
   /** The suffix of the client id. */
-  readonly purpose?: string;
+  readonly purpose: 'txn' | 'lag' | 'repair';
   readonly softwareVersion: string;
   readonly clock: Clock;
   readonly connect: Connect;
@@ -33,6 +34,19 @@ interface Peer {
 
 const responseBytes = 16 * 1024 * 1024;
 const requestTimeoutMs = 30_000;
+
+/**
+ * Creates a `BrokerCalls` with connections of its own, so that one part's requests never wait behind another's. Its
+ * caller closes it. Returns undefined if the shard has no network.
+ */
+export type OpenBrokerCalls = (purpose: BrokerCallsOptions['purpose']) => BrokerCalls | undefined;
+
+export function brokerCallsFactory(
+  { clock, connect, softwareVersion = 'unknown' }: ShardEnvironment,
+  route: Pick<BrokerCallsOptions, 'nodeId' | 'authentication' | 'listener' | 'cluster'>,
+): OpenBrokerCalls {
+  return (purpose) => connect && new BrokerCalls({ ...route, purpose, softwareVersion, clock, connect });
+}
 
 /** Sends this shard's requests to other brokers, over one connection per broker. */
 export class BrokerCalls {
@@ -91,7 +105,7 @@ export class BrokerCalls {
     const client = new RpcClient({
       connect: (events, connected) => connect(host, port, events, connected),
       clock,
-      clientId: `broker-${nodeId}-${this.options.purpose ?? 'txn'}`,
+      clientId: `broker-${nodeId}-${this.options.purpose}`,
       maxResponseBytes: Math.min(responseBytes, limits.oversizeBytes),
       authentication,
       host,

@@ -8,7 +8,7 @@ import type { AlterScrubRequest } from '../protocol/scrub-report.ts';
 import { type AskShard, LocalLogs, type LogName } from '../scrub/local-logs.ts';
 import { type ReplicaScrubRequest, ReplicaScrubs } from '../scrub/replica-scrubs.ts';
 import { Scrubber } from '../scrub/scrubber.ts';
-import { BrokerCalls } from './broker-calls.ts';
+import type { BrokerCalls } from './broker-calls.ts';
 import type { CoordinatorParts } from './coordinator-wiring.ts';
 import type { ShardRequests } from './partitions/cross-shard-requests.ts';
 
@@ -42,17 +42,14 @@ export class ShardScrubbing {
   private readonly calls: BrokerCalls | undefined;
   private readonly fatal: (error: unknown) => void;
 
-  constructor({ shard, start, environment, metrics, cluster }: CoordinatorParts) {
-    const { clock, checksum, connect, fatal, softwareVersion = 'unknown' } = environment;
+  constructor({ shard, start, environment, metrics }: CoordinatorParts) {
+    const { clock, checksum, fatal } = environment;
     const { replicas, slices, config, requests } = shard;
     const disks = environment.directories.map(({ disk }) => disk);
     const verify: VerifySegment =
       environment.verifySegment ??
       ((request) => verifyOnDisk(disks.find(({ root }) => root === request.segment.root)!, checksum, request));
-    const route = { authentication: shard.replication.authentication, listener: config.fixed.interBrokerListenerName };
-    const calls =
-      connect &&
-      new BrokerCalls({ ...route, nodeId: start.nodeId, purpose: 'repair', softwareVersion, clock, connect, cluster });
+    const calls = shard.openBrokerCalls('repair');
     this.calls = calls;
     this.replicas = new ReplicaScrubs({
       replicas,

@@ -22,6 +22,7 @@ import type { LinkDescription, Mesh } from '../threads/mesh.ts';
 import { activity, Pulse } from '../threads/pulse.ts';
 import { Turn } from '../threads/turn.ts';
 import { Waiters } from '../threads/waiters.ts';
+import { brokerCallsFactory, type OpenBrokerCalls } from './broker-calls.ts';
 import { Forwarder } from './controller/forwarder.ts';
 import { type CoordinatorParts, createGroups, createShareState, createTransactions } from './coordinator-wiring.ts';
 import { DelayedFetches } from './fetch/delayed-fetches.ts';
@@ -64,6 +65,7 @@ import type { ShardTransactions } from './transactions/shard-transactions.ts';
 export class Shard {
   readonly replicas: ShardReplicas;
   readonly replication: ShardReplication;
+  readonly openBrokerCalls: OpenBrokerCalls;
   readonly config: ShardConfig;
   private readonly start: ShardStart;
   private readonly environment: ShardEnvironment;
@@ -126,6 +128,7 @@ export class Shard {
     const requestTurn = (): void => this.turn.request();
     this.checkpoints = { all: this.checkpointRequests('all'), 'log-starts': this.checkpointRequests('log-starts') };
     this.replication = this.createReplication();
+    this.openBrokerCalls = this.createBrokerCallsFactory();
     this.logMemory = new LogMemory(start, environment, this.config, this.metrics);
     this.replicas = this.createReplicas();
     const { clock, logger, defer, stepsPerSlice } = environment;
@@ -166,7 +169,7 @@ export class Shard {
     this.requests = new ShardRequests(this.links, self, requestHandler(this, this.produceRouter, environment.sharedMs));
     // The controller has a single thread, so it only takes requests that fit a chunk.
     this.forwarder = new Forwarder(this.links.get(start.shards)!, this.mesh.arena.description.largestBytes);
-    this.monitoring = new ShardMonitor(this, start, environment, () => this.cluster);
+    this.monitoring = new ShardMonitor(this, start, environment);
     this.shares = this.createShares();
     this.scrubbing = new ShardScrubbing(this.coordinatorParts());
     this.handoffs = this.createHandoffs();
@@ -339,6 +342,15 @@ export class Shard {
     return new ShardReplication({ start, environment, config, metrics, cluster, forwarder, shard: this });
   }
 
+  private createBrokerCallsFactory(): OpenBrokerCalls {
+    return brokerCallsFactory(this.environment, {
+      nodeId: this.start.nodeId,
+      authentication: this.replication.authentication,
+      listener: this.config.fixed.interBrokerListenerName,
+      cluster: () => this.cluster,
+    });
+  }
+
   private createReplicas(): ShardReplicas {
     const { start, environment, metadata, config, metrics, replication, checkpoints } = this;
     return shardReplicas({
@@ -381,8 +393,8 @@ export class Shard {
   private createShares(): ShardShares {
     const { start, environment, config, resourceConfigs, replicas, metrics, requests, produce, forwarder } = this;
     const parts = { start, environment, config, resourceConfigs, replicas, metrics, requests, produce, forwarder };
-    const { authentication } = this.replication;
-    return new ShardShares({ ...parts, states: this.shareState.client, authentication, cluster: () => this.cluster });
+    const { openBrokerCalls } = this;
+    return new ShardShares({ ...parts, states: this.shareState.client, openBrokerCalls, cluster: () => this.cluster });
   }
 
   private createHandoffs(): ShardHandoffs {

@@ -6,15 +6,13 @@ import type { MonitoringServices } from '../../broker/monitoring-services.ts';
 import { TrafficCounts } from '../../broker/traffic-counts.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';
-import type { ClusterView } from '../../metadata/delta.ts';
 import { scalarCell } from '../../metrics/cell-layout.ts';
 import { mergeGroups, totalsOf } from '../../metrics/lag.ts';
 import type { BrokerLoad, DelayedRecords, GroupTotals, ShardLoad } from '../../protocol/load-report.ts';
 import type { TierStatusResponse } from '../../protocol/tier-report.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { RpcAuthentication } from '../../rpc/rpc-authentication.ts';
-import { BrokerCalls } from '../broker-calls.ts';
+import type { BrokerCalls, OpenBrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import type { MonitoringRequest, ShardResponse } from '../partitions/shard-requests.ts';
@@ -32,7 +30,7 @@ import { askLeader } from './remote-unread.ts';
 export interface MonitoredShard {
   readonly config: ShardConfig;
   readonly replicas: ShardReplicas;
-  readonly replication: { readonly authentication: RpcAuthentication };
+  readonly openBrokerCalls: OpenBrokerCalls;
   readonly groups: GroupMachines;
   readonly shareState: ShardShareState;
   readonly resourceConfigs: ResourceConfigTable;
@@ -68,16 +66,12 @@ export class ShardMonitor implements MonitoringServices {
   private baseline: LoadBaseline | undefined;
   private countingTimer: Timer | undefined;
 
-  constructor(shard: MonitoredShard, start: ShardStart, environment: ShardEnvironment, cluster: () => ClusterView) {
+  constructor(shard: MonitoredShard, start: ShardStart, environment: ShardEnvironment) {
     this.shard = shard;
     this.start = start;
     this.environment = environment;
-    const { clock, connect, softwareVersion = 'unknown' } = environment;
-    const listener = shard.config.fixed.interBrokerListenerName;
-    const { authentication } = shard.replication;
-    const peers = { nodeId: start.nodeId, purpose: 'lag', softwareVersion, clock, authentication, listener, cluster };
-    this.calls = connect && new BrokerCalls({ ...peers, connect });
-    this.build = { version: softwareVersion, commit: environment.softwareCommit ?? '' };
+    this.calls = shard.openBrokerCalls('lag');
+    this.build = { version: environment.softwareVersion ?? 'unknown', commit: environment.softwareCommit ?? '' };
     this.lag = this.createLagFinder();
     this.telemetry = this.createTelemetry();
   }

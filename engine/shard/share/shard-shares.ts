@@ -18,8 +18,7 @@ import {
 } from '../../protocol/share-calls.ts';
 import type { ShareStateClient } from '../../protocol/share-state.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
-import type { RpcAuthentication } from '../../rpc/rpc-authentication.ts';
-import { BrokerCalls } from '../broker-calls.ts';
+import type { BrokerCalls, OpenBrokerCalls } from '../broker-calls.ts';
 import type { Forwarder } from '../controller/forwarder.ts';
 import { createInternalTopic } from '../controller/topic-creation.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
@@ -41,7 +40,7 @@ export interface ShardSharesOptions extends SettingsSources {
   readonly requests: ShardRequests;
   readonly produce: ProducePort;
   readonly forwarder: Forwarder;
-  readonly authentication: RpcAuthentication;
+  readonly openBrokerCalls: OpenBrokerCalls;
 }
 
 /** A member's watches expire after this long without a fetch, before its share partitions would recheck their state. */
@@ -74,7 +73,7 @@ export class ShardShares {
     this.replicas = replicas;
     this.clock = clock;
     this.reporter = new ShareReporter(options.config.number('millrace.metrics.lag.offsets.max'));
-    this.calls = brokerCalls(options);
+    this.calls = options.openBrokerCalls('txn');
     this.deadLetters = deadLetterWriter(options, this.calls);
     this.host = {
       clock,
@@ -247,21 +246,6 @@ export class ShardShares {
       else act(share, item, done);
     });
   }
-}
-
-function brokerCalls({
-  start,
-  environment,
-  config,
-  authentication,
-  cluster,
-}: ShardSharesOptions): BrokerCalls | undefined {
-  const { clock, connect, softwareVersion = 'unknown' } = environment;
-  const listener = config.fixed.interBrokerListenerName;
-  return (
-    connect &&
-    new BrokerCalls({ nodeId: start.nodeId, softwareVersion, clock, connect, authentication, listener, cluster })
-  );
 }
 
 function deadLetterWriter(options: ShardSharesOptions, calls: BrokerCalls | undefined): DeadLetterWriter {

@@ -2,8 +2,7 @@ import type { ThreadIndex } from '../../base/brands.ts';
 import type { MarkerRequest, TransactionRequest } from '../../broker/transaction-requests.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
-import type { RpcAuthentication } from '../../rpc/rpc-authentication.ts';
-import { BrokerCalls } from '../broker-calls.ts';
+import type { BrokerCalls, OpenBrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import type { ShardResponse } from '../partitions/shard-requests.ts';
@@ -20,9 +19,7 @@ export interface ShardTransactionsOptions {
   readonly start: ShardStart;
   readonly environment: ShardEnvironment;
   readonly metadata: SharedMetadata;
-  /** The inter-broker listener. */
-  readonly listener: string;
-  readonly authentication: RpcAuthentication;
+  readonly openBrokerCalls: OpenBrokerCalls;
   readonly groups: GroupMachines;
   readonly requests: () => ShardRequests;
   cluster(): ClusterView;
@@ -38,13 +35,10 @@ export class ShardTransactions {
   private readonly hanging: HangingTransactions;
 
   constructor(options: ShardTransactionsOptions) {
-    const { machines, start, environment, metadata, listener, authentication, groups, requests, cluster } = options;
-    const { clock, defer, checksum, connect, sharedMs, softwareVersion = 'unknown' } = environment;
+    const { machines, start, environment, metadata, openBrokerCalls, groups, requests, cluster } = options;
+    const { clock, defer, checksum, sharedMs } = environment;
     const { nodeId } = start;
-    this.calls =
-      connect === undefined
-        ? undefined
-        : new BrokerCalls({ nodeId, softwareVersion, clock, connect, authentication, listener, cluster });
+    this.calls = openBrokerCalls('txn');
     const ask = (
       owner: ThreadIndex,
       request: MarkerRequest,

@@ -3,10 +3,9 @@ import { coordinatorTopics, warnTopicCreationFailed } from '../../../broker/coor
 import type { ClusterView } from '../../../metadata/delta.ts';
 import type { Metrics } from '../../../metrics/metrics.ts';
 import { type StateResult, type StateStep, shareStateTopic } from '../../../protocol/share-state.ts';
-import type { RpcAuthentication } from '../../../rpc/rpc-authentication.ts';
 import { type Prune, ShareStateMachine } from '../../../share/coordinator/machine.ts';
 import { decodeStateRecord, encodeStateRecord, type StateRecord } from '../../../share/coordinator/records.ts';
-import { BrokerCalls } from '../../broker-calls.ts';
+import type { BrokerCalls, OpenBrokerCalls } from '../../broker-calls.ts';
 import type { Forwarder } from '../../controller/forwarder.ts';
 import { createInternalTopic } from '../../controller/topic-creation.ts';
 import type { ShardRequests } from '../../partitions/cross-shard-requests.ts';
@@ -21,7 +20,7 @@ export interface ShardShareStateOptions {
   readonly start: ShardStart;
   readonly environment: ShardEnvironment;
   readonly metrics: Metrics;
-  readonly authentication: RpcAuthentication;
+  readonly openBrokerCalls: OpenBrokerCalls;
   requests(): ShardRequests;
   forwarder(): Forwarder;
   cluster(): ClusterView;
@@ -42,12 +41,10 @@ export class ShardShareState {
 
   constructor(options: ShardShareStateOptions) {
     this.options = options;
-    const { machines, start, environment, authentication, requests, cluster } = options;
-    const { clock, defer, connect, softwareVersion = 'unknown' } = environment;
+    const { machines, start, environment, openBrokerCalls, requests } = options;
+    const { clock, defer } = environment;
     const { nodeId } = start;
-    const listener = machines.config.fixed.interBrokerListenerName;
-    const calls =
-      connect && new BrokerCalls({ nodeId, softwareVersion, clock, connect, authentication, listener, cluster });
+    const calls = openBrokerCalls('txn');
     this.calls = calls;
     this.machines = this.createMachines();
     const local = new LocalCoordinators({

@@ -1,33 +1,12 @@
 import { arenaClass } from '../ring/arena.ts';
 import type { Mesh } from '../threads/mesh.ts';
-import type { CleanerGauge, GaugeName, GroupGauge } from './cell-layout.ts';
+import type { GaugeName } from './cell-layout.ts';
 import type { Metrics } from './metrics.ts';
 
-type OwnGauges = Pick<
-  Record<GaugeName, number>,
-  | 'openPartitions'
-  | 'requestsInFlight'
-  | 'waiting'
-  | 'fetchCalls'
-  | 'fetchSessions'
-  | 'shareSessions'
-  | 'shareSessionPartitions'
-  | 'shareFetches'
-  | 'heapBytes'
-  | 'replicaMaxLag'
-  | 'delayedRecords'
-  | 'retryDeadLetters'
-  | 'indexBytes'
-  | 'producerEntries'
-  | 'producerBytes'
-  | 'schemaTopicRefused'
-  | 'unrepairedRanges'
-  | GroupGauge
-  | CleanerGauge
->;
+type ReadGauges = () => Partial<Record<GaugeName, number>>;
 
 /** Records a shard's current resource usage. It runs on the shard's heartbeat, outside the request path. */
-export function recordShardGauges(metrics: Metrics, mesh: Mesh, own: OwnGauges): void {
+export function recordShardGauges(metrics: Metrics, mesh: Mesh, parts: readonly ReadGauges[]): void {
   const { slabs, freeSlabs, liveChunks, usedBytesByClass } = mesh.arena.stats();
   metrics.set('ingressBytes', usedBytesByClass[arenaClass.ingress]!);
   metrics.set('fetchBytes', usedBytesByClass[arenaClass.fetch]! + usedBytesByClass[arenaClass.lists]!);
@@ -44,5 +23,7 @@ export function recordShardGauges(metrics: Metrics, mesh: Mesh, own: OwnGauges):
   }
   metrics.set('creditsOutstanding', outstanding);
   metrics.set('fullestRing', fullest);
-  for (const [name, value] of Object.entries(own)) metrics.set(name as GaugeName, value);
+  for (const read of parts) {
+    for (const [name, value] of Object.entries(read())) metrics.set(name as GaugeName, value);
+  }
 }

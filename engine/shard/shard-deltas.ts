@@ -4,32 +4,24 @@ import type { ProducerIds } from '../broker/producer-ids.ts';
 import type { ShardDelta } from '../metadata/delta.ts';
 import type { ShardReplicas } from '../replica/shard-replicas.ts';
 import type { CredentialTable } from '../security/sasl/credential-table.ts';
-import type { GroupMachines } from './groups/group-machines.ts';
 import type { ShardTopics } from './groups/shard-topics.ts';
-import type { LogCleaner } from './partitions/log-cleaner.ts';
-import type { PartitionMaintenance } from './partitions/partition-maintenance.ts';
 import type { ShardReplication } from './partitions/shard-replication.ts';
 import type { ResourceConfigTable } from './resource-configs.ts';
 import type { ShardAccess } from './shard-access.ts';
 import type { ShardConfig } from './shard-config.ts';
-import type { ShardShareState } from './share/state/shard-share-state.ts';
-import type { ShardTransactions } from './transactions/shard-transactions.ts';
+import type { ShardHandlers } from './shard-part.ts';
 
 /** The parts of a shard that follow the committed image. */
 export interface DeltaTargets {
   readonly config: ShardConfig;
   readonly replicas: ShardReplicas;
   readonly replication: ShardReplication;
-  readonly maintenance: PartitionMaintenance;
-  readonly cleaner: LogCleaner;
-  readonly groups: GroupMachines;
   readonly groupTopics: ShardTopics;
-  readonly transactions: ShardTransactions;
-  readonly shareState: ShardShareState;
   readonly resourceConfigs: ResourceConfigTable;
   readonly credentials: CredentialTable;
   readonly access: ShardAccess;
   readonly producerIds: ProducerIds | undefined;
+  readonly handlers: ShardHandlers;
   /** Called when the delta starts to be applied, to take over its cluster view. */
   begin(delta: ShardDelta): void;
 }
@@ -103,29 +95,24 @@ function* applyDelta(parts: DeltaTargets, delta: ShardDelta): Generator<void> {
   // A check that ran between the slices may have cached a result from a log's old config.
   if (delta.brokerConfigs !== null || changed.size > 0) configChanged(parts);
   yield* applyRows(parts, delta);
+  for (const applied of parts.handlers.applied) applied(delta);
 }
 
-function configChanged({ maintenance, cleaner }: DeltaTargets): void {
-  maintenance.configChanged();
-  cleaner.configChanged();
+function configChanged({ handlers }: DeltaTargets): void {
+  for (const changed of handlers.configChanged) changed();
 }
 
-function* applyRows({ replicas, groups, groupTopics, transactions, shareState }: DeltaTargets, delta: ShardDelta) {
+function* applyRows({ replicas, groupTopics, handlers }: DeltaTargets, delta: ShardDelta) {
   groupTopics.changed(delta.imageOffset, delta.hasNewTopics);
-  const { machines } = transactions;
   for (const removed of delta.remove) {
-    groups.drop(removed.row);
-    machines.drop(removed.row);
-    shareState.machines.drop(removed.row);
+    for (const drop of handlers.drop) drop(removed.row);
     replicas.remove(removed);
     yield;
   }
   for (const row of delta.lead) {
     replicas.update(row);
     // A state machine of an earlier leader epoch must not write in this one, so it is unloaded before the next event.
-    groups.lead(row);
-    machines.lead(row);
-    shareState.machines.lead(row);
+    for (const lead of handlers.lead) lead(row);
     yield;
   }
   for (const row of delta.altered) {
@@ -133,13 +120,11 @@ function* applyRows({ replicas, groups, groupTopics, transactions, shareState }:
     yield;
   }
   for (const row of delta.follow) {
-    groups.drop(row);
-    machines.drop(row);
-    shareState.machines.drop(row);
+    for (const drop of handlers.drop) drop(row);
     replicas.update(row);
     yield;
   }
-  transactions.leadersChanged();
-  if (delta.removedTopics.length > 0) groups.topicsDeleted(delta.removedTopics);
-  if (delta.removedTopics.length > 0) shareState.machines.topicsDeleted(delta.removedTopics);
+  for (const leadersChanged of handlers.leadersChanged) leadersChanged();
+  if (delta.removedTopics.length === 0) return;
+  for (const topicsDeleted of handlers.topicsDeleted) topicsDeleted(delta.removedTopics);
 }

@@ -28,7 +28,7 @@ import { type CoordinatorParts, createGroups, createShareState, createTransactio
 import { DelayedFetches } from './fetch/delayed-fetches.ts';
 import { FetchRouter } from './fetch/fetch-router.ts';
 import { ShardFetchMemory } from './fetch/shard-fetch-memory.ts';
-import { countGroups, type GroupMachines } from './groups/group-machines.ts';
+import type { GroupMachines } from './groups/group-machines.ts';
 import { ShardTopics } from './groups/shard-topics.ts';
 import { RoutedProduce } from './handoff/routed-produce.ts';
 import { ShardHandoffs } from './handoff/shard-handoffs.ts';
@@ -53,6 +53,8 @@ import { shardConnections } from './shard-connections.ts';
 import { ShardDeltas } from './shard-deltas.ts';
 import { HeapBudget, ShardIngress } from './shard-ingress.ts';
 import { shardMesh } from './shard-mesh.ts';
+import { handlersOf, type ShardHandlers } from './shard-part.ts';
+import { shardParts } from './shard-parts.ts';
 import { ShardScrubbing } from './shard-scrubbing.ts';
 import { shardServices } from './shard-services.ts';
 import type { ShardEnvironment, ShardStart } from './shard-start.ts';
@@ -75,18 +77,18 @@ export class Shard {
   private readonly turn: Turn;
   readonly metrics: Metrics;
   private readonly pulse: Pulse;
-  private readonly shortage: MemoryShortage;
-  private readonly heapBudget: HeapBudget;
-  private readonly waiters: Waiters;
+  readonly shortage: MemoryShortage;
+  readonly heapBudget: HeapBudget;
+  readonly waiters: Waiters;
   readonly connections: Connections;
   private readonly produceRouter: ProduceRouter;
   private readonly produce: RoutedProduce;
   readonly handoffs: ShardHandoffs;
-  private readonly fetch: DelayedFetches;
+  readonly fetch: DelayedFetches;
   readonly maintenance: PartitionMaintenance;
   readonly cleaner: LogCleaner;
   readonly scrubbing: ShardScrubbing;
-  private readonly logMemory: LogMemory;
+  readonly logMemory: LogMemory;
   readonly groups: GroupMachines;
   readonly groupTopics: ShardTopics;
   readonly transactions: ShardTransactions;
@@ -105,7 +107,9 @@ export class Shard {
   private readonly deltas: ShardDeltas;
   private cluster: ClusterView;
   private dirty: { submit(): void }[] = [];
-  private readonly fetchSessions: FetchSessionCache;
+  readonly fetchSessions: FetchSessionCache;
+  /** What the parts do at each event. See `shardParts`. */
+  readonly handlers: ShardHandlers;
   private readonly loopMeter = new LoopMeter();
 
   constructor(start: ShardStart, environment: ShardEnvironment) {
@@ -174,6 +178,7 @@ export class Shard {
     this.scrubbing = new ShardScrubbing(this.coordinatorParts());
     this.handoffs = this.createHandoffs();
     this.connections = this.createConnections(ingress, requestTurn);
+    this.handlers = handlersOf(shardParts(this, clock));
     this.turn = this.createTurn(requestTurn);
     this.turn.request();
   }
@@ -209,23 +214,7 @@ export class Shard {
   /** Signals that the shard is alive, whether or not it has work; call it every `limits.pulseIntervalMs`. */
   beat(): void {
     this.pulse.beat();
-    const { replicas, connections, waiters, heapBudget } = this;
-    recordShardGauges(this.metrics, this.mesh, {
-      openPartitions: replicas.liveCount,
-      requestsInFlight: connections.requestsInFlight,
-      waiting: waiters.size,
-      fetchCalls: this.fetch.counts().calls,
-      fetchSessions: this.fetchSessions.size,
-      heapBytes: heapBudget.ownBytes,
-      replicaMaxLag: this.replication.fetchers?.maxLag() ?? 0,
-      schemaTopicRefused: Number(this.config.isSchemaTopicRefused),
-      unrepairedRanges: this.scrubbing.scrubber?.unresolvedCount ?? 0,
-      ...countGroups(this.groups),
-      ...this.cleaner.gauges(),
-      ...this.maintenance.gauges,
-      ...this.logMemory.gauges,
-      ...this.shares.gauges(),
-    });
+    recordShardGauges(this.metrics, this.mesh, this.handlers.gauges);
     const loop = this.environment.loopTimes?.();
     if (loop !== undefined) this.loopMeter.update(loop, this.metrics, this.pulse);
   }
@@ -243,38 +232,21 @@ export class Shard {
 
   /** Runs periodic work; called about once a second. */
   tick(): void {
-    this.shortage.look();
-    this.connections.tick();
-    const unusedMs = Math.min(this.replicas.idleMs, limits.unusedWatchMs);
-    this.fetchSessions.suspendUnused(this.environment.clock.monotonicMs() - unusedMs);
-    this.maintenance.tick();
-    this.cleaner.tick();
-    this.scrubbing.scrubber?.tick();
-    this.logMemory.tick(this.replicas, this.slices);
-    this.replication.tick(this.replicas, this.slices);
-    this.replicas.moves.tick();
-    this.transactions.tick();
-    this.shares.tick();
+    for (const tick of this.handlers.tick) tick();
     this.turn.request();
   }
 
   /** Rechecks time-based work after the wall clock has jumped ahead. */
   clockAdvanced(): void {
     for (const partition of this.replicas.live()) partition.delays?.logChanged();
-    this.maintenance.checkRetentionSoon();
-    this.cleaner.checkSoon();
+    for (const clockAdvanced of this.handlers.clockAdvanced) clockAdvanced();
     this.tick();
   }
 
   /** The logs of this shard were found: those that were not closed properly are recovered in the background. */
   recover(directoryIds: readonly (DirectoryId | undefined)[] = []): void {
     this.slices.run(this.replicas.start(directoryIds), () => {
-      this.slices.run(this.maintenance.recover());
-      this.tier?.start();
-      this.scrubbing.scrubber?.start();
-      this.groups.logsFound();
-      this.transactions.machines.logsFound();
-      this.shareState.machines.logsFound();
+      for (const logsFound of this.handlers.logsFound) logsFound();
     });
   }
 
@@ -283,16 +255,7 @@ export class Shard {
    * logs were closed properly.
    */
   close(done: (failedDirectories: ReadonlySet<number>) => void): void {
-    this.connections.closeAll();
-    this.cleaner.close();
-    this.scrubbing.close();
-    this.tier?.close();
-    this.groups.close();
-    this.transactions.close();
-    this.shares.close();
-    this.shareState.close();
-    this.monitoring.close();
-    this.replication.fetchers?.close();
+    for (const close of this.handlers.close) close();
     const unrecovered = [...this.maintenance.unrecoveredDirectories];
     this.slices.run(this.replicas.close((failed) => done(new Set([...failed, ...unrecovered]))));
   }
@@ -467,7 +430,6 @@ export class Shard {
   /** Applies the changes of a published image, after those of earlier ones. `applied` may be called at once. */
   apply(delta: ShardDelta, applied: () => void = () => {}): void {
     this.deltas.apply(delta, () => {
-      this.tier?.applied(delta);
       this.turn.request();
       applied();
     });

@@ -44,6 +44,7 @@ export class FetchRouter {
   private readonly source: PartitionSource;
   private readonly memory: ShardFetchMemory;
   private readonly clock: Clock;
+  private readonly waiters: Waiters;
   private readonly runtime: PartitionRuntime;
   private readonly placement: ShardPlacement;
   private readonly peerFetches: PeerFetches;
@@ -64,6 +65,7 @@ export class FetchRouter {
     this.source = source;
     this.memory = memory;
     this.clock = clock;
+    this.waiters = waiters;
     this.fileRegions = new SharedFileRegions(mesh);
     this.peerFetches = new PeerFetches(mesh, source, memory, clock, waiters, this.fileRegions);
     mesh.handle(kind.fetchDone, (link, words, position) => this.complete(link, words, position));
@@ -152,8 +154,8 @@ export class FetchRouter {
       return;
     }
     if (!link.canSendFetch) {
-      // No credit is available, so retry in a later turn.
-      this.clock.schedule(1, () => this.send(part, link, step));
+      // A credit returns with a completion, which causes a turn.
+      this.waiters.add(() => this.send(part, link, step));
       return;
     }
     const { call, subscription } = part.round.fetch;

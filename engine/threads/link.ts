@@ -44,7 +44,8 @@ export interface Cancelable {
   cancel(): void;
 }
 
-type Handler = (request: never, reply: LinkReply<unknown>) => (() => void) | undefined;
+/** The response comes first here, so that a handler that cannot fail needs no adapter for each request. */
+type Handler = (request: never, reply: (response: unknown, error?: Error | null) => void) => (() => void) | undefined;
 
 /** Further requests fail immediately, because the other thread must be stuck or dead. */
 const defaultMaxPending = 10_000;
@@ -114,7 +115,9 @@ export class Link {
     service: Service<Request, Response>,
     respond: (request: Request, reply: LinkReply<Response>) => void,
   ): void {
-    this.serveCancelable(service, (request, reply) => void respond(request, reply));
+    this.handlers.set(service.name, (request, reply) => {
+      respond(request, (error, response) => reply(response, error));
+    });
   }
 
   /** Like `serve`, for an async handler. */
@@ -122,10 +125,10 @@ export class Link {
     this.serve(service, (request, reply) => respond(request).then((value) => reply(null, value), reply));
   }
 
-  /** Like `serve`. The function that `respond` returns is called if the caller cancels, times out or dies. */
+  /** For a handler that cannot fail. The function that it returns is called if the caller cancels, times out or dies. */
   serveCancelable<Request, Response>(
     service: Service<Request, Response>,
-    respond: (request: Request, reply: LinkReply<Response>) => (() => void) | undefined,
+    respond: (request: Request, reply: (response: Response) => void) => (() => void) | undefined,
   ): void {
     this.handlers.set(service.name, respond);
   }
@@ -252,7 +255,7 @@ export class Link {
   private respond(id: number, service: string, request: unknown): void {
     const { peerEpoch } = this;
     let hasReplied = false;
-    const reply: LinkReply<unknown> = (error, response) => {
+    const reply = (response: unknown, error: Error | null = null): void => {
       hasReplied = true;
       if (peerEpoch !== this.peerEpoch) return;
       this.serving.delete(id);
@@ -263,7 +266,7 @@ export class Link {
       }
     };
     const handler = this.handlers.get(service);
-    if (handler === undefined) reply(new Error(`no handler for ${service}`));
+    if (handler === undefined) reply(undefined, new Error(`no handler for ${service}`));
     const cancel = handler?.(request as never, reply);
     if (cancel !== undefined && !hasReplied) this.serving.set(id, cancel);
   }

@@ -21,9 +21,7 @@ export class ShardRequests {
     this.links = links;
     this.self = self;
     this.responder = responder;
-    for (const link of links.values()) {
-      link.serveCancelable(shardService, (request, reply) => responder(request, (response) => reply(null, response)));
-    }
+    for (const link of links.values()) link.serveCancelable(shardService, responder);
   }
 
   /** `onResponse` gets undefined for any `LinkError`. Each API has its own error code for that. */
@@ -34,8 +32,11 @@ export class ShardRequests {
   ): Cancelable {
     // One service carries all kinds of requests, so both ends rely on `ShardResponse`.
     const responded = onResponse as (response: unknown) => void;
-    if (shard === this.self) return this.askLocally(request, responded);
-    return this.links.get(shard)!.ask(shardService, request, (_error, response) => responded(response));
+    return shard === this.self ? this.askLocally(request, responded) : this.askPeer(shard, request, responded);
+  }
+
+  private askPeer(shard: ThreadIndex, request: ShardRequest, onResponse: (response: unknown) => void): Cancelable {
+    return this.links.get(shard)!.ask(shardService, request, (_error, response) => onResponse(response));
   }
 
   private askLocally(request: ShardRequest, onResponse: (response: unknown) => void): Cancelable {

@@ -83,7 +83,7 @@ class History {
     const thread: Thread = { link, inbox: [], serving: new Map(), isDead: false };
     link.serveCancelable(services[0], (request, reply) => {
       this.calls[request].servedCount += 1;
-      thread.serving.set(request, () => thread.serving.delete(request) && reply(null, request));
+      thread.serving.set(request, () => thread.serving.delete(request) && reply(request));
       return () => thread.serving.delete(request);
     });
     this.threads[side] = thread;

@@ -8,9 +8,10 @@ const double: Service<number, number> = { name: 'double' };
 const timed: Service<number, number> = { ...double, timeoutMs: 100 };
 const retried: Service<number, number> = { ...timed, isRetried: true };
 
-type Respond = (number: number, reply: LinkReply<number>) => (() => void) | undefined;
+type Reply = (response: number) => void;
+type Respond = (number: number, reply: Reply) => (() => void) | undefined;
 
-const doubles: Respond = (number, reply) => void reply(null, 2 * number);
+const doubles: Respond = (number, reply) => void reply(2 * number);
 const hangs: Respond = () => undefined;
 
 /** A channel on which each end may be replaced by one that has restarted. */
@@ -78,7 +79,7 @@ test('a request to a thread that dies fails when the thread has restarted, or wh
 
 test('a restarted thread does not get a response meant for its predecessor', async () => {
   const replies: (() => void)[] = [];
-  const { channel, caller } = connected((number, reply) => void replies.push(() => reply(null, 2 * number)));
+  const { channel, caller } = connected((number, reply) => void replies.push(() => reply(2 * number)));
   caller.ask(double, 1, () => assert.fail('a dead thread got a response'));
   channel.deliver();
   const second = channel.start(0);
@@ -95,7 +96,7 @@ test('a request to a thread that hangs times out and is canceled there, and its 
   const events: string[] = [];
   let replyLate = (): void => {};
   const { channel, caller } = connected((_, reply) => {
-    replyLate = () => reply(null, 2);
+    replyLate = () => reply(2);
     return () => events.push('canceled');
   });
   const { all, done } = outcomes();
@@ -128,7 +129,7 @@ test('a retried request waits for the other thread and for its successor, but on
 
 test('a canceled request is canceled once at the other end, unless it has completed there', () => {
   const cancelled: number[] = [];
-  const replies: LinkReply<number>[] = [];
+  const replies: Reply[] = [];
   const { channel, caller } = connected((number, reply) => {
     replies.push(reply);
     return () => cancelled.push(number);
@@ -138,7 +139,7 @@ test('a canceled request is canceled once at the other end, unless it has comple
   channel.deliver();
   for (const call of [calls[0], calls[1], calls[1]]) call.cancel();
   assert.equal(channel.queue.length, 2);
-  replies[0](null, 0);
+  replies[0](0);
   channel.deliver();
   assert.deepEqual([all, cancelled], [[], [1]]);
   channel.start(0);
@@ -147,10 +148,8 @@ test('a canceled request is canceled once at the other end, unless it has comple
 });
 
 test("a handler's failure reaches the caller as a LinkError with its message", async () => {
-  const { channel, caller } = connected((number, reply) => {
-    reply(number === 0 ? new Error('the disk is full') : new MovedError(number));
-    return undefined;
-  });
+  const { channel, caller, server } = connected(hangs);
+  server.serve(double, (number, reply) => reply(number === 0 ? new Error('the disk is full') : new MovedError(number)));
   const results = Promise.allSettled([caller.call(double, 0), caller.call(double, 3), caller.call({ name: 'x' }, 0)]);
   channel.deliver();
   assert.deepEqual(

@@ -1,13 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { longTest } from '../support/nodes/run-length.ts';
 import { assertSeedsPass } from './assert-seeds-pass.ts';
-import { describeFailure, range, runSeeds } from './run-seeds.ts';
+import { describeFailure, range, runSeeds, withGroups } from './run-seeds.ts';
 
 /** These reach rare paths that the first hundred seeds miss. */
 const rareSeeds = [127];
 
 test('acknowledged records always stay readable: seeds 1 to 100', (t) =>
   assertSeedsPass(t, [...range(1, 100), ...rareSeeds], { withData: true }));
+
+longTest('acknowledged records always stay readable: seeds 101 to 200', (t) =>
+  assertSeedsPass(t, range(101, 200), { withData: true }),
+);
+
+longTest('group and record invariants hold: seeds with groups from 201 to 360', (t) =>
+  assertSeedsPass(t, withGroups(range(201, 360)), { withData: true }),
+);
 
 const foundFaults = [
   [737_686, 'static members whose ids were lost with their coordinator are not fenced'],

@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { longTest } from '../support/nodes/run-length.ts';
 import { assertSeedsPass } from './assert-seeds-pass.ts';
 import { describeFailure, range, runSeeds } from './run-seeds.ts';
 
 test('transactions are atomic, read exactly once and always complete under faults: seeds 301 to 2000', (t) =>
   assertSeedsPass(t, range(301, 2_000), { withTransactions: true }));
 
-test('transaction invariants hold on complete brokers: seeds 11 to 40', (t) =>
-  assertSeedsPass(t, range(11, 40), { withData: true, withTransactions: true }));
+longTest('transaction invariants hold in further short scenarios: seeds 2001 to 10000', (t) =>
+  assertSeedsPass(t, range(2_001, 10_000), { withTransactions: true }),
+);
+
+longTest('transaction invariants hold on complete brokers: seeds 11 to 400', (t) =>
+  assertSeedsPass(t, range(11, 400), { withData: true, withTransactions: true }),
+);
 
 test('a transaction completes in all its partitions even if the next coordinator lacks a record', async () => {
   const { failures } = await runSeeds([5_887], () => {}, { withTransactions: true });

@@ -156,7 +156,7 @@ async function runWithRestart(seed: number, notes: string[]): Promise<void> {
 
 /** Seeds 44 and 98 corrupt partition.metadata; 77 and 118 corrupt transactions that only one replica has compacted. */
 const only = process.env.MILLRACE_SEED;
-const seeds = only === undefined ? byLength([...range(1, 20), 44, 77, 98, 118], [...range(1, 170)]) : [Number(only)];
+const seeds = only === undefined ? byLength([...range(1, 8), 44, 77, 98, 118], [...range(1, 170)]) : [Number(only)];
 
 test(`a scrub leaves every replica intact: ${seeds.length} seeds`, () => assertSeeds(run));
 test(`a restart with a flipped bit loses no record: ${seeds.length} seeds`, () => assertSeeds(runWithRestart));

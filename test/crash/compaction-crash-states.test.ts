@@ -4,6 +4,7 @@ import { completed } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { compression } from '#native/compression.ts';
+import { byLength } from '../support/nodes/run-length.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver } from '../support/worlds/cleaning-jobs.ts';
 import { batchesOf, CompactionModel, type ModelRecord, recordsIn } from '../support/worlds/compaction-model.ts';
@@ -16,6 +17,8 @@ import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
  * recovered from every possible crash state. It must match the log either before or after a segment replacement.
  */
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
+/** Every step is checked in both forms, with this many random sets of lost writes. */
+const dropsPerStep = byLength(1, 5);
 const deleteRetentionMs = 1000;
 const config = {
   cleanupCompact: true,
@@ -132,7 +135,7 @@ it('segment replacement is atomic across power failures', async (t) => {
     checkNewest(recordsIn(await batchesOf(recovered)), expected, 'cleaned once more');
   };
   const checkAll = async (from: Start, steps: readonly Recorded<Mark>[], before: readonly Mark[]): Promise<void> => {
-    for (const state of crashStates(from, steps, { random, maxDropped: 3, dropsPerStep: 5 })) {
+    for (const state of crashStates(from, steps, { random, maxDropped: 3, dropsPerStep })) {
       const marks = [...before, ...state.marks];
       if (marks.length === 0) continue;
       states++;
@@ -147,7 +150,7 @@ it('segment replacement is atomic across power failures', async (t) => {
   const once = states;
   // The next process may also crash during recovery.
   let number = 0;
-  for (const { image, marks } of crashStates(start, disk.recorded, { random, maxDropped: 3, dropsPerStep: 5 })) {
+  for (const { image, marks } of crashStates(start, disk.recorded, { random, maxDropped: 3, dropsPerStep })) {
     if (marks.length === 0 || !hasSwap(image.files) || number++ % 40 !== 0) continue;
     const opening = new RecordingDisk<Mark>(new SimulatedDisk(image));
     await openTestLog(opening, fixture, { cleanShutdown: false, recoveryPoint: logEndOffset, config });

@@ -10,7 +10,7 @@ import { lives } from './states/lives.ts';
 
 const seed = Number(process.env.MILLRACE_SEED ?? 1);
 
-for (const { name, life, everyNthStep = sampled.everyNthStep } of lives) {
+for (const { name, life, everyNthStep } of lives) {
   test(`recovery succeeds from every crash state: ${name}`, async (t) => {
     const { states, killed, steps } = await explore(name, life, seed, byLength({ ...sampled, everyNthStep }, sampled));
     t.diagnostic(`${states} states of ${steps} steps, ${killed} more after a kill`);

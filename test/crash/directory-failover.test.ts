@@ -13,8 +13,9 @@ import { type Millrace, type MillraceDidNotServe, startMillrace } from '../suppo
 import { getPage, scrape } from '../support/nodes/read-metrics.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
+import { bundleFaultyDiskNode } from './bundled.ts';
 
-const faultyNode = join(import.meta.dirname, '../support/nodes/faulty-disk-node.ts');
+const faultyNode = await bundleFaultyDiskNode();
 /** No heartbeat is due before the test is over. */
 const rare = { 'broker.heartbeat.interval.ms': '600000', 'broker.session.timeout.ms': '1800000' };
 const broken = 11;

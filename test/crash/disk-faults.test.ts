@@ -16,8 +16,9 @@ import { skipForWant } from '../support/nodes/skip.ts';
 import { makeReadOnly, mountSmall, resize, unmount } from '../support/nodes/small-file-system.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
+import { bundleFaultyDiskNode } from './bundled.ts';
 
-const faultyNode = join(import.meta.dirname, '../support/nodes/faulty-disk-node.ts');
+const faultyNode = await bundleFaultyDiskNode();
 /** Checkpoint files are a node's only unprompted writes, so these tests make them frequent. */
 const quick = { 'log.flush.offset.checkpoint.interval.ms': '200' };
 

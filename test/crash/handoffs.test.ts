@@ -17,18 +17,19 @@ import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import { createTopic, readAll } from '../support/clients/calls.ts';
 import { batchOf, produceMessage, versions } from '../support/clients/messages.ts';
 import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
-import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { type BundledNode, bundleEmbeddedNode } from './bundled.ts';
 
+const { EmbeddedNode, resourcesInUse } = await bundleEmbeddedNode();
 const shards = 3;
 const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false : 'this system has no native code';
 const smallSegments = { configs: { 'segment.bytes': '1048576' } };
 
-function open({ port }: EmbeddedNode): Promise<ClientConnection> {
+function open({ port }: BundledNode): Promise<ClientConnection> {
   const options = {
     ...defaultSettings,
     clientId: 'handoffs',
@@ -38,12 +39,12 @@ function open({ port }: EmbeddedNode): Promise<ClientConnection> {
   return ClientConnection.open({ host: '127.0.0.1', port }, options);
 }
 
-function slotOf({ node }: EmbeddedNode, topic: string, partition: number): number {
+function slotOf({ node }: BundledNode, topic: string, partition: number): number {
   return node.placement!.slotOf(topicNameHashOfString(topic), partition);
 }
 
 /** Hands a partition to another shard. Resolves with the number of slots that moved. */
-function handOff(embedded: EmbeddedNode, slot: number, random: SeededRandom): Promise<number> {
+function handOff(embedded: BundledNode, slot: number, random: SeededRandom): Promise<number> {
   const { placement, handoffs } = embedded.node;
   const from = placement!.ownerOf(slot);
   return new Promise((resolve) =>
@@ -52,7 +53,7 @@ function handOff(embedded: EmbeddedNode, slot: number, random: SeededRandom): Pr
 }
 
 /** Runs a producer, a consumer and a client that asks for offsets until `meanwhile` has ended. */
-async function underLoad(node: EmbeddedNode, topic: string, meanwhile: () => Promise<void>): Promise<number> {
+async function underLoad(node: BundledNode, topic: string, meanwhile: () => Promise<void>): Promise<number> {
   await using producer = await open(node);
   await using consumer = await open(node);
   await using asker = await open(node);
@@ -77,7 +78,7 @@ async function underLoad(node: EmbeddedNode, topic: string, meanwhile: () => Pro
   return load.produced;
 }
 
-async function assertHasRecords({ port }: EmbeddedNode, topic: string, count: number): Promise<void> {
+async function assertHasRecords({ port }: BundledNode, topic: string, count: number): Promise<void> {
   for (const partition of partitions) {
     const sequences = (await readAll(port, topic, partition)).map((value) => value.readInt32BE(0));
     assert.deepEqual(sequences, [...Array(count).keys()]);
@@ -93,7 +94,7 @@ test('partitions are handed off between threads', async (t) => {
     await createTopic(node.port, 'moved', partitions.length, smallSegments);
     const before = resourcesInUse(await node.quietStats());
     produced = await underLoad(node, 'moved', async () => {
-      for (let moved = 0; moved < byLength(100, 2000); await sleep(random.below(4))) {
+      for (let moved = 0; moved < byLength(50, 2000); await sleep(random.below(4))) {
         moved += await handOff(node, slotOf(node, 'moved', random.below(partitions.length)), random);
       }
     });

@@ -4,9 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createTopic, produce, readAll } from '../support/clients/calls.ts';
 import { batchOf, fetchMessage, produceMessage, versions } from '../support/clients/messages.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
-import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { until } from '../support/nodes/until.ts';
+import { type BundledNode, bundleEmbeddedNode } from './bundled.ts';
 
+const { EmbeddedNode, resourcesInUse } = await bundleEmbeddedNode();
 const apiVersions = { key: 18, version: 3 } as const;
 const incrementalAlterConfigs = { key: 44, version: 1 } as const;
 const brokerResource = 4;
@@ -230,14 +231,14 @@ test('slowly arriving requests hold memory only for the bytes received, and comp
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
 });
 
-async function untilWaiting(node: EmbeddedNode, count: number): Promise<void> {
+async function untilWaiting(node: BundledNode, count: number): Promise<void> {
   await until(async () => {
     const stats = await node.stats();
     return stats.reduce((sum, { waitingConnections }) => sum + waitingConnections, 0) === count;
   }, `${count} wait`);
 }
 
-async function connected(node: EmbeddedNode, count: number): Promise<TestConnection[]> {
+async function connected(node: BundledNode, count: number): Promise<TestConnection[]> {
   const clients = await Promise.all(Array.from({ length: count }, () => TestConnection.connect(node.port)));
   for (const client of clients) await client.call(apiVersions.key, apiVersions.version, aboutUs);
   return clients;
@@ -247,7 +248,7 @@ async function connected(node: EmbeddedNode, count: number): Promise<TestConnect
  * Whether a new connection is closed instead of served. If it is served, this waits until the node has seen it close,
  * because it would otherwise still count against the limit.
  */
-async function refused(node: EmbeddedNode): Promise<boolean> {
+async function refused(node: BundledNode): Promise<boolean> {
   const openBefore = node.node.counters().openConnections;
   const client = await TestConnection.connect(node.port);
   try {

@@ -15,8 +15,9 @@ import {
 import { runCommand } from '../support/nodes/run-command.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
+import { bundleFaultyDiskNode } from './bundled.ts';
 
-const faultyNode = join(import.meta.dirname, '../support/nodes/faulty-disk-node.ts');
+const faultyNode = await bundleFaultyDiskNode();
 
 function directoriesFor(t: TestContext, count: number): string[] {
   const home = tempDirFor(t, 'millrace-dirs-');

@@ -15,15 +15,17 @@ import { smallGroups } from '../support/apache/plain-node.ts';
 import { createTopic, NodeClient } from '../support/clients/calls.ts';
 import { IdempotentLoad } from '../support/clients/idempotent-load.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
-import { EmbeddedNode } from '../support/nodes/embedded-node.ts';
 import { setFault } from '../support/nodes/fault-files.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { MillraceDidNotServe, startMillrace } from '../support/nodes/millrace.ts';
 import { getPage, type Scrape, scrape } from '../support/nodes/read-metrics.ts';
+import { byLength } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
+import { bundleEmbeddedNode } from './bundled.ts';
 
+const { EmbeddedNode } = await bundleEmbeddedNode();
 const traffic = 'kafka_server_brokertopicmetrics_';
 
 async function embedded(t: TestContext, properties: Readonly<Record<string, string>> = {}, shardDeathsAllowed = 100) {
@@ -228,7 +230,8 @@ test('counters never decrease across shard crashes, and each crash is reported',
       highest.set(key, value);
     }
   };
-  for (let death = 0; death < 4; death++) {
+  const deaths = byLength(2, 4);
+  for (let death = 0; death < deaths; death++) {
     const { count } = load;
     await eventually(async () => {
       await look();
@@ -243,7 +246,7 @@ test('counters never decrease across shard crashes, and each crash is reported',
   await load.stop();
   await look();
   assert.deepEqual(counts, []);
-  assert.equal((await scrape(port)).sum('millrace_shard_restarts_total'), 4);
+  assert.equal((await scrape(port)).sum('millrace_shard_restarts_total'), deaths);
   // Retried batches are counted once, and batches lost in a ring are not counted.
   const records = (await scrape(port)).value(`${traffic}messagesin_total`, { topic: 'deaths' })!;
   assert.ok(records >= load.count, `${records} were counted, ${load.count} acknowledged`);

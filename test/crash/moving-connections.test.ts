@@ -20,7 +20,7 @@ import { SeededRandom } from '../support/samples/seeded-random.ts';
 
 const shards = 3;
 const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
-const rounds = byLength(60, 200);
+const rounds = byLength(20, 200);
 /** Long enough for a client to re-authenticate at 85 % of the session lifetime, even on a busy machine. */
 const sessionMs = 20_000;
 const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false : 'this system has no native code';

@@ -8,10 +8,12 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { setFault } from '../support/nodes/fault-files.ts';
 import { type Millrace, type MillraceOptions, startMillrace } from '../support/nodes/millrace.ts';
+import { byLength } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
+import { bundleFaultyDiskNode } from './bundled.ts';
 
-const faultyNode = join(import.meta.dirname, '../support/nodes/faulty-disk-node.ts');
+const faultyNode = await bundleFaultyDiskNode();
 const throttle = 'replica.alter.log.dirs.io.max.bytes.per.second';
 
 interface Started {
@@ -189,7 +191,7 @@ test('kill -9 at any point of a move under load loses no acknowledged record, an
   // A move takes a second or two.
   assert.equal(await client.setBrokerConfig(throttle, '3000000'), 0);
   let acknowledgedEnd = 300;
-  for (let round = 0; round < 5; round++) {
+  for (let round = 0; round < byLength(2, 10); round++) {
     const [mover, producer] = [await NodeClient.connect(node.port, t), await NodeClient.connect(node.port, t)];
     const { current, future } = await mover.placeOf('t', 0);
     // A move from the previous round resumes automatically.

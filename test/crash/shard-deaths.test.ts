@@ -4,10 +4,11 @@ import { test } from 'node:test';
 import { createTopic, readAll } from '../support/clients/calls.ts';
 import { IdempotentLoad, WatermarkMonitor } from '../support/clients/idempotent-load.ts';
 import { TestConnection, wasClosed } from '../support/clients/test-connection.ts';
-import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { byLength } from '../support/nodes/run-length.ts';
 import { until } from '../support/nodes/until.ts';
+import { bundleEmbeddedNode } from './bundled.ts';
 
+const { EmbeddedNode, resourcesInUse } = await bundleEmbeddedNode();
 const partitions = 4;
 const apiVersions = { key: 18, version: 3 } as const;
 
@@ -15,7 +16,8 @@ function openDescriptors(): number {
   return readdirSync('/proc/self/fd').length;
 }
 
-const times = byLength(8, 20);
+/** Four deaths cover both shards and both kinds of fault. */
+const times = byLength(4, 20);
 
 test(`killing a shard ${times} times under idempotent load neither loses nor duplicates acknowledged records`, async (t) => {
   const node = await EmbeddedNode.start(t, { shardDeathsAllowed: 100, shardHeapMb: 96 });

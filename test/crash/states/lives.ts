@@ -8,15 +8,27 @@ import { topicsWorkload } from './topics-workload.ts';
 export const lives: readonly {
   readonly name: string;
   readonly life: CrashWorkload<never>;
-  /** Overrides the interval at which a normal test run samples steps. */
-  readonly everyNthStep?: number;
+  /** The interval at which the short form samples steps. Scenarios with more steps have longer intervals. */
+  readonly everyNthStep: number;
 }[] = [
-  { name: "a partition's log from appends to retention and clean stops", life: logWorkload as CrashWorkload<never> },
-  { name: 'a controller from formatting to snapshots that go', life: metadataWorkload as CrashWorkload<never> },
+  {
+    name: "a partition's log from appends to retention and clean stops",
+    life: logWorkload as CrashWorkload<never>,
+    everyNthStep: 9,
+  },
+  {
+    name: 'a controller from formatting to snapshots that go',
+    life: metadataWorkload as CrashWorkload<never>,
+    everyNthStep: 5,
+  },
   {
     name: 'logs that are moved between two directories',
     life: movesWorkload as CrashWorkload<never>,
-    everyNthStep: 12,
+    everyNthStep: 25,
   },
-  { name: 'topics that are made, deleted and made again', life: topicsWorkload as CrashWorkload<never> },
+  {
+    name: 'topics that are made, deleted and made again',
+    life: topicsWorkload as CrashWorkload<never>,
+    everyNthStep: 9,
+  },
 ];

@@ -2,6 +2,7 @@
  * Runs the portable mode for macOS and Windows on Linux: no native code, one listening thread, no Linux-only features.
  */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
@@ -14,13 +15,15 @@ const env = { MILLRACE_PORTABLE: '1' };
 /** A subset of the other tests, which must also pass in this mode. */
 const share = [
   'clients/kafkajs.test.ts',
-  'clients/cluster.test.ts',
+  'cluster/cluster.test.ts',
   'unit/engine/io/directory-lock.test.ts',
   'unit/engine/io/disk/disk-contract.test.ts',
   'unit/engine/io/disk/real-disk.test.ts',
 ].map((file) => resolve(import.meta.dirname, '..', file));
 
 test('clients, clusters and disks work in the portable mode', async () => {
+  // `node --test` ignores a path that matches nothing.
+  for (const file of share) assert.ok(existsSync(file), file);
   // With this variable, the runner would treat itself as a child of another run, and run nothing.
   const runner = ['-u', 'NODE_TEST_CONTEXT', process.execPath, '--test', '--test-concurrency=2'];
   const run = await runCommand('env', [...runner, ...share], { env });

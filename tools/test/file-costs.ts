@@ -1,6 +1,6 @@
 /**
  * The cost of each test file, as measured by `npm run test:all -- --record`. The longest files start first, and `npm
- * test` omits the most expensive ones.
+ * test -- quick` omits the slow unit tests.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ const path = join(import.meta.dirname, 'file-costs.json');
 /** Unit tests that are faster than this are not listed. */
 const minWallSeconds = 2;
 /** The assumed cost of an unlisted unit test. */
-const quickCost: FileCost = { wallSeconds: 0.6, cpuSeconds: 0.6 };
+const quickCost: FileCost = { wallSeconds: 0.2, cpuSeconds: 0.2 };
 /** The assumed cost of any other unlisted file. Most of them start a node or two. */
 const newCost: FileCost = { wallSeconds: 8, cpuSeconds: 5 };
 

@@ -1,6 +1,6 @@
-/** Derives a test file's outcome from the events that node:test's `run` emits for it. */
+/** Derives a test file's outcome from the events that node:test emits for it. */
 import type { EventData } from 'node:test';
-import type { TestEvent } from 'node:test/reporters';
+import type { TestMessage } from './messages.ts';
 
 export type Counts = Omit<EventData.TestSummary['counts'], 'topLevel'>;
 
@@ -8,32 +8,41 @@ export interface Outcome {
   /** Relative to the root of the repository. */
   readonly file: string;
   readonly counts: Counts;
-  /** Titles of the tests that failed, or the path of a file whose process failed. */
+  /** Titles of the tests that failed, and the file's path if it failed outside its tests. */
   readonly failures: readonly string[];
-  /** The lifetime of the file's process. */
   readonly wallSeconds: number;
-  /** The CPU time of the file's process and its reaped children, or 0 if the system does not report it. */
+  /** The CPU time of the file and, on Linux, of the processes that it started and waited for. */
   readonly cpuSeconds: number;
 }
 
-/** Whether an event belongs to the enclosing run. Events of the tests themselves name their file. */
-export function isRunLevelEvent({ type, data }: TestEvent): boolean {
-  return (type === 'test:summary' || type === 'test:diagnostic' || type === 'test:plan') && data.file === undefined;
-}
+const cancellations = new Set<string | undefined>(['cancelledByParent', 'testAborted', 'testTimeoutFailure']);
 
-export function readOutcome(events: readonly TestEvent[]): Pick<Outcome, 'counts' | 'failures'> {
-  const failures = events.flatMap(({ type, data }) => (type === 'test:fail' ? [data.name] : []));
-  const summary = events.findLast((event) => event.type === 'test:summary' && isRunLevelEvent(event));
-  if (summary?.type !== 'test:summary') throw new Error('a run of tests ended without its summary');
-  return { counts: summary.data.counts, failures };
+/** Counts the events rather than reading node:test's summary, which a process that dies does not send. */
+export function readOutcome(events: readonly TestMessage[]): Pick<Outcome, 'counts' | 'failures'> {
+  const counts = { tests: 0, suites: 0, passed: 0, cancelled: 0, skipped: 0, todo: 0 };
+  const failures: string[] = [];
+  for (const { type, data } of events) {
+    if (type !== 'test:pass' && type !== 'test:fail') continue;
+    if (type === 'test:fail') failures.push(data.name!);
+    if (data.details?.type === 'suite') {
+      counts.suites++;
+      continue;
+    }
+    counts.tests++;
+    if (data.skip !== undefined) counts.skipped++;
+    else if (data.todo !== undefined) counts.todo++;
+    else if (type === 'test:pass') counts.passed++;
+    else if (cancellations.has(data.details?.error?.failureType)) counts.cancelled++;
+  }
+  return { counts, failures };
 }
 
 /** Titles of the tests and suites that have started and not ended. */
-export function unfinishedTests(events: readonly TestEvent[]): string[] {
+export function unfinishedTests(events: readonly TestMessage[]): string[] {
   const running = new Set<string>();
   for (const { type, data } of events) {
-    if (type === 'test:dequeue') running.add(data.name);
-    else if (type === 'test:complete') running.delete(data.name);
+    if (type === 'test:dequeue') running.add(data.name!);
+    else if (type === 'test:complete') running.delete(data.name!);
   }
   return [...running];
 }

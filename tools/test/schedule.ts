@@ -7,23 +7,33 @@ const minIdleCores = 0.5;
 export class Schedule {
   private readonly cores: number;
   private readonly maxConcurrent: number;
+  private readonly sharing: ReadonlySet<string>;
   private readonly waiting: string[];
   private runningCount = 0;
 
   /**
+   * @param sharing the files that may share a process
    * @param cores the number of cores to keep busy
    * @param maxConcurrent a cap, because even idle files need memory, ports and occasional prompt responses
    */
-  constructor(files: readonly string[], costs: FileCosts, cores: number, maxConcurrent = 2 * cores) {
+  constructor(
+    files: readonly string[],
+    sharing: ReadonlySet<string>,
+    costs: FileCosts,
+    cores: number,
+    maxConcurrent = 2 * cores,
+  ) {
     this.cores = cores;
     this.maxConcurrent = maxConcurrent;
-    const wallSeconds = (file: string): number => costs.get(file)?.wallSeconds ?? 0;
+    this.sharing = sharing;
+    // Sharing files are short. They run last and in the given order, so new costs do not change which follows which.
+    const wallSeconds = (file: string): number => (sharing.has(file) ? -1 : (costs.get(file)?.wallSeconds ?? 0));
     this.waiting = [...files].sort((a, b) => wallSeconds(b) - wallSeconds(a));
   }
 
   /**
-   * Returns the files to start now, longest first: one for each free core, or one extra if the running files are mostly
-   * waiting.
+   * Returns the files to start now in new processes, longest first: one for each free core, or one extra if the running
+   * files are mostly waiting.
    *
    * @param idleCores the number of cores that were recently idle
    */
@@ -34,6 +44,12 @@ export class Schedule {
     return files;
   }
 
+  /** Returns the next file for the process that has just run `previous`, if both may share a process. */
+  takeAfter(previous: string): string | undefined {
+    return this.sharing.has(previous) && this.sharing.has(this.waiting[0]) ? this.waiting.shift() : undefined;
+  }
+
+  /** Records that a process has exited. */
   ended(): void {
     this.runningCount--;
   }

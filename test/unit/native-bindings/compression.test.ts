@@ -1,3 +1,4 @@
+// This file needs its own process, because it measures the memory of all buffers.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type CompressionCodec, CompressionError, compressionCodec } from '#engine/base/codec.ts';

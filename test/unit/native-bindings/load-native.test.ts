@@ -1,3 +1,4 @@
+// This file needs its own process, because it checks which packages are loaded, and records some as missing.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';

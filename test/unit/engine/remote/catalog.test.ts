@@ -1,3 +1,4 @@
+// This file needs its own process, because it sets a V8 flag and measures the heap.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';

@@ -3,11 +3,12 @@ import { test } from 'node:test';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
+import { byLength } from '../../../support/nodes/run-length.ts';
 import { batchesOf, type ModelRecord, recordsIn } from '../../../support/worlds/compaction-model.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
 const keys = 30;
-const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? 8);
+const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? byLength(3, 40));
 const firstSeed = Number(process.env.MILLRACE_REPLICATION_SEED ?? 1);
 
 /** Three replicas of a compacted log, each cleaned on its own schedule, while nodes die and leaders change. */

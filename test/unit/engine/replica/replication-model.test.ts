@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { batchBaseOffset, batchMaxTimestamp, batchRecordCount } from '#engine/protocol/records/batch-view.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { byLength } from '../../../support/nodes/run-length.ts';
 import { readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 import { RetryingProducer } from './retrying-producer.ts';
@@ -16,7 +17,7 @@ const partitions = 2;
 /** Batches are identified by their timestamps, which start at this value. */
 const firstMark = 1_700_000_000_000;
 const steps = 60;
-const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? 12);
+const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? byLength(6, 60));
 const firstSeed = Number(process.env.MILLRACE_REPLICATION_SEED ?? 1);
 
 interface Acknowledged {

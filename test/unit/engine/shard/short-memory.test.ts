@@ -1,4 +1,5 @@
 /** Well-behaved clients that together send more than fits in memory. */
+// This file needs its own process, because its large buffers cause many collections, which are slow in a full heap.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeFetchRequest } from '#engine/protocol/generated/fetch-request.js';

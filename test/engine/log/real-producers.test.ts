@@ -10,11 +10,11 @@ import * as view from '#engine/protocol/records/batch-view.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression, plainCompression } from '#native/compression.ts';
-import { startApacheKafka } from '../../../../support/apache/apache-broker.ts';
-import { requireApacheKafka, runTool } from '../../../../support/apache/apache-kafka.ts';
-import { createTopic } from '../../../../support/clients/calls.ts';
-import { requireKcat, runKcat } from '../../../../support/clients/kcat.ts';
-import { validationConfig } from '../../../../support/samples/validation-config.ts';
+import { startApacheKafka } from '../../support/apache/apache-broker.ts';
+import { requireApacheKafka, runTool } from '../../support/apache/apache-kafka.ts';
+import { createTopic } from '../../support/clients/calls.ts';
+import { requireKcat, runKcat } from '../../support/clients/kcat.ts';
+import { validationConfig } from '../../support/samples/validation-config.ts';
 
 const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 const lines = Array.from({ length: 3000 }, (_, line) => `${line}: ${'some words that repeat '.repeat(line % 7)}`);

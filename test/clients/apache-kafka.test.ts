@@ -1,9 +1,9 @@
+/** Checks the helpers that run Apache Kafka, on which the comparisons with it depend. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startApacheKafka } from '../../../../support/apache/apache-broker.ts';
-import { requireApacheKafka, runTool } from '../../../../support/apache/apache-kafka.ts';
-import { requireKcat, runKcat } from '../../../../support/clients/kcat.ts';
-import { runCommand } from '../../../../support/nodes/run-command.ts';
+import { startApacheKafka } from '../support/apache/apache-broker.ts';
+import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
+import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 
 test('an Apache Kafka tool runs', async (t) => {
   if (!requireApacheKafka(t)) return;
@@ -21,8 +21,4 @@ test('an Apache Kafka node starts, serves kcat and stops', async (t) => {
   const consumed = await runKcat(['-C', '-b', kafka.bootstrap, '-t', 'a', '-e', '-q', '-f', '%o %s\n']);
   assert.equal(consumed.stdout, '0 one\n1 two\n');
   await kafka.stop();
-});
-
-test('a command that times out is killed and reported', async () => {
-  await assert.rejects(runCommand('sleep', ['30'], { timeoutMs: 50 }), /killed after 50 ms/);
 });

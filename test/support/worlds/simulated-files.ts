@@ -141,10 +141,17 @@ export class NameTable {
   }
 }
 
-/** The directories whose fsync makes a change durable. */
-export function directoriesOf(change: NameChange): readonly string[] {
-  if (change.kind !== 'move') return [parentOf(change.path)];
-  return [parentOf(change.from), parentOf(change.to)];
+/** Whether an fsync of this directory makes the change durable. */
+export function isSyncedWith(change: NameChange, directory: string): boolean {
+  if (change.kind !== 'move') return hasParent(change.path, directory);
+  return hasParent(change.from, directory) || hasParent(change.to, directory);
+}
+
+/** Avoids `parentOf` where it can, because every fsync calls this for every pending change. */
+function hasParent(path: string, directory: string): boolean {
+  return (
+    (directory === '' || path[directory.length] === '/') && path.startsWith(directory) && parentOf(path) === directory
+  );
 }
 
 export function parentOf(path: string): string {

@@ -4,9 +4,9 @@ import {
   applyData,
   type DataChange,
   DirectoryNode,
-  directoriesOf,
   FileNode,
   GrowingBytes,
+  isSyncedWith,
   type NameChange,
   NameTable,
   parentOf,
@@ -207,13 +207,15 @@ export class SimulatedStore {
   #syncNames(directory: string): void {
     let later: NameChange[] = [];
     for (const change of this.#nameChanges) {
-      if (!directoriesOf(change).includes(directory)) {
+      if (!isSyncedWith(change, directory)) {
         later.push(change);
         continue;
       }
       this.#durableNames.apply(change);
       // Pending changes in a directory follow it when it is renamed.
-      if (change.kind === 'move') later = later.map((earlier) => movedWith(earlier, change));
+      if (change.kind === 'move' && later.some((earlier) => reachesUnder(earlier, change.from))) {
+        later = later.map((earlier) => movedWith(earlier, change));
+      }
       if (change.kind === 'unlink') later = later.filter((earlier) => !isUnder(pathOf(earlier), change.path));
     }
     this.#nameChanges = later;
@@ -238,7 +240,11 @@ function pathOf(change: NameChange): string {
 }
 
 function isUnder(path: string, directory: string): boolean {
-  return path.startsWith(`${directory}/`);
+  return path[directory.length] === '/' && path.startsWith(directory);
+}
+
+function reachesUnder(change: NameChange, directory: string): boolean {
+  return isUnder(pathOf(change), directory) || (change.kind === 'move' && isUnder(change.to, directory));
 }
 
 function movedWith(change: NameChange, { from, to }: { readonly from: string; readonly to: string }): NameChange {

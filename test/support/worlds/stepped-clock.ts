@@ -4,7 +4,8 @@ import type { Clock, Timer } from '#engine/base/clock.ts';
 export class SteppedClock implements Clock {
   #nowMs = 0;
   #sequence = 0;
-  #timers: { readonly atMs: number; readonly sequence: number; readonly fire: () => void }[] = [];
+  /** Ordered by time, and then by sequence. */
+  readonly #timers: { readonly atMs: number; readonly sequence: number; readonly fire: () => void }[] = [];
   readonly #wallStartMs: number;
 
   constructor(wallStartMs = 1_700_000_000_000) {
@@ -21,10 +22,11 @@ export class SteppedClock implements Clock {
 
   schedule(delayMs: number, fire: () => void): Timer {
     const timer = { atMs: this.#nowMs + Math.max(0, delayMs), sequence: this.#sequence++, fire };
-    this.#timers.push(timer);
+    this.#timers.splice(this.#dueCount(timer.atMs), 0, timer);
     return {
       cancel: () => {
-        this.#timers = this.#timers.filter((each) => each !== timer);
+        const index = this.#timers.indexOf(timer);
+        if (index >= 0) this.#timers.splice(index, 1);
       },
     };
   }
@@ -36,22 +38,29 @@ export class SteppedClock implements Clock {
 
   /** Fires the timers that are due, but not those that they schedule. Returns whether any fired. */
   fireDue(): boolean {
-    const due = this.#timers.filter((each) => each.atMs <= this.#nowMs);
-    this.#timers = this.#timers.filter((each) => !due.includes(each));
+    const due = this.#timers.splice(0, this.#dueCount(this.#nowMs)).sort((a, b) => a.sequence - b.sequence);
     for (const { fire } of due) fire();
     return due.length > 0;
   }
 
   advance(ms: number): void {
     const endMs = this.#nowMs + ms;
-    for (;;) {
-      const due = this.#timers.filter((each) => each.atMs <= endMs);
-      if (due.length === 0) break;
-      const next = due.reduce((a, b) => (b.atMs < a.atMs || (b.atMs === a.atMs && b.sequence < a.sequence) ? b : a));
-      this.#timers = this.#timers.filter((each) => each !== next);
+    while (this.#timers.length > 0 && this.#timers[0].atMs <= endMs) {
+      const next = this.#timers.shift()!;
       this.#nowMs = Math.max(this.#nowMs, next.atMs);
       next.fire();
     }
     this.#nowMs = endMs;
+  }
+
+  /** The number of timers that are due at this time. */
+  #dueCount(atMs: number): number {
+    let [low, high] = [0, this.#timers.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#timers[middle].atMs <= atMs) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 }

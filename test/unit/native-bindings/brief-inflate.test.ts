@@ -8,6 +8,7 @@ import { staleNatives } from '#native/build.ts';
 import { compression, plainCompression } from '#native/compression.ts';
 import { xxhash32 } from '#native/xxhash32.ts';
 import { skipWithoutPrebuilt } from '../../support/nodes/prebuilt.ts';
+import { byLength } from '../../support/nodes/run-length.ts';
 import { bombs } from '../../support/samples/bombs.ts';
 import fc from '../../support/samples/fast-check.ts';
 
@@ -59,7 +60,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
           const deflated = await deflaters[kind]!.compress(codec, bytes, undefined);
           assert.equal(Buffer.compare(inflateInline(codec, deflated), bytes), 0);
         }),
-        { numRuns: 150 },
+        { numRuns: byLength(60, 600) },
       );
     });
 
@@ -105,7 +106,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
             else good++;
           },
         ),
-        { numRuns: 600 },
+        { numRuns: byLength(250, 2400) },
       );
       assert.ok(good > 20 && refused > 20, `${good} were good, ${refused} refused`);
     });

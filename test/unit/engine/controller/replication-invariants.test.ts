@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import { recordKey } from '#engine/metadata/metadata-record.ts';
+import { byLength } from '../../../support/nodes/run-length.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import { dumpCommitted } from '../../../support/worlds/dump-image.ts';
 import { FakeBrokers, uuid } from '../../../support/worlds/fake-brokers.ts';
@@ -179,7 +180,7 @@ describe("the controller's replication decisions", () => {
         assert.deepEqual(dumpCommitted(replayed(cluster)), expected);
         assert.deepEqual(dumpCommitted(restored(cluster)), expected);
       }),
-      { numRuns: 300 },
+      { numRuns: byLength(100, 1000) },
     );
   };
 
@@ -216,7 +217,7 @@ describe("the controller's replication decisions", () => {
           }
         }
       }),
-      { numRuns: 100 },
+      { numRuns: byLength(40, 400) },
     );
   });
 });

@@ -2,6 +2,7 @@
  * Consumers join, leave, crash and change their subscriptions, while appends fail or time out and the state machine
  * restarts. No partition ever has two owners, a restart loses nothing, and every partition is eventually assigned.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Moment } from '#engine/base/topic-machine.ts';
@@ -11,6 +12,7 @@ import type { GroupConfig, GroupEffect, GroupMessage } from '#engine/groups/type
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
 import { type FakeGroupTopics, idOf } from '../../../support/clients/fake-group-topics.ts';
+import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { topicsOfPatterns } from './consumer-commands.ts';
 import { subscription } from './group-scenario.ts';
@@ -415,5 +417,5 @@ function described(machine: GroupMachine, now: Moment): unknown {
 }
 
 test('under random actions and failures, each partition has at most one owner and eventually gets one', () => {
-  runSeeds(300, (seed) => new Run(seed));
+  runSeeds(byLength(120, 1200), (seed) => new Run(seed));
 });

@@ -2,6 +2,7 @@
  * Whatever clients do and whatever fails, every call gets exactly one response, and a restart recovers what was
  * recorded.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
@@ -10,6 +11,7 @@ import type { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
+import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { calls } from './group-scenario.ts';
 import { MachineRun, runSeeds } from './machine-run.ts';
@@ -259,5 +261,5 @@ function check(group: ClassicGroup): void {
 }
 
 test('the state machine keeps its invariants under random client actions and failures', () => {
-  runSeeds(400, (seed) => new Run(seed));
+  runSeeds(byLength(160, 1600), (seed) => new Run(seed));
 });

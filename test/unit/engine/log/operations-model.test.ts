@@ -5,6 +5,7 @@ import { completed, promised } from '#engine/base/promised.ts';
 import { defaultLogConfig } from '#engine/log/config.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { batchBaseOffset, batchLastOffset, batchLastSequence } from '#engine/protocol/records/batch-view.ts';
+import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { type LogFixture, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../support/worlds/simulated-disk.ts';
@@ -161,7 +162,7 @@ function fixtureConfig(config: Partial<LogConfig>): LogConfig {
   return { ...defaultLogConfig, ...config };
 }
 
-const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? 25);
+const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? byLength(10, 100));
 const firstSeed = Number(process.env.MILLRACE_LOG_SEED ?? 1);
 
 for (const isDelayed of [false, true]) {

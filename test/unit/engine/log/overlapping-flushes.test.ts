@@ -1,4 +1,5 @@
 /** Power failures while writes and flushes of a log are in flight together, in any order that a disk may choose. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { promised } from '#engine/base/promised.ts';
@@ -6,6 +7,7 @@ import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { ProducerState } from '#engine/log/producer-state.ts';
 import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
 import { batchLastOffset } from '#engine/protocol/records/batch-view.ts';
+import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { logFixture, openTestLog, readFrom, testBatch, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
@@ -89,7 +91,7 @@ class Run {
   }
 }
 
-const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? 400);
+const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? byLength(160, 1600));
 const firstSeed = Number(process.env.MILLRACE_LOG_SEED ?? 1);
 
 test('a power failure during writes and flushes loses no durable record and no aborted transaction', async () => {

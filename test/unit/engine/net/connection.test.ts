@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { byLength } from '../../../support/nodes/run-length.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import { ConnectionFixture, requestFrame } from '../../../support/worlds/connection-fixture.ts';
 
@@ -52,7 +53,7 @@ test('frames arrive intact and in order for any frame and read sizes, without le
         assert.deepEqual([fixture.heldCounts, fixture.heapKib], [0, 0]);
       },
     ),
-    { numRuns: 40 },
+    { numRuns: byLength(15, 160) },
   );
 });
 

@@ -17,7 +17,7 @@ const partitions = 2;
 /** Batches are identified by their timestamps, which start at this value. */
 const firstMark = 1_700_000_000_000;
 const steps = 60;
-const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? byLength(6, 60));
+const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? byLength(4, 60));
 const firstSeed = Number(process.env.MILLRACE_REPLICATION_SEED ?? 1);
 
 interface Acknowledged {

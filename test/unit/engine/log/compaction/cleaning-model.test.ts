@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { compression } from '#native/compression.ts';
+import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver, testSettings } from '../../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, CompactionModel, recordsIn } from '../../../../support/worlds/compaction-model.ts';
@@ -111,8 +112,9 @@ function producersOf(log: Awaited<ReturnType<typeof openTestLog>>): object {
 }
 
 test('a repeatedly cleaned log matches a naive model', async () => {
+  const runs = byLength(8, 100);
   let cleanings = 0;
-  for (let run = 0; run < 25; run++) {
+  for (let run = 0; run < runs; run++) {
     const runSeed = seed * 1000 + run;
     try {
       cleanings += await runModel(new SeededRandom(runSeed));
@@ -120,5 +122,5 @@ test('a repeatedly cleaned log matches a naive model', async () => {
       throw new Error(`seed ${runSeed}`, { cause: error });
     }
   }
-  assert.ok(cleanings > 50, `only ${cleanings} cleanings`);
+  assert.ok(cleanings > 2 * runs, `only ${cleanings} cleanings`);
 });

@@ -141,7 +141,7 @@ function changeConsumer(consumer: SessionConsumer, index: number, logStartOffset
 
 test('sessions agree with the full scan in random histories, and no wake-up is lost', async () => {
   let comparedCount = 0;
-  for (let seed = 1; seed <= byLength(6, 200); seed++) {
+  for (let seed = 1; seed <= byLength(3, 200); seed++) {
     const random = new SeededRandom(seed);
     const cluster = await ReplicaCluster.start({ seed, partitions, shards: 1 + (seed % 3), diskMs: seed % 2 });
     const ids = [1, 2, 3];

@@ -15,6 +15,7 @@ import { type Skippable, skipForWant } from '../nodes/skip.ts';
 import { makeTempDir } from '../nodes/temp-dir.ts';
 import { archiveFlags, isArchiveTried, makeArchive } from './class-archive.ts';
 import { javaProgram } from './java-program.ts';
+import { mavenEnv } from './maven-jars.ts';
 
 const versionOf = { newest: '4.4.0', previous: '4.3.1' } as const;
 export type KafkaRelease = keyof typeof versionOf;
@@ -113,7 +114,7 @@ function install(mvn: string, libs: string, version: string): void {
   const partial = `${libs}.partial`;
   rmSync(partial, { recursive: true, force: true });
   const args = ['-q', '-B', 'dependency:copy-dependencies', `-DoutputDirectory=${partial}`];
-  const done = spawnSync(mvn, args, { cwd: build, encoding: 'utf8', timeout: installTimeoutMs });
+  const done = spawnSync(mvn, args, { cwd: build, env: mavenEnv(), encoding: 'utf8', timeout: installTimeoutMs });
   if (done.status !== 0) {
     throw new Error(`Maven could not install Apache Kafka ${version}: ${done.stdout}${done.stderr}`);
   }
@@ -153,6 +154,9 @@ export function javaFlags(heapMb = 256, release: KafkaRelease = 'newest'): strin
     '-XX:+UseSerialGC',
     '-XX:TieredStopAtLevel=1',
     '-Xshare:auto',
+    // Verifying the classes that are not in the archive only takes time.
+    '-XX:+UnlockDiagnosticVMOptions',
+    '-XX:-BytecodeVerificationRemote',
     // Warnings of the Java virtual machine, for example about the class archive, would mix with a tool's output.
     '-Xlog:disable',
     ...archiveFlags(classArchive(release)),

@@ -17,7 +17,7 @@ export function isArchiveTried(archive: string): boolean {
 }
 
 /**
- * Runs a broker to archive the classes that it loads. Until that succeeds, the archive is an empty file and Java runs
+ * Runs a broker, clients and tools to archive the classes that they load. Until that succeeds, the archive is an empty file and Java runs
  * without it.
  */
 export function makeArchive(archive: string, release: string): void {

@@ -25,6 +25,11 @@ export function requireJars(t: Skippable, name: string, artifacts: readonly stri
   return join(jars, '*');
 }
 
+/** Maven only downloads here, and ends before the optimizing compiler and a parallel collector would pay off. */
+export function mavenEnv(): NodeJS.ProcessEnv {
+  return { ...process.env, MAVEN_OPTS: process.env.MAVEN_OPTS ?? '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' };
+}
+
 function install(mvn: string, jars: string, artifacts: readonly string[]): void {
   mkdirSync(cache, { recursive: true });
   const partial = mkdtempSync(`${jars}.`);
@@ -41,7 +46,7 @@ function install(mvn: string, jars: string, artifacts: readonly string[]): void 
       `<project>${head}<dependencies>${dependencies.join('')}</dependencies></project>`,
     );
     const args = ['-q', '-B', 'dependency:copy-dependencies', `-DoutputDirectory=${join(partial, 'jars')}`];
-    const done = spawnSync(mvn, args, { cwd: partial, encoding: 'utf8', timeout: installTimeoutMs });
+    const done = spawnSync(mvn, args, { cwd: partial, env: mavenEnv(), encoding: 'utf8', timeout: installTimeoutMs });
     if (done.status !== 0)
       throw new Error(`Maven could not install ${artifacts.join(', ')}: ${done.stdout}${done.stderr}`);
     // Another process may have installed them meanwhile.

@@ -28,7 +28,7 @@ function install(requirement: string, folder: string): boolean {
   mkdirSync(dirname(folder), { recursive: true });
   const partial = mkdtempSync(`${folder}.`);
   try {
-    const args = ['-m', 'pip', 'install', '--quiet', '--only-binary', ':all:', '--target', partial];
+    const args = ['-m', 'pip', 'install', '--quiet', '--no-compile', '--only-binary', ':all:', '--target', partial];
     if (spawnSync('python3', [...args, requirement], { timeout: installTimeoutMs }).status !== 0) return false;
     // Another process may have installed it meanwhile.
     if (!existsSync(folder)) renameSync(partial, folder);

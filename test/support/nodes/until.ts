@@ -5,13 +5,23 @@ import './no-cloud-credentials.ts';
 
 /** The default timeout for waits in tests, which is generous even for the slowest machine. */
 export const waitTimeoutMs = 120_000;
+const maxPauseMs = 100;
+
+/**
+ * The pause before the next poll. It grows to a twentieth of the time waited, because each poll costs the test and the
+ * nodes CPU time, and a long wait gains nothing from many.
+ */
+function pauseMs(minMs: number, giveUpAtMs: number): number {
+  const waitedMs = performance.now() - (giveUpAtMs - waitTimeoutMs);
+  return Math.min(Math.max(minMs, waitedMs / 20), maxPauseMs);
+}
 
 /** Polls until the condition holds. */
 export async function until(isSo: () => boolean | Promise<boolean>, what = String(isSo)): Promise<void> {
   const giveUpAtMs = performance.now() + waitTimeoutMs;
   while (!(await isSo())) {
     if (performance.now() > giveUpAtMs) throw new Error(`not within ${waitTimeoutMs} ms: ${what}`);
-    await sleep(10);
+    await sleep(pauseMs(10, giveUpAtMs));
   }
 }
 
@@ -26,7 +36,7 @@ export async function eventually<T>(
   what = String(ask),
 ): Promise<T> {
   const giveUpAtMs = performance.now() + waitTimeoutMs;
-  for (let cause: unknown; ; await sleep(20)) {
+  for (let cause: unknown; ; await sleep(pauseMs(20, giveUpAtMs))) {
     try {
       const response = await ask();
       if (response !== null && response !== undefined && response !== false) return response;

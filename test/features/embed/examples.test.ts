@@ -1,9 +1,9 @@
 /** Runs the examples as a user would, with their own test runners and the packed Millrace package. */
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { before, test } from 'node:test';
+import { lockedPackages } from '../../support/clients/npm-packages.ts';
 import { installPackage, packedPackage } from '../../support/nodes/packed-package.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
@@ -21,25 +21,10 @@ const runners = [
 type Manifest = Readonly<Record<'dependencies' | 'devDependencies', Readonly<Record<string, string>> | undefined>>;
 const manifestOf = (folder: string) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
 
-/** The packages of all examples, installed once for each lock file. */
-async function installPackages(): Promise<string> {
-  const lock = readFileSync(join(examples, 'package-lock.json'));
-  const installed = join(root, '.cache', `examples-${createHash('sha1').update(lock).digest('hex').slice(0, 12)}`);
-  if (existsSync(installed)) return installed;
-  const partial = `${installed}.${process.pid}`;
-  mkdirSync(partial, { recursive: true });
-  for (const file of ['package.json', 'package-lock.json']) cpSync(join(examples, file), join(partial, file));
-  const args = ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--prefer-offline'];
-  const { code, stdout, stderr } = await runCommand('npm', args, { cwd: partial });
-  assert.equal(code, 0, stdout + stderr);
-  renameSync(partial, installed);
-  return installed;
-}
-
 let packages = '';
 let millraceFolder = '';
 before(async () => {
-  packages = await installPackages();
+  packages = await lockedPackages(examples);
   const { directory } = installPackage(packedPackage(), process.execPath);
   millraceFolder = join(directory, 'node_modules/millrace');
 });

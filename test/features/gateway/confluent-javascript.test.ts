@@ -1,8 +1,9 @@
-/** Tests Confluent's JavaScript schema registry client, which installs 280 packages. */
+/** Tests Confluent's JavaScript schema registry client, whose 280 packages are locked in ./confluent-javascript. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { startBroker } from '#features/embed/index.ts';
-import { packageFolder } from '../../support/clients/npm-packages.ts';
+import { lockedPackages } from '../../support/clients/npm-packages.ts';
 import { freePort } from '../../support/nodes/free-port.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
 import { untilResponds } from '../../support/nodes/until.ts';
@@ -27,7 +28,7 @@ const { AvroDeserializer, AvroSerializer, JsonDeserializer, JsonSerializer, Sche
 `;
 
 test('@confluentinc/schemaregistry registers schemas, and serializes and deserializes with them', async () => {
-  const cwd = packageFolder('@confluentinc/schemaregistry', '1.10.1');
+  const cwd = await lockedPackages(join(import.meta.dirname, 'confluent-javascript'));
   const url = `http://127.0.0.1:${await freePort()}`;
   await using _ = await startBroker({ properties: { 'millrace.http.listeners': url } });
   await untilResponds(url);

@@ -1,22 +1,25 @@
 /** Installs packages that are too large to be dev dependencies on demand, into a cache in the checkout. */
-import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { createHash } from 'node:crypto';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { runCommand } from '../nodes/run-command.ts';
 
+const cache = resolve(import.meta.dirname, '../../../.cache/npm');
 const installTimeoutMs = 600_000;
 
-/** The folder from which programs can `require` the package. */
-export function packageFolder(name: string, version: string): string {
-  const folder = resolve(import.meta.dirname, '../../../.cache/npm', `${name.replace('/', '-')}-${version}`);
+/** Installs the packages of the lock file in `project`, once for each version of it. Returns their parent folder. */
+export async function lockedPackages(project: string): Promise<string> {
+  const lock = readFileSync(join(project, 'package-lock.json'));
+  const folder = join(cache, `${basename(project)}-${createHash('sha1').update(lock).digest('hex').slice(0, 12)}`);
   if (existsSync(folder)) return folder;
   mkdirSync(dirname(folder), { recursive: true });
   const partial = mkdtempSync(`${folder}.`);
   try {
-    writeFileSync(`${partial}/package.json`, '{}');
-    const args = ['install', '--ignore-scripts', '--no-audit', '--no-fund', `${name}@${version}`];
-    const done = spawnSync('npm', args, { cwd: partial, encoding: 'utf8', timeout: installTimeoutMs });
-    if (done.status !== 0) throw new Error(`npm could not install ${name}: ${done.stderr}`);
-    // Another process may have installed it in the meantime.
+    for (const file of ['package.json', 'package-lock.json']) cpSync(join(project, file), join(partial, file));
+    const args = ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--prefer-offline'];
+    const { code, stderr } = await runCommand('npm', args, { cwd: partial, timeoutMs: installTimeoutMs });
+    if (code !== 0) throw new Error(`npm could not install the packages of ${project}: ${stderr}`);
+    // Another process may have installed them in the meantime.
     if (!existsSync(folder)) renameSync(partial, folder);
     return folder;
   } finally {

@@ -1,12 +1,15 @@
 /** Request scenarios for consumer protocol groups (KIP-848). Each runs in full against one node. */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
+import type { ConsumerGroupDescribeResponse } from '#engine/protocol/generated/consumer-group-describe-response.js';
 import type { ConsumerGroupHeartbeatResponse } from '#engine/protocol/generated/consumer-group-heartbeat-response.js';
 import { encodeConsumerProtocolAssignment } from '#engine/protocol/generated/consumer-protocol-assignment.js';
 import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
 import { Writer } from '#engine/protocol/writer.ts';
 import { commitOf, deletion, joining, type RecordingClient, states } from '../../support/apache/group-listener.ts';
+import { until } from '../../support/nodes/until.ts';
 
 interface HeartbeatFields {
   readonly memberEpoch?: number;
@@ -69,6 +72,23 @@ export async function describeGroup(node: RecordingClient, groupId: string): Pro
       includeAuthorizedOperations: version === 1,
     });
   }
+}
+
+/**
+ * Waits until this much time has passed on the broker, whose earlier timers of that length have then fired. A member of
+ * another group is asked to give up a partition, and is removed at its rebalance timeout.
+ */
+export async function untilBrokerTimePasses(node: RecordingClient, group: string, durationMs: number): Promise<void> {
+  const groupIds = [`the timer of ${group}`];
+  const [one, two] = membersOf(node, groupIds[0]!);
+  await one.join(['a'], { rebalanceTimeoutMs: durationMs });
+  await two.join(['a']);
+  await one.beat('one is told to give up, and never does');
+  await until(async () => {
+    const { groups } = (await node.ask(apiKey.ConsumerGroupDescribe, 1, { groupIds })) as ConsumerGroupDescribeResponse;
+    return groups[0]!.members.length === 1;
+  }, 'the rebalance timeout expires');
+  await two.leave();
 }
 
 const fetchOf = (groupId: string, more: object = {}): object => ({

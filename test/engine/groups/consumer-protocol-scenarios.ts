@@ -5,7 +5,14 @@ import type { ConsumerGroupDescribeResponse } from '#engine/protocol/generated/c
 import type { InitProducerIdResponse } from '#engine/protocol/generated/init-producer-id-response.js';
 import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
 import { commitOf, type RecordingClient, states } from '../../support/apache/group-listener.ts';
-import { assignment, ClassicMember, describeGroup, Member, membersOf } from './consumer-group-scenarios.ts';
+import {
+  assignment,
+  ClassicMember,
+  describeGroup,
+  Member,
+  membersOf,
+  untilBrokerTimePasses,
+} from './consumer-group-scenarios.ts';
 
 /** With an assignment interval, a member that joins soon after another waits for its partitions. */
 async function pauses(node: RecordingClient): Promise<void> {
@@ -27,7 +34,7 @@ async function pauses(node: RecordingClient): Promise<void> {
   await one.beat('one beats in between');
   await describeGroup(node, group);
   // The compared responses come after the pause, however slow the nodes are.
-  await delay(3100);
+  await untilBrokerTimePasses(node, group, 3100);
   await one.beat('one gives up');
   await one.owns('one has given up', { a: [0, 1] });
   await two.beat('two gets the rest');

@@ -1,8 +1,14 @@
 /** Consumer protocol scenarios in which partitions are reassigned while a member leaves, rejoins or commits. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { commitOf, type RecordingClient } from '../../support/apache/group-listener.ts';
-import { assignment, ClassicMember, describeGroup, Member, membersOf } from './consumer-group-scenarios.ts';
+import {
+  assignment,
+  ClassicMember,
+  describeGroup,
+  Member,
+  membersOf,
+  untilBrokerTimePasses,
+} from './consumer-group-scenarios.ts';
 
 /** The other member leaves before the first has revoked its partition. */
 async function returnedPartition(node: RecordingClient): Promise<void> {
@@ -43,7 +49,7 @@ async function restarted(node: RecordingClient): Promise<void> {
   await one.beat('one is told to give up', { instanceId: 'i' });
   await one.beat('one goes away', { instanceId: 'i', memberEpoch: -2 });
   await two.beat('two gets what was given up');
-  await delay(3500);
+  await untilBrokerTimePasses(node, group, 3000);
   await describeGroup(node, group);
   const again = new Member(node, group, 'one again');
   await again.join(['a'], { instanceId: 'i' });

@@ -134,7 +134,7 @@ test('the report includes throttling, the payload, its compression ratio and the
   await changeQuotas(admin, [{ entity: { 'client-id': 'limited' }, limits: { producer_byte_rate: 1000 } }]);
   const load = `--payload ${payload} --compression zstd --partitions 1 --producers 1 --in-flight 1`;
   // A slow machine needs a longer round to exceed the quota.
-  for (let seconds = 0.5; ; seconds *= 2) {
+  for (const seconds of [0.5, 1, 2, 4, 8, 16, 32]) {
     const [produced] = (
       await reportOf(`produce ${load} ${server} --command-config ${config} ${brief} --seconds ${seconds}`)
     ).measurements;
@@ -147,8 +147,8 @@ test('the report includes throttling, the payload, its compression ratio and the
     assert.match(produced.workload, /1 value from a file/);
     if (figures['max throttle time ms'] > 0)
       return assert.match(produced.warnings.join(), /quota throttled.*same value/);
-    assert.ok(seconds < 30, 'no round was throttled');
   }
+  assert.fail('no round was throttled');
 });
 
 test('the benchmark requires confirmation if ACLs may hide other topics', async () => {

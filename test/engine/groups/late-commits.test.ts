@@ -1,4 +1,5 @@
 /** Offset commits whose replication is late or blocked by missing replicas, on Apache Kafka and on Millrace. */
+
 import assert from 'node:assert/strict';
 import { kill } from 'node:process';
 import { test } from 'node:test';
@@ -13,6 +14,7 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { tryCreateTopic } from '../../support/clients/calls.ts';
 import { callOnce } from '../../support/clients/test-connection.ts';
 import { type Member, TestCluster } from '../../support/nodes/cluster.ts';
+import { byLength } from '../../support/nodes/run-length.ts';
 import { eventually } from '../../support/nodes/until.ts';
 
 const coordinator = 2;
@@ -54,7 +56,10 @@ async function committed(port: number, groupId: string): Promise<bigint | undefi
   return (await fetched(port, groupId, false))?.topics[0]?.partitions[0]?.committedOffset;
 }
 
-for (const program of ['millrace', 'apache'] as const) {
+/** The round with Apache Kafka's brokers only confirms the expectations, so it belongs to the long form. */
+const programs = byLength<readonly ('millrace' | 'apache')[]>(['millrace'], ['millrace', 'apache']);
+
+for (const program of programs) {
   test(`a commit blocked by a follower times out, and takes effect once it is replicated (${program})`, async (t) => {
     if (program === 'apache' && !requireApacheKafka(t)) return;
     const broker = (id: number): Member => ({ id, of: program, roles: 'broker', properties });
@@ -85,7 +90,7 @@ async function sizeOf(port: number): Promise<bigint> {
   return topics.flatMap(({ partitions }) => partitions).reduce((sum, { partitionSize }) => sum + partitionSize, 0n);
 }
 
-for (const program of ['millrace', 'apache'] as const) {
+for (const program of programs) {
   test(`a coordinator below min.insync.replicas returns only replicated offset commits (${program})`, async (t) => {
     if (program === 'apache' && !requireApacheKafka(t)) return;
     const replicated = { ...properties, 'offsets.topic.replication.factor': '3', 'min.insync.replicas': '2' };

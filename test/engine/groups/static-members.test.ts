@@ -2,6 +2,7 @@
  * Cases in which Apache Kafka fences a static member's only process, and Millrace does not
  * (docs/reference/compatibility.md).
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -11,6 +12,7 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { bytes, joining } from '../../support/apache/group-listener.ts';
 import { callOnce } from '../../support/clients/test-connection.ts';
 import { type Member, TestCluster } from '../../support/nodes/cluster.ts';
+import { byLength } from '../../support/nodes/run-length.ts';
 import { eventually } from '../../support/nodes/until.ts';
 
 const properties = {
@@ -56,7 +58,10 @@ async function sync(port: number, { memberId, generationId }: JoinGroupResponse)
   assert.equal((await responseOf(port, apiKey.SyncGroup, 3, { memberId, generationId, assignments })).errorCode, 0);
 }
 
-for (const program of ['millrace', 'apache'] as const) {
+/** The round with Apache Kafka's brokers only confirms the expectations, so it belongs to the long form. */
+const programs = byLength<readonly ('millrace' | 'apache')[]>(['millrace'], ['millrace', 'apache']);
+
+for (const program of programs) {
   test(`static members that no other process has replaced (${program})`, async (t) => {
     if (program === 'apache' && !requireApacheKafka(t)) return;
     const controller: Member = { id: 1, of: 'millrace', roles: 'controller', properties };

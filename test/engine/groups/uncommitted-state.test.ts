@@ -1,4 +1,5 @@
 /** A new Apache Kafka or Millrace coordinator has uncommitted records, and too few replicas to commit them. */
+
 import assert from 'node:assert/strict';
 import { kill } from 'node:process';
 import { test } from 'node:test';
@@ -15,6 +16,7 @@ import { bytes, joining } from '../../support/apache/group-listener.ts';
 import { tryCreateTopic } from '../../support/clients/calls.ts';
 import { callOnce } from '../../support/clients/test-connection.ts';
 import { type Member, TestCluster } from '../../support/nodes/cluster.ts';
+import { byLength } from '../../support/nodes/run-length.ts';
 import { eventually } from '../../support/nodes/until.ts';
 
 const [coordinator, follower, survivor] = [2, 3, 4];
@@ -123,7 +125,10 @@ const expected = {
   apache: ['COORDINATOR_NOT_AVAILABLE', 'NONE', 'NONE'],
 };
 
-for (const program of ['millrace', 'apache'] as const) {
+/** The round with Apache Kafka's brokers only confirms the expectations, so it belongs to the long form. */
+const programs = byLength<readonly ('millrace' | 'apache')[]>(['millrace'], ['millrace', 'apache']);
+
+for (const program of programs) {
   test(`a new coordinator responds correctly while its records are uncommitted (${program})`, async (t) => {
     if (program === 'apache' && !requireApacheKafka(t)) return;
     const broker = (id: number): Member => ({ id, of: program, roles: 'broker', properties });

@@ -31,7 +31,7 @@ function namesInSource(): (name: string) => boolean {
   const texts = new Set<string>();
   const made = new Set<string>();
   for (const path of listFiles()) {
-    if (!/^(engine|workers|gateway)\/.*\.ts$/.test(path) || path.includes('/generated/')) continue;
+    if (!/^(engine|workers|features\/gateway)\/.*\.ts$/.test(path) || path.includes('/generated/')) continue;
     if (withoutUse.some((one) => path.startsWith(one))) continue;
     for (const line of readSource(path).split('\n')) {
       if (/^\s*(\/\/|\/?\*)/.test(line)) continue;

@@ -10,7 +10,7 @@ const root = resolve(import.meta.dirname, '../../..');
 
 /** The paths that `npm pack` reads. The rest of the repository is not copied. */
 const packed =
-  /^(?:bench\/harness|bin|cli|client|config|engine|features|native-bindings|tools|workers)\/|^(?:package\.json|README\.md|LICENSE)$/;
+  /^(?:bench\/harness|bin|cli|client|config|engine|features|native-bindings|tools|workers)\/|^(?:package\.json|tsconfig\.json|README\.md|LICENSE)$/;
 
 /** Copies the files that `npm pack` reads to a new folder, without installed packages. */
 export function copySources(): string {

@@ -1,6 +1,5 @@
 /** The settings and assertions that the short runs share. */
 import assert from 'node:assert/strict';
-import { byLength } from '../support/nodes/run-length.ts';
 import type { ChaosOptions, ChaosResult } from './chaos.ts';
 import type { Finding } from './history.ts';
 
@@ -9,8 +8,6 @@ export const short: Omit<ChaosOptions, 'programs' | 'directory' | 'seed'> = {
   seconds: 12,
   partitions: 2,
   faultSeconds: 3,
-  // Most of a run's CPU time goes into its load, so the short form has the same faults with fewer records.
-  intervalMs: byLength(40, 10),
 };
 
 /**

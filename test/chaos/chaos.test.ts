@@ -36,7 +36,7 @@ test('a cluster with dedicated controllers loses no records under faults', { ski
 test('the checkers detect records lost with acks=1 while an isolated leader keeps responding', {
   skip: !isLinux,
 }, async (t) => {
-  const options = { ...short, programs: ['millrace'], only: ['depose-leader'], acks: 1, intervalMs: 10 } as const;
+  const options = { ...short, programs: ['millrace'], only: ['depose-leader'], acks: 1 } as const;
   const { findings } = await runChaos({ ...options, seed: 3, directory: tempDirFor(t) });
   const kinds = new Set(findings.map(({ kind }) => kind));
   assert.ok(!kinds.has('diverged') && !kinds.has('phantom'), JSON.stringify([...kinds]));

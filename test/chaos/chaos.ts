@@ -41,8 +41,6 @@ export interface ChaosOptions {
   readonly faultSeconds?: number;
   /** The producers' acks, `all` by default. Lower settings lose records, which the checkers must detect. */
   readonly acks?: number;
-  /** The pause between two sends of a producer. */
-  readonly intervalMs?: number;
   /** Client libraries that also use the topic. */
   readonly libraries?: readonly LibraryName[];
   readonly say?: (line: string) => void;
@@ -114,8 +112,8 @@ class Run {
     this.#cluster = cluster;
     const random = new SeededRandom(options.seed);
     this.#context = { cluster, client: new ClusterClient(cluster.ports), random, topic, small };
-    const { partitions, acks = -1, libraries = [], intervalMs, say } = options;
-    this.#load = new Load({ ports: cluster.ports, topic, partitions, acks, libraries, intervalMs, say });
+    const { partitions, acks = -1, libraries = [], say } = options;
+    this.#load = new Load({ ports: cluster.ports, topic, partitions, acks, libraries, say });
     this.#recorder = this.#load.recorder;
   }
 

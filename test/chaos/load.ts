@@ -17,7 +17,7 @@ export interface LoadOptions {
   readonly partitions: number;
   /** The producers' acks, `all` by default. */
   readonly acks?: number;
-  readonly intervalMs?: number | undefined;
+  readonly intervalMs?: number;
   /** Client libraries to run in addition to the harness's own clients. */
   readonly libraries?: readonly LibraryName[];
   /** Receives findings while the clients are running. */

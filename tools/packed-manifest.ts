@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type BundleName, bundles, isBundled } from '#bin/source-stamp.js';
+import type { BundleName } from '#bin/source-stamp.js';
 import { repositoryRoot } from './source-files.ts';
 
 /** Packages that cannot be bundled, because they load worker entry points or native addons by relative path. */
@@ -22,7 +22,9 @@ export function packedManifest(whole: string): string {
 }
 
 /** The package contains no sources, so it cannot run without dist/. */
-function requireBundles(): void {
+async function requireBundles(): Promise<void> {
+  // The second run cannot resolve this import, because the packed manifest has no `#bin`.
+  const { bundles, isBundled } = await import('#bin/source-stamp.js');
   const names = Object.keys(bundles) as BundleName[];
   if (names.every((name) => isBundled(repositoryRoot, name))) return;
   process.stderr.write(
@@ -37,7 +39,7 @@ if (import.meta.main) {
   if (process.argv[2] === '--restore') {
     if (existsSync(kept)) renameSync(kept, manifest);
   } else {
-    requireBundles();
+    await requireBundles();
     const whole = readFileSync(manifest, 'utf8');
     mkdirSync(join(repositoryRoot, '.cache'), { recursive: true });
     writeFileSync(kept, whole);

@@ -60,7 +60,7 @@ test('the guide turns a topic into a queue with retries and dead letters', async
   const installed = join(home, 'node_modules/millrace');
   mkdirSync(installed, { recursive: true });
   writeFileSync(join(installed, 'package.json'), JSON.stringify({ exports: { './queue': './queue.mjs' } }));
-  writeFileSync(join(installed, 'queue.mjs'), `export * from '${root}/embed/queue.ts';`);
+  writeFileSync(join(installed, 'queue.mjs'), `export * from '${root}/features/embed/queue.ts';`);
   const [make, look, sendBack, ...others] = blocks('sh');
   assert.deepEqual(others, []);
   const printed = blocks('text')[0]!.trimEnd().split('\n');

@@ -205,9 +205,10 @@ export class Shard {
   renewLink(description: LinkDescription): void {
     const dead = this.mesh.renew(description);
     if (dead === undefined) return;
+    // This comes first, so that no callback below can send the successor a response that was meant for the dead shard.
+    this.links.get(description.thread)!.peerStarted();
     this.produceRouter.failPeer(dead);
     this.fetch.failPeer(dead);
-    this.links.get(description.thread)!.peerStarted();
     this.turn.request();
   }
 

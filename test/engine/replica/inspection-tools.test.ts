@@ -200,9 +200,13 @@ test('kafka-replica-verification compares the replicas of a topic until it is st
 
 /** The node must be stopped, because the shell locks the directory that it reads. */
 async function shell(file: string, ...command: string[]): Promise<string> {
-  const ask = () =>
-    runTool('org.apache.kafka.shell.MetadataShell', ['--snapshot', file, ...command], { timeoutMs: 60_000 });
-  // On a busy machine the shell sometimes hangs after reading to the end, so retry.
+  const ask = async () => {
+    const args = ['--snapshot', file, ...command];
+    const result = await runTool('org.apache.kafka.shell.MetadataShell', args, { timeoutMs: 60_000 });
+    assert.doesNotMatch(result.stdout, /^\s*$|No such file or directory/, result.stdout + result.stderr);
+    return result;
+  };
+  // On a busy machine the shell sometimes hangs after reading to the end, or shows an empty image, so retry.
   const { code, stdout, stderr } = await ask().catch(ask).catch(ask);
   assert.equal(code, 0, stdout + stderr);
   return stdout;

@@ -24,19 +24,27 @@
 
 enum { RESTING, ASKED, DONE, ENDING };
 /* Columns of the table that JavaScript shares with the thread; each row is a write. */
-enum { DESCRIPTOR, POSITION, BUFFERS_END, RESULT, COLUMNS };
+enum { DESCRIPTOR, POSITION, RANGES_END, RESULT, COLUMNS };
+/* Columns of the ranges that the writes consist of. */
+enum { BUFFER, START, LENGTH, RANGE_COLUMNS };
 enum { MOST_BUFFERS = 1024 };
+
+/* The writes of one call, with their ranges as iovecs. */
+struct table {
+  double *rows;
+  uint32_t first_row, count;
+  size_t piece_bytes;
+  double longest_ms;
+  struct iovec *ranges;
+  size_t room;
+};
 
 struct writer {
   _Atomic int state;
   pthread_t thread;
-  double *table;
-  uint32_t count;
-  size_t piece_bytes;
+  struct table table;
   /* The last batch's off-CPU time. It is 0 if the thread never slept, because waiting for a CPU is not a disk stall. */
   double blocked_ms;
-  struct iovec *buffers;
-  uint32_t room;
   napi_async_work work;
   napi_ref callback;
   /*
@@ -73,15 +81,27 @@ static double write_all(int fd, off_t position, const struct iovec *buffers, uin
   return (double)written;
 }
 
+static void write_row(const struct table *table, uint32_t row) {
+  double *columns = table->rows + row * COLUMNS;
+  uint32_t from = row == 0 ? 0 : (uint32_t)columns[RANGES_END - COLUMNS];
+  columns[RESULT] = write_all((int)columns[DESCRIPTOR], (off_t)columns[POSITION], table->ranges + from,
+                              (uint32_t)columns[RANGES_END] - from, table->piece_bytes);
+}
+
+static double monotonic_ms(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  return now.tv_sec * 1e3 + now.tv_nsec / 1e6;
+}
+
 struct sample { double off_cpu_ms; long sleeps; };
 
 static struct sample take_sample(void) {
-  struct timespec now;
   struct rusage used = {0};
-  clock_gettime(CLOCK_MONOTONIC, &now);
+  double now_ms = monotonic_ms();
   getrusage(RUSAGE_THREAD, &used);
   double cpu_ms = (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1e3 + (used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e3;
-  return (struct sample){now.tv_sec * 1e3 + now.tv_nsec / 1e6 - cpu_ms, used.ru_nvcsw};
+  return (struct sample){now_ms - cpu_ms, used.ru_nvcsw};
 }
 
 static void *serve(void *argument) {
@@ -94,14 +114,7 @@ static void *serve(void *argument) {
       continue;
     }
     struct sample before = take_sample();
-    uint32_t from = 0;
-    for (uint32_t row = 0; row < writer->count; row++) {
-      double *columns = writer->table + row * COLUMNS;
-      uint32_t end = (uint32_t)columns[BUFFERS_END];
-      columns[RESULT] = write_all((int)columns[DESCRIPTOR], (off_t)columns[POSITION], writer->buffers + from, end - from,
-                                  writer->piece_bytes);
-      from = end;
-    }
+    for (uint32_t row = writer->table.first_row; row < writer->table.count; row++) write_row(&writer->table, row);
     struct sample after = take_sample();
     writer->blocked_ms = after.sleeps == before.sleeps ? 0 : after.off_cpu_ms - before.off_cpu_ms;
     change(writer, DONE);
@@ -124,7 +137,7 @@ static int is_done_within(struct writer *writer, const struct timespec *longest)
 
 static void let_go(struct writer *writer) {
   if (--writer->holds > 0) return;
-  free(writer->buffers);
+  free(writer->table.ranges);
   free(writer);
 }
 
@@ -199,37 +212,83 @@ static napi_value call_open(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-static int take_buffers(napi_env env, struct writer *writer, napi_value array) {
-  uint32_t count;
-  if (napi_get_array_length(env, array, &count) != napi_ok) return 0;
-  if (count > writer->room) {
-    struct iovec *more = realloc(writer->buffers, 2 * count * sizeof *more);
+static int read_numbers(napi_env env, napi_value array, double **numbers, size_t *count) {
+  napi_typedarray_type type;
+  return napi_get_typedarray_info(env, array, &type, count, (void **)numbers, NULL, NULL) == napi_ok &&
+         type == napi_float64_array;
+}
+
+/* Converts ranges to iovecs. Returns 0 if one of them is not within its buffer. */
+static int read_ranges(napi_env env, const double *ranges, size_t count, napi_value buffers, struct table *table) {
+  if (count > table->room) {
+    struct iovec *more = realloc(table->ranges, 2 * count * sizeof *more);
     if (more == NULL) return 0;
-    writer->buffers = more;
-    writer->room = 2 * count;
+    table->ranges = more;
+    table->room = 2 * count;
   }
-  return read_buffers(env, array, 0, count, writer->buffers);
+  struct iovec buffer = {0};
+  for (size_t index = 0; index < count; index++, ranges += RANGE_COLUMNS) {
+    int is_same = index > 0 && ranges[BUFFER] == ranges[BUFFER - RANGE_COLUMNS];
+    if (!(ranges[BUFFER] >= 0 && ranges[BUFFER] <= UINT32_MAX)) return 0;
+    if (!is_same && !read_buffers(env, buffers, (uint32_t)ranges[BUFFER], 1, &buffer)) return 0;
+    if (!(ranges[START] >= 0 && ranges[LENGTH] >= 0 && ranges[START] + ranges[LENGTH] <= (double)buffer.iov_len)) return 0;
+    table->ranges[index] = (struct iovec){(char *)buffer.iov_base + (size_t)ranges[START], (size_t)ranges[LENGTH]};
+  }
+  return 1;
+}
+
+/* Reads the arguments (rows, count, ranges, buffers, pieceBytes, longestMs). Returns 0 if they are invalid. */
+static int read_table(napi_env env, const napi_value *given, struct table *table) {
+  double *ranges, piece_bytes, ranges_end = 0;
+  size_t row_numbers, range_numbers;
+  if (!read_numbers(env, given[0], &table->rows, &row_numbers) ||
+      napi_get_value_uint32(env, given[1], &table->count) != napi_ok || table->count > row_numbers / COLUMNS ||
+      !read_numbers(env, given[2], &ranges, &range_numbers) ||
+      napi_get_value_double(env, given[4], &piece_bytes) != napi_ok ||
+      napi_get_value_double(env, given[5], &table->longest_ms) != napi_ok)
+    return 0;
+  for (uint32_t row = 0; row < table->count; row++) {
+    double end = table->rows[row * COLUMNS + RANGES_END];
+    if (!(end >= ranges_end && end <= (double)(range_numbers / RANGE_COLUMNS))) return 0;
+    ranges_end = end;
+  }
+  table->piece_bytes = (size_t)piece_bytes;
+  return read_ranges(env, ranges, (size_t)ranges_end, given[3], table);
 }
 
 /*
- * write(writer, table, count, buffers, pieceBytes, longestMs): returns whether the batch completed within `longestMs`.
- * If it did not, the caller must call `finish`.
+ * writeTable(rows, count, ranges, buffers, pieceBytes, longestMs): blocks without a deadline, but stops after a write
+ * that took longer than `longestMs`. Returns the number of writes performed.
+ */
+static napi_value call_write_table(napi_env env, napi_callback_info info) {
+  napi_value given[6];
+  size_t count = 6;
+  struct table table = {0};
+  int is_valid = napi_get_cb_info(env, info, &count, given, NULL, NULL) == napi_ok && count >= 6 && read_table(env, given, &table);
+  uint32_t row = 0;
+  for (double began_ms = monotonic_ms(); is_valid && row < table.count;) {
+    write_row(&table, row++);
+    double ended_ms = monotonic_ms();
+    if (ended_ms - began_ms > table.longest_ms) break;
+    began_ms = ended_ms;
+  }
+  free(table.ranges);
+  return is_valid ? number(env, row) : refuse(env, "writeTable takes rows, their number, ranges, buffers, bytes and milliseconds");
+}
+
+/*
+ * write(rows, count, ranges, buffers, pieceBytes, longestMs, writer, firstRow): returns whether the writer's thread has
+ * completed the rows within `longestMs`. If it has not, the caller must call `finish`.
  */
 static napi_value call_write(napi_env env, napi_callback_info info) {
-  napi_value given[6], returned;
-  size_t count = 6;
+  napi_value given[8], returned;
+  size_t count = 8;
   struct writer *writer;
-  double piece_bytes, longest_ms;
-  if (napi_get_cb_info(env, info, &count, given, NULL, NULL) != napi_ok || count < 6 ||
-      napi_get_value_external(env, given[0], (void **)&writer) != napi_ok || atomic_load(&writer->state) == ASKED ||
-      napi_get_typedarray_info(env, given[1], NULL, NULL, (void **)&writer->table, NULL, NULL) != napi_ok ||
-      napi_get_value_uint32(env, given[2], &writer->count) != napi_ok || !take_buffers(env, writer, given[3]) ||
-      napi_get_value_double(env, given[4], &piece_bytes) != napi_ok ||
-      napi_get_value_double(env, given[5], &longest_ms) != napi_ok) {
-    napi_throw_type_error(env, NULL, "write takes an idle writer, a table, its rows, buffers, bytes and milliseconds");
-    return NULL;
-  }
-  writer->piece_bytes = (size_t)piece_bytes;
+  if (napi_get_cb_info(env, info, &count, given, NULL, NULL) != napi_ok || count < 8 ||
+      napi_get_value_external(env, given[6], (void **)&writer) != napi_ok || atomic_load(&writer->state) == ASKED ||
+      napi_get_value_uint32(env, given[7], &writer->table.first_row) != napi_ok || !read_table(env, given, &writer->table))
+    return refuse(env, "write takes the arguments of writeTable, an idle writer and the first row");
+  double longest_ms = writer->table.longest_ms;
   struct timespec longest = {(time_t)(longest_ms / 1000), (long)(longest_ms * 1e6) % 1000000000L};
   change(writer, ASKED);
   return napi_get_boolean(env, longest_ms > 0 && is_done_within(writer, &longest), &returned) == napi_ok ? returned : NULL;
@@ -286,8 +345,8 @@ static napi_value call_blocked_ms(napi_env env, napi_callback_info info) {
 
 NAPI_MODULE_INIT() {
   const Export functions[] = {
-      {"writeNow", call_write_now}, {"open", call_open}, {"write", call_write}, {"finish", call_finish},
-      {"blockedMs", call_blocked_ms},
+      {"writeNow", call_write_now}, {"writeTable", call_write_table}, {"open", call_open},
+      {"write", call_write},        {"finish", call_finish},          {"blockedMs", call_blocked_ms},
   };
   return export_functions(env, exports, functions, sizeof functions / sizeof *functions) ? exports : NULL;
 }

@@ -3,32 +3,54 @@ import { loadPrebuilt } from './load-native.ts';
 /** The functions of writes.c. */
 interface NativeWrites {
   writeNow(fd: number, positionBytes: number, buffers: readonly Uint8Array[], pieceBytes: number): number;
-  open(): object | undefined;
-  write(
-    writer: object,
-    table: Float64Array,
+  writeTable(
+    rows: Float64Array,
     count: number,
-    buffers: readonly Uint8Array[],
+    ranges: Float64Array,
+    buffers: Buffers,
     pieceBytes: number,
     longestMs: number,
+  ): number;
+  open(): object | undefined;
+  write(
+    rows: Float64Array,
+    count: number,
+    ranges: Float64Array,
+    buffers: Buffers,
+    pieceBytes: number,
+    longestMs: number,
+    writer: object,
+    firstRow: number,
   ): boolean;
   finish(writer: object, done: () => void): void;
   blockedMs(writer: object): number;
 }
 
-/** The columns of a write table: the arguments, and in `result` the bytes written or a negative errno. */
-export const writeColumn = { descriptor: 0, positionBytes: 1, buffersEnd: 2, result: 3 } as const;
-export const writeColumns = 4;
+type Buffers = readonly (Uint8Array | undefined)[];
 
-/** A writer thread for which the caller waits only briefly. It handles one batch of writes at a time. */
+/** The columns of a write: its arguments, and in `result` the bytes written or a negative errno. */
+export const writeColumn = { descriptor: 0, positionBytes: 1, rangesEnd: 2, result: 3 } as const;
+export const writeColumns = 4;
+/** The columns of a range are the index of its buffer, its start and its length. */
+export const rangeColumns = 3;
+
+/** Vectored writes. The ranges of each one begin where those of the previous one end. */
+export interface WriteTable {
+  readonly rows: Float64Array;
+  readonly count: number;
+  readonly ranges: Float64Array;
+  readonly buffers: Buffers;
+}
+
+/** A writer thread for which the caller waits only briefly. It handles one table of writes at a time. */
 export interface WriterThread {
   /**
-   * Performs `count` writes from `table`. Returns false if they take longer than `longestMs`. The caller must then call
-   * `finish`, and leave the table and buffers unchanged until it calls back.
+   * Performs the writes from `firstRow` on. Returns false if they take longer than `longestMs`. The caller must then
+   * call `finish`, and leave the table and its buffers unchanged until it calls back.
    */
-  write(table: Float64Array, count: number, buffers: readonly Uint8Array[], longestMs: number): boolean;
+  write(table: WriteTable, firstRow: number, longestMs: number): boolean;
   finish(done: () => void): void;
-  /** How long the last batch waited for the disk. It is 0 if the batch only waited for a CPU. */
+  /** How long the last table waited for the disk. It is 0 if it only waited for a CPU. */
   blockedMs(): number;
 }
 
@@ -41,12 +63,22 @@ const native = loadPrebuilt<NativeWrites>('writes');
  */
 export const nativeWriteNow = native?.writeNow ?? null;
 
+/**
+ * Performs writes on the calling thread, and returns how many. It stops after one that takes longer than `longestMs`.
+ * Null if there is no binary for this platform.
+ */
+export const nativeWriteTable =
+  native &&
+  (({ rows, count, ranges, buffers }: WriteTable, pieceBytes: number, longestMs: number): number =>
+    native.writeTable(rows, count, ranges, buffers, pieceBytes, longestMs));
+
 /** Null if there is no binary for this platform, or the thread cannot be started. */
 export function openWriterThread(pieceBytes: number): WriterThread | null {
   const writer = native?.open();
   if (native === null || writer === undefined) return null;
   return {
-    write: (table, count, buffers, longestMs) => native.write(writer, table, count, buffers, pieceBytes, longestMs),
+    write: ({ rows, count, ranges, buffers }, firstRow, longestMs) =>
+      native.write(rows, count, ranges, buffers, pieceBytes, longestMs, writer, firstRow),
     finish: (done) => native.finish(writer, done),
     blockedMs: () => native.blockedMs(writer),
   };

@@ -1,3 +1,4 @@
+import type { ByteRanges } from './byte-ranges.ts';
 import type { DirectoryHealth } from './directory-health.ts';
 import type { FileRange } from './transport.ts';
 
@@ -25,6 +26,11 @@ export interface Disk {
    * range's contents undefined.
    */
   write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void;
+  /**
+   * Like `write`, but it may wait for the end of the turn, so that the writes to all logs are issued together. `ranges`
+   * must not change until `done`. Absent if the disk gains nothing from that.
+   */
+  append?(file: DiskFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): void;
   /**
    * Reads into `into` and reports the byte count, which is short only at the end of the file. `recent` means that the
    * range is near the end of a log that this process writes, and so probably cached.

@@ -39,8 +39,8 @@ export const diskLimits = {
   writerWaitMs: 5,
   /** Under bulk load, a write of this size overlaps with the shard's next turns. */
   bulkWriteBytes: 8192,
-  /** Copies of small writes: see RecentWrites. Later readers use the file, so that damage to it is noticed. */
-  recentWrites: { ringBytes: mib / 2, maxWriteBytes: 8192, keptMs: 250 },
+  /** A write is allowed as much time as this many bytes besides its own, so that many small ones are no stall. */
+  bytesPerWriteCall: 4096,
   /** Thresholds for using a directory synchronously: see SpeedPolicy. */
   speed: {
     slowMs: 10,

@@ -157,6 +157,8 @@ export const limits = {
   inFlightPerConnection: 4096,
   /** Bytes queued for a client that does not read them; beyond this its requests are not started. */
   unsentBytesPerConnection: 16 * mib,
+  /** Unsent responses of one connection whose buffers are recycled. Those of older ones are collected. */
+  outputsPerConnection: 64,
   /** The heap that all unread responses of a thread may use; beyond this, most requests wait (backpressure). */
   unreadResponseBytes: 256 * mib,
   /**
@@ -168,6 +170,8 @@ export const limits = {
   homeForMs: 5000,
   /** The fraction of a shard's free fetch memory that one response may use. */
   responseShareOfMemory: 1 / 8,
+  /** A read of up to this size is never reduced to the share above. */
+  smallReadBytes: 64 * kib,
   /** The retry delay for a fetch that could not allocate any memory. */
   starvedFetchMs: 100,
   /** How long a memory shortage is assumed to last after a failed allocation. */
@@ -213,6 +217,8 @@ export const limits = {
   itemsPerRequest: 4096,
   /** Partitions of a Fetch in one list for another shard, 132 bytes each: a list must fit a chunk. */
   partitionsPerFetchList: 7 * kib,
+  /** How many partitions a Fetch may name beyond twice those of the cluster. They take about a tenth of a second. */
+  partitionsPerFetch: 64 * kib,
   /** Most first batches are smaller: a fetch whose limits leave less room looks up their sizes before it reads. */
   usualBatchBytes: mib,
   /** Memory for a shard's fetch sessions, at half a kilobyte per partition. Beyond it, fetches are sessionless. */
@@ -242,6 +248,8 @@ export const limits = {
    * nothing.
    */
   cachedDescriptions: { max: 16_384, minPerTopic: 4 },
+  /** How many objects of one kind a thread keeps for reuse: enough for the batches of a busy turn. */
+  pooledObjects: 4096,
   /** How many windows a rate may have. */
   rateWindows: 1024,
 } as const;
@@ -371,6 +379,8 @@ export const logLimits = {
   recentBytes: 64 * mib,
   /** The minimum size for sendfile. Below it, sendfile costs more than it saves. */
   sentFromFileBytes: 32 * kib,
+  /** Records from memory are copied into a response, unless they lie in pieces of this size on average. */
+  lentPieceBytes: 8 * kib,
   /** The maximum size of a directory's checkpoint file, which takes about 100 bytes per partition. */
   checkpointFileBytes: 512 * mib,
 } as const;

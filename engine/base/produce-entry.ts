@@ -27,11 +27,6 @@ export const produceEntry = {
 /** A descriptor has 16 words, and nine are left for an entry. */
 export const produceEntryWords = 9;
 
-/** The words of an entry without a result. */
-export function newProduceEntry(row: number, topicGeneration: number, from: number, length: number): number[] {
-  return [row, topicGeneration, from, length, 0, 0, 0, 0, 0];
-}
-
 export interface RejectedRecord {
   /** Index of the record in its batch. */
   readonly batchIndex: number;

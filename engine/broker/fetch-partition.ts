@@ -1,13 +1,14 @@
 import type { FileRegion } from '../base/disk.ts';
-import type { Sendable } from '../base/transport.ts';
 import type { AbortedTransactionEntry } from '../protocol/views/fetch-response-writer.ts';
 
-/** Records that were read into a part of some thread's arena. `release` frees it after it has been sent. */
+/** A partition's records for a response. They must not be used after `release`, which is called once. */
 export interface FetchedRecords {
   readonly lengthBytes: number;
-  readonly where: Sendable;
-  /** The records as a file region, for sendfile. */
+  /** The records lie in `bytes` from `start` on, unless they are a file region or in pieces. */
+  readonly bytes: Uint8Array;
+  readonly start: number;
   readonly fileRegion?: FileRegion | undefined;
+  readonly pieces?: readonly Uint8Array[] | undefined;
   readonly release: () => void;
 }
 

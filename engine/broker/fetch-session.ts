@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import { type FetchReader, isSameReader } from '../base/fetch-reader.ts';
+import { type ReadonlyList, ReusableList } from '../base/reusable-list.ts';
 import type { Access } from '../security/access.ts';
 import { FetchPartition, FetchTopic, type RequestedPosition } from './fetch-partition.ts';
 
@@ -38,7 +39,7 @@ export class FetchSession {
   readonly requested: FetchPartition[] = [];
   private readonly topics = new Map<string, FetchTopic>();
   private readonly byWatchId = new Map<number, FetchPartition>();
-  private readyList: FetchPartition[] = [];
+  private readonly readyList = new ReusableList<FetchPartition>();
   private ownBytes = 0;
   /** The memory counter of the cache that holds the session, if any. */
   private usage: { bytes: number } | undefined;
@@ -172,29 +173,34 @@ export class FetchSession {
   }
 
   /** The ready partitions in the order in which they are served. */
-  ready(): readonly FetchPartition[] {
-    let lastRank = 0;
-    for (const { rank, isForgotten } of this.readyList) {
-      if (rank < lastRank || isForgotten) {
-        this.readyList = this.readyList.filter(isInSession).sort(byRank);
-        break;
-      }
-      lastRank = rank;
+  ready(): ReadonlyList<FetchPartition> {
+    const { readyList } = this;
+    let keptCount = 0;
+    let isSorted = true;
+    for (let index = 0; index < readyList.length; index++) {
+      const partition = readyList.at(index);
+      if (partition.isForgotten) continue;
+      isSorted &&= keptCount === 0 || readyList.at(keptCount - 1).rank < partition.rank;
+      readyList.set(keptCount++, partition);
     }
-    return this.readyList;
+    readyList.truncate(keptCount);
+    if (!isSorted) readyList.sort(byRank);
+    return readyList;
   }
 
   /** Called when a response includes the results of all ready partitions. Idle partitions leave the ready list. */
   markSent(): void {
-    const stillReady: FetchPartition[] = [];
-    for (const partition of this.readyList) {
+    const { readyList } = this;
+    let keptCount = 0;
+    for (let index = 0; index < readyList.length; index++) {
+      const partition = readyList.at(index);
       // Partitions that got records move to the end, so that none starves the others.
       if (partition.records !== undefined) partition.rank = this.nextRank++;
       partition.markSent();
       partition.isOnReadyList = partition.needsVisit;
-      if (partition.isOnReadyList) stillReady.push(partition);
+      if (partition.isOnReadyList) readyList.set(keptCount++, partition);
     }
-    this.readyList = stillReady;
+    readyList.truncate(keptCount);
     if (this.id !== 0 && this.requested.length > 0) this.requested.length = 0;
   }
 
@@ -218,5 +224,4 @@ export class FetchSession {
 }
 
 const byRank = (a: FetchPartition, b: FetchPartition): number => a.rank - b.rank;
-const isInSession = (partition: FetchPartition): boolean => !partition.isForgotten;
 const bytesOf = (topic: FetchTopic): number => topicBytes + 3 * topic.bytes.length;

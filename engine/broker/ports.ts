@@ -1,12 +1,5 @@
-import { appended, emptyList } from '../base/appended.ts';
 import type { FetchReader } from '../base/fetch-reader.ts';
-import {
-  newProduceEntry,
-  type ProduceDetail,
-  ProduceDetails,
-  produceEntry,
-  produceEntryWords,
-} from '../base/produce-entry.ts';
+import { type ProduceDetail, ProduceDetails, produceEntry, produceEntryWords } from '../base/produce-entry.ts';
 import { putTime } from '../base/words.ts';
 import type { FetchSession } from './fetch-session.ts';
 
@@ -15,16 +8,13 @@ export abstract class ProduceCall {
   /** The bytes that the entries' `from` and `length` refer to, until `allWritten`. */
   bytes: Uint8Array;
   /** The arena's chunk that holds the batches, or -1 for the heap. */
-  readonly chunk: number;
-  readonly acks: number;
-  readonly timeoutMs: number;
-  /**
-   * `produceEntryWords` words for each entry (engine/base/produce-entry.ts). A plain array, because most requests have
-   * one entry.
-   */
-  words: number[] = emptyList();
+  chunk: number;
+  acks: number;
+  timeoutMs: number;
+  /** `produceEntryWords` words for each of the `count` entries (engine/base/produce-entry.ts). */
+  readonly words: number[] = [];
   /** The thread that owns each entry's partition. */
-  shards: number[] = emptyList();
+  readonly shards: number[] = [];
   count = 0;
   /** Batches whose bytes are still needed, and batches without a result. */
   private unwritten = 0;
@@ -36,6 +26,16 @@ export abstract class ProduceCall {
     this.chunk = chunk;
     this.acks = acks;
     this.timeoutMs = timeoutMs;
+  }
+
+  /** Begins another request with a call that is complete. */
+  protected reuse(bytes: Uint8Array, chunk: number, acks: number, timeoutMs: number): void {
+    this.bytes = bytes;
+    this.chunk = chunk;
+    this.acks = acks;
+    this.timeoutMs = timeoutMs;
+    this.count = 0;
+    this.details = undefined;
   }
 
   /** Gets the result of one batch. */
@@ -53,10 +53,14 @@ export abstract class ProduceCall {
   /** Adds an entry and returns its index. */
   add(shard: number, row: number, topicGeneration: number, from: number, length: number): number {
     const index = this.count;
-    const entry = newProduceEntry(row, topicGeneration, from, length);
-    if (index === 0) this.words = entry;
-    else this.words.push(...entry);
-    this.shards = appended(this.shards, shard);
+    const { words } = this;
+    const at = index * produceEntryWords;
+    for (let word = at; word < at + produceEntryWords; word++) words[word] = 0;
+    words[at + produceEntry.row] = row;
+    words[at + produceEntry.topicGeneration] = topicGeneration;
+    words[at + produceEntry.from] = from;
+    words[at + produceEntry.length] = length;
+    this.shards[index] = shard;
     this.count += 1;
     this.unwritten += 1;
     this.remaining += 1;

@@ -1,5 +1,6 @@
-import { type Releases, type Sendable, sendableBytes } from '../base/transport.ts';
+import { type Releases, type ResponseMemory, type Sendable, sendableBytes } from '../base/transport.ts';
 import type { ApiRow } from '../protocol/api-table.ts';
+import { beginOutput, type OutputBuffer } from '../protocol/output-buffers.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import type { Reader } from '../protocol/reader.ts';
 import { decodeInterned } from '../protocol/utf8.ts';
@@ -31,7 +32,7 @@ export interface ExchangePort {
   readonly isForwarded?: boolean;
   /** The client is gone, so no response can be sent. */
   readonly isGone: boolean;
-  respond(parts: readonly Sendable[], releases?: Releases): void;
+  respond(parts: readonly Sendable[], releases?: Releases, output?: ResponseMemory): void;
   abort(reason: string): void;
   /** Exempts the connection from the per-turn time limit for bulk connections. */
   prioritize?(): void;
@@ -175,6 +176,21 @@ export class Request {
     this.writeReplyHeader(segments[0]!, writer.sizeBytes - headerBytes);
     const { whenSent } = this;
     this.exchange.respond(segments, whenSent && [...new Array(segments.length - 1), whenSent]);
+  }
+
+  /** Begins a response in recycled memory. Its body follows in the result's writer, and then `sendResponse`. */
+  beginResponse(expectedBytes: number): OutputBuffer {
+    const output = beginOutput(this.replyHeaderBytes + expectedBytes);
+    output.writer.skip(this.replyHeaderBytes);
+    return output;
+  }
+
+  /** `parts` are the segments of the output's writer, with any file regions between them. */
+  sendResponse(output: OutputBuffer, parts: readonly Sendable[], releases?: Releases): void {
+    let bodyBytes = -this.replyHeaderBytes;
+    for (let index = 0; index < parts.length; index++) bodyBytes += sendableBytes(parts[index]);
+    this.writeReplyHeader(parts[0] as Uint8Array, bodyBytes);
+    this.exchange.respond(parts, releases, output);
   }
 
   /** Responds with segments, the first of which begins with room for the header. */

@@ -1,5 +1,6 @@
 import type { PartitionRow, TopicId } from '../base/brands.ts';
 import { produceEntry, produceEntryWords } from '../base/produce-entry.ts';
+import type { ReadonlyList } from '../base/reusable-list.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
 import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
 import type { ClientTraffic, PartitionTraffic } from '../protocol/load-report.ts';
@@ -43,18 +44,20 @@ export class TrafficCounts {
   private sweptAtMs = Number.NEGATIVE_INFINITY;
 
   /** `words`: the entries of the request's batches. */
-  countProduce(request: Request, results: readonly ProducedPartition[], words: readonly number[]): void {
+  countProduce(request: Request, results: ReadonlyList<ProducedPartition>, words: readonly number[]): void {
     const client = this.countRequest(request);
-    for (const result of results) {
+    for (let index = 0; index < results.length; index++) {
+      const result = results.at(index);
       if (result.entry === -1 || result.errorCode !== 0) continue;
       this.countBytes(client, result, 'bytesIn', words[result.entry * produceEntryWords + produceEntry.length]!);
     }
   }
 
-  countFetch(request: Request, targets: readonly FetchPartition[]): void {
+  countFetch(request: Request, targets: ReadonlyList<FetchPartition>): void {
     if (request.exchange.isFromReplica) return;
     const client = this.countRequest(request);
-    for (const target of targets) {
+    for (let index = 0; index < targets.length; index++) {
+      const target = targets.at(index);
       if (target.records !== undefined) this.countBytes(client, target, 'bytesOut', target.records.lengthBytes);
     }
   }

@@ -16,7 +16,7 @@ export class TrafficSample {
     this.costs.set(connection, (known ?? new Map()).set(row, (cost ?? 0) + bytes + scalingLimits.requestBytes));
   }
 
-  recordFetch(connection: number, targets: readonly FetchPartition[]): void {
+  recordFetch(connection: number, targets: Iterable<FetchPartition>): void {
     for (const target of targets) {
       if (target.records !== undefined) this.note(connection, target.row, target.records.lengthBytes);
     }

@@ -1,6 +1,10 @@
 import { assert } from '../base/assert.ts';
 import type { TimestampMs } from '../base/brands.ts';
+import { ByteRanges } from '../base/byte-ranges.ts';
 import type { DiskError } from '../base/disk.ts';
+import { limits } from '../base/limits.ts';
+import { Pool } from '../base/pool.ts';
+import { ReusableList } from '../base/reusable-list.ts';
 import {
   batchBaseOffset,
   batchLastOffsetDelta,
@@ -18,27 +22,38 @@ import { beginEpoch } from './restored-producers.ts';
 import { rollSegment } from './roll.ts';
 import { maxOffsetDelta, type Segment } from './segment.ts';
 
+/** The batches of one write to one segment. */
+class SegmentWrite extends ByteRanges {
+  segment: Segment | undefined = undefined;
+}
+
 /** Batches that are written to disk together, and the callbacks that wait for that. */
 class WriteGroup {
-  views: Uint8Array[] = [];
-  /**
-   * Segments that the views are written to, in order, and the first view of each. Nearly always there is only one
-   * segment.
-   */
-  readonly segments: Segment[] = [];
-  readonly starts: number[] = [];
-  runs = 0;
+  /** In the order of the segments. Nearly always there is only one. */
+  readonly writes = new ReusableList<SegmentWrite>();
+  readonly waiting = new ReusableList<Finished>();
   /** When the first batch was staged. Later batches reuse this time, because reading the clock is expensive. */
   begunMs: TimestampMs = 0;
-  waiting: Finished[] = [];
 
-  /** Drops the references to the staged memory. */
-  clear(): void {
-    this.views = [];
-    this.runs = 0;
-    this.waiting = [];
+  /** Calls the callbacks, and recycles the group. */
+  end(error: LogFailure | null): void {
+    const { writes, waiting } = this;
+    for (let index = 0; index < writes.length; index++) {
+      const write = writes.at(index);
+      write.clear();
+      write.segment = undefined;
+      segmentWrites.give(write);
+    }
+    writes.clear();
+    for (let index = 0; index < waiting.length; index++) waiting.at(index)(error);
+    waiting.clear();
+    writeGroups.give(this);
   }
 }
+
+/** A log has a group only while it has unwritten batches, so all logs of a thread share a few. */
+const writeGroups = new Pool(() => new WriteGroup(), limits.pooledObjects);
+const segmentWrites = new Pool(() => new SegmentWrite(), limits.pooledObjects);
 
 /**
  * Stages batches during a turn and appends them with one vectored write. Batches staged while that write is in flight
@@ -47,12 +62,10 @@ class WriteGroup {
 export class Appender {
   readonly #state: LogState;
   readonly #flusher: Flusher;
-  #gathering = new WriteGroup();
-  #inFlight = new WriteGroup();
-  #isWriteInFlight = false;
-  /** Index, in the group that is being written, of the current segment. */
-  #run = 0;
-  #runEndOffset = 0;
+  #gathering: WriteGroup | null = null;
+  #inFlight: WriteGroup | null = null;
+  /** The index of the current write among those of the group in flight. */
+  #writeIndex = 0;
   /** The page of the last offset index entry, as of the previous write. */
   #indexPage = 0;
   readonly #header = new StoredHeader();
@@ -66,7 +79,7 @@ export class Appender {
 
   /** Whether nothing is staged or in flight. */
   get isIdle(): boolean {
-    return !this.#isWriteInFlight && this.#gathering.views.length === 0;
+    return this.#inFlight === null && this.#gathering === null;
   }
 
   stage(bytes: Uint8Array, at: number, length: number): void {
@@ -81,7 +94,8 @@ export class Appender {
       batchSizeBytes(bytes, at) === length && lastOffset >= baseOffset,
       'a staged batch does not match its header',
     );
-    const segment = this.#segmentForAppend(length, lastOffset, maxTimestampMs);
+    const write = this.#writeFor(length, lastOffset, maxTimestampMs);
+    const segment = write.segment!;
     const epoch = batchPartitionLeaderEpoch(header.bytes, header.at);
     // Legacy batches have no leader epoch, so the epoch cache would be wrong for them.
     if (header.isOld) state.epochs.clear();
@@ -103,21 +117,21 @@ export class Appender {
     state.disk.health?.take(segment.stagedBytes, length);
     segment.stagedBytes += length;
     state.stagedEndOffset = lastOffset + 1;
-    const isWhole = at === 0 && length === bytes.length;
-    this.#gathering.views.push(isWhole ? bytes : bytes.subarray(at, at + length));
+    write.add(bytes, at, length);
   }
 
   submit(done: Finished): void {
     const state = this.#state;
+    const group = this.#gathering;
     if (state.failure !== null) {
       // Callbacks that were queued during the write in flight must be called here, because no later write will.
-      const waiting = [...this.#gathering.waiting, done];
-      this.#gathering.clear();
-      notifyAll(waiting, state.failure);
-    } else if (this.#gathering.views.length > 0) {
-      this.#gathering.waiting.push(done);
-      if (!this.#isWriteInFlight) this.#startPendingWrite();
-    } else if (this.#isWriteInFlight) this.#inFlight.waiting.push(done);
+      this.#gathering = null;
+      group?.end(state.failure);
+      done(state.failure);
+    } else if (group !== null) {
+      group.waiting.push(done);
+      if (this.#inFlight === null) this.#startPendingWrite();
+    } else if (this.#inFlight !== null) this.#inFlight.waiting.push(done);
     else if (this.#isFlushDue()) this.#flusher.flush(done);
     else done(null);
   }
@@ -129,33 +143,33 @@ export class Appender {
   }
 
   /**
-   * Returns the segment for the next batch, rolling a new one if needed. Segments follow each other without a gap, even
+   * Returns the write for the next batch, rolling a new segment if needed. Segments follow each other without a gap, even
    * if the replicated log was compacted, so a gap after a crash shows that something was lost.
    */
-  #segmentForAppend(length: number, lastOffset: number, maxTimestampMs: number): Segment {
+  #writeFor(length: number, lastOffset: number, maxTimestampMs: number): SegmentWrite {
     const state = this.#state;
     let segment = state.activeSegment;
-    const group = this.#gathering;
-    if (group.views.length === 0) group.begunMs = state.environment.clock.wallMs();
-    const nowMs = group.begunMs;
+    if (this.#gathering === null) {
+      this.#gathering = writeGroups.take();
+      this.#gathering.begunMs = state.environment.clock.wallMs();
+    }
+    const { writes, begunMs: nowMs } = this.#gathering;
     if (segment === null) segment = rollSegment(state, state.stagedEndOffset, nowMs);
     if (segment.mustRollFor(length, lastOffset, maxTimestampMs, nowMs, state.config)) {
       segment = rollSegment(state, Math.max(state.stagedEndOffset, lastOffset - maxOffsetDelta), nowMs);
     }
     segment.writtenMs = nowMs;
-    if (group.runs === 0 || group.segments[group.runs - 1] !== segment) {
-      group.segments[group.runs] = segment;
-      group.starts[group.runs++] = group.views.length;
+    if (writes.length === 0 || writes.at(writes.length - 1).segment !== segment) {
+      writes.push(segmentWrites.take());
+      writes.at(writes.length - 1).segment = segment;
     }
-    return segment;
+    return writes.at(writes.length - 1);
   }
 
   #startPendingWrite(): void {
-    const group = this.#gathering;
-    this.#gathering = this.#inFlight;
-    this.#inFlight = group;
-    this.#isWriteInFlight = true;
-    this.#run = 0;
+    this.#inFlight = this.#gathering;
+    this.#gathering = null;
+    this.#writeIndex = 0;
     if (this.#state.writes.tryAcquire()) this.#startWrite();
     else this.#state.writes.run(this.#begin);
   }
@@ -164,64 +178,65 @@ export class Appender {
     const state = this.#state;
     if (state.failure !== null) this.#fail(state.failure);
     else if (state.isClosed) this.#fail(closedError(state.directory));
-    else if (state.isDirectoryMade) this.#writeRun();
-    else {
-      makePartitionDirectory(state, (error) => {
-        if (error !== null) this.#fail(error);
-        else this.#writeRun();
-      });
-    }
+    else if (state.isDirectoryMade) this.#writeNext();
+    else this.#makeDirectory();
   }
 
-  #writeRun(): void {
-    const state = this.#state;
-    const segment = this.#inFlight.segments[this.#run];
-    if (segment.sizeBytes > 0 || segment !== state.segments[1]) {
-      this.#write(segment);
-      return;
-    }
-    // If a power failure lost the first segment's directory entry but not this one's, the log would seem to begin here.
-    state.disk.syncDirectory(state.directory, (error) => {
-      if (error === null) this.#write(segment);
-      else this.#truncateAndFail(segment, error);
+  #makeDirectory(): void {
+    makePartitionDirectory(this.#state, (error) => {
+      if (error !== null) this.#fail(error);
+      else this.#writeNext();
+    });
+  }
+
+  #writeNext(): void {
+    const write = this.#inFlight!.writes.at(this.#writeIndex);
+    const segment = write.segment!;
+    if (segment.sizeBytes > 0 || segment !== this.#state.segments[1]) this.#write(write);
+    else this.#syncDirectoryBefore(write);
+  }
+
+  /** If a power failure lost the first segment's directory entry but not the second's, the log would seem to begin later. */
+  #syncDirectoryBefore(write: SegmentWrite): void {
+    const { disk, directory } = this.#state;
+    disk.syncDirectory(directory, (error) => {
+      if (error === null) this.#write(write);
+      else this.#truncateAndFail(write.segment!, error);
     });
   }
 
   /** Writes all of one segment's batches with a single vectored write. */
-  #write(segment: Segment): void {
-    const group = this.#inFlight;
-    const from = group.starts[this.#run];
-    const isLast = this.#run === group.runs - 1;
-    const end = isLast ? group.views.length : group.starts[this.#run + 1];
-    const buffers = from === 0 && isLast ? group.views : group.views.slice(from, end);
-    this.#runEndOffset = storedLastOffset(group.views[end - 1], 0) + 1;
-    this.#state.disk.write(segment.file, segment.sizeBytes, buffers, this.#onWritten);
+  #write(write: SegmentWrite): void {
+    const { disk } = this.#state;
+    const { file, sizeBytes } = write.segment!;
+    if (disk.append === undefined) disk.write(file, sizeBytes, write.views(), this.#onWritten);
+    else disk.append(file, sizeBytes, write, this.#onWritten);
   }
 
   #completed(error: DiskError | null): void {
     const state = this.#state;
-    const group = this.#inFlight;
-    const segment = group.segments[this.#run];
+    const { writes } = this.#inFlight!;
+    const write = writes.at(this.#writeIndex);
+    const segment = write.segment!;
     if (error !== null) {
       this.#truncateAndFail(segment, error);
       return;
     }
-    const from = group.starts[this.#run];
-    const isLast = this.#run === group.runs - 1;
-    const end = isLast ? group.views.length : group.starts[this.#run + 1];
-    let written = 0;
-    for (let i = from; i < end; i++) written += group.views[i].length;
     // This write created the file, so a flush that began earlier does not cover its directory entry.
     if (segment.sizeBytes === 0) state.areNamesDirty = true;
-    segment.sizeBytes += written;
-    state.appendedBytes += written;
-    state.logEndOffset = this.#runEndOffset;
-    state.positions.remember(state.logEndOffset, segment, segment.sizeBytes);
-    this.#run++;
-    if (isLast) {
+    for (let index = 0; index < write.count; index++) {
+      const bytes = write.bytesAt(index);
+      const at = write.startAt(index);
+      state.tail.add(segment, state.logEndOffset, bytes, at, write.lengthAt(index));
+      segment.sizeBytes += write.lengthAt(index);
+      state.logEndOffset = storedLastOffset(bytes, at) + 1;
+    }
+    state.appendedBytes += write.totalBytes;
+    if (++this.#writeIndex < writes.length) this.#writeNext();
+    else {
       this.#trackIndexPage(segment);
       this.#commitWritten();
-    } else this.#writeRun();
+    }
   }
 
   #trackIndexPage({ indexes }: Segment): void {
@@ -233,20 +248,20 @@ export class Appender {
 
   #commitWritten(): void {
     const state = this.#state;
-    const waiting = this.#inFlight.waiting;
+    const group = this.#inFlight!;
     const hasRolled = state.segments.length > 1 && !state.segments[state.segments.length - 2].isFlushed;
-    const isAll = this.#gathering.views.length === 0;
+    const isAll = this.#gathering === null;
     assert(!isAll || state.logEndOffset === state.stagedEndOffset, 'what is written must be what was staged');
-    this.#inFlight.clear();
-    this.#isWriteInFlight = false;
+    this.#inFlight = null;
     state.writes.release();
-    if (this.#isFlushDue()) this.#flusher.flush((error) => notifyAll(waiting, error));
+    if (this.#isFlushDue()) this.#flusher.flush(group.end.bind(group));
     else {
       if (hasRolled) this.#flusher.flushSealed();
-      if (state.outrunsRetention) state.retention!.whenEnded.push(() => notifyAll(waiting, null));
-      else notifyAll(waiting, null);
+      if (state.outrunsRetention) state.retention!.whenEnded.push(group.end.bind(group, null));
+      else group.end(null);
     }
-    if (this.#gathering.waiting.length > 0 && !this.#isWriteInFlight) this.#startPendingWrite();
+    const next = this.#gathering;
+    if (next !== null && next.waiting.length > 0 && this.#inFlight === null) this.#startPendingWrite();
   }
 
   /** The file may contain part of the failed write, so it is truncated, and the directory goes offline. */
@@ -262,15 +277,10 @@ export class Appender {
 
   #fail(error: LogFailure): void {
     this.#state.failure ??= error;
-    const waiting = [...this.#inFlight.waiting, ...this.#gathering.waiting];
-    this.#inFlight.clear();
-    this.#gathering.clear();
-    this.#isWriteInFlight = false;
+    const groups = [this.#inFlight, this.#gathering];
+    this.#inFlight = null;
+    this.#gathering = null;
     this.#state.writes.release();
-    notifyAll(waiting, error);
+    for (const group of groups) group?.end(error);
   }
-}
-
-function notifyAll(waiting: readonly Finished[], error: LogFailure | null): void {
-  for (let i = 0; i < waiting.length; i++) waiting[i](error);
 }

@@ -40,7 +40,7 @@ export function closeFiles(state: LogState, done: Finished) {
       segment.whenFree(() => state.disk.close(segment.file, next));
     },
     (error) => {
-      state.positions.clear();
+      state.forgetPositions();
       done(error);
     },
   );

@@ -10,12 +10,14 @@ import { TaskQueue } from './continuation.ts';
 import { LeaderEpochs } from './leader-epochs.ts';
 import { LoadedIndexes } from './loaded-indexes.ts';
 import type { LogFailure } from './log-error.ts';
-import { PositionCache } from './position-cache.ts';
 import type { ProducerBudget } from './producer-budget.ts';
 import type { ProducerSnapshotEncoder } from './producer-snapshot.ts';
 import { ProducerState } from './producer-state.ts';
+import { ResumePositions } from './resume-positions.ts';
 import type { CorruptRanges } from './scrub/corrupt-ranges.ts';
 import type { Segment } from './segment.ts';
+import { LogTail } from './tail/log-tail.ts';
+import { positionsOnly, TailCache } from './tail/tail-cache.ts';
 
 /** What a log needs from its environment; one object serves all logs of a thread. */
 export interface LogEnvironment {
@@ -26,6 +28,7 @@ export interface LogEnvironment {
   readonly logger: Logger;
   /** Shared by all logs of the thread; if absent, each log has its own. */
   readonly loadedIndexes?: LoadedIndexes;
+  readonly tailCache?: TailCache;
   readonly producerBudget?: ProducerBudget;
   /** Called with the time that a flush took. */
   readonly flushed?: (ms: number) => void;
@@ -67,7 +70,8 @@ export class LogState {
   segments: Segment[] = [];
   epochs = new LeaderEpochs();
   producers: ProducerState;
-  readonly positions = new PositionCache();
+  readonly positions = new ResumePositions();
+  readonly tail: LogTail;
   readonly loadedIndexes: LoadedIndexes;
 
   /** First offset that may be read, from disk or from the tier. */
@@ -144,6 +148,7 @@ export class LogState {
     this.config = config;
     this.producers = new ProducerState(maxProducers, environment.producerBudget);
     this.loadedIndexes = environment.loadedIndexes ?? new LoadedIndexes();
+    this.tail = new LogTail(environment.tailCache ?? new TailCache(positionsOnly, environment.clock));
     this.lastFlushMs = environment.clock.wallMs();
   }
 
@@ -195,6 +200,12 @@ export class LogState {
     const unstable = this.producers.firstUnstableOffset;
     const highest = Math.min(this.highWatermark, this.heldStableOffset);
     return unstable >= 0 ? Math.min(Math.max(unstable, this.logStartOffset), highest) : highest;
+  }
+
+  /** Called when batches have moved or changed in their files, or the files are closed. */
+  forgetPositions(): void {
+    this.positions.clear();
+    this.tail.clear();
   }
 
   path(name: string): string {

@@ -109,7 +109,8 @@ export class LogStatus {
   /** The size of all segments' `.log` files. */
   get sizeBytes(): number {
     let bytes = 0;
-    for (const segment of this.state.segments) bytes += segment.sizeBytes;
+    const { segments } = this.state;
+    for (let index = 0; index < segments.length; index++) bytes += segments[index].sizeBytes;
     return bytes;
   }
 

@@ -39,10 +39,14 @@ export class OffsetIndex {
     return index < 0 ? 0 : this.positionAt(index);
   }
 
-  /** Like `positionFor`, but rounds up within an evicted page, so that a range that ends there does not seem empty. */
-  endPositionFor(offset: number): number {
-    const index = this.indexFor(offset);
-    return index < 0 ? 0 : this.positionAt(this.table.isEvicted(index) ? index + pageEntries : index);
+  /**
+   * A position at or after the batch that begins at `offset`: that of the first entry in memory for that batch or a
+   * later one. Undefined if there is no such entry.
+   */
+  endPositionFor(offset: number): number | undefined {
+    const before = this.indexFor(offset - 1);
+    const index = before >= 0 && this.table.isEvicted(before) ? before + pageEntries : before + 1;
+    return index < this.table.count ? this.positionAt(index) : undefined;
   }
 
   /** Index of the last entry whose offset is at or before `offset`, or -1. */

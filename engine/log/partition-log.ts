@@ -29,7 +29,9 @@ import {
 import { retryIfSegmentGone } from './retry-if-segment-gone.ts';
 import { LogRepair } from './scrub/log-repair.ts';
 import { SealedSegments } from './sealed-segments.ts';
+import { segmentIndexFor } from './segment.ts';
 import { pinRecords } from './sendfile.ts';
+import type { TailRange } from './tail/log-tail.ts';
 import { inheritState, renameDirectory, takeOver } from './take-over.ts';
 import { timeAtOffset } from './time-at-offset.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
@@ -136,6 +138,17 @@ export class PartitionLog extends LogStatus {
     done: LogDone<ReadLocation>,
   ): void {
     this.#reader.locate(offset, maxBytes, upToOffset, minOneBatch, done);
+  }
+
+  /** The batches that `locate` would find, if they are among the last ones that were appended. */
+  selectTail(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean): TailRange | null {
+    return this.#reader.selectTail(offset, maxBytes, upToOffset, minOneBatch);
+  }
+
+  /** Whether the records between two offsets lie in several segments, so that one read cannot return them all. */
+  spansSegments(offset: number, upToOffset: number): boolean {
+    const { segments } = this.state;
+    return segmentIndexFor(segments, offset) < segmentIndexFor(segments, upToOffset - 1);
   }
 
   readInto(location: ReadLocation, target: Uint8Array, done: LogDone<ReadResult>): void {

@@ -8,6 +8,8 @@ import { loadIndexes } from './index-loader.ts';
 import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { type Segment, segmentIndexFor } from './segment.ts';
+import type { TailRange } from './tail/log-tail.ts';
+import { tailExpiryMs } from './tail/tail-cache.ts';
 
 /**
  * Where a read begins and how far it may go.
@@ -69,6 +71,10 @@ export class LogReader {
       const offsets = `offsets ${known.firstOffset} to ${known.nextOffset - 1} of ${state.directory}`;
       return done(new LogError('corrupt', offsets), nothing);
     }
+    const recent = this.selectTail(offset, maxBytes, bound, minOneBatch);
+    // In a log that has been quiet, the file is searched, which notices a damaged header before sendfile sends it.
+    const isFresh = recent !== null && state.environment.clock.wallMs() - recent.segment.writtenMs <= 2 * tailExpiryMs;
+    if (isFresh) return done(null, locationOf(recent, offset, maxBytes, bound));
     const positions = state.positions;
     if (positions.find(offset)) {
       return this.#finishLocate(
@@ -85,11 +91,22 @@ export class LogReader {
     return this.#search(offset, segmentIndexFor(state.segments, offset), maxBytes, bound, minOneBatch, done);
   }
 
-  /** Estimates the bytes between two offsets without reading from disk. Exact for offsets that were just used. */
+  /** See `LogTail.select`. A log that is known to be corrupt is read from its files, which reports the corruption. */
+  selectTail(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean): TailRange | null {
+    const { isClosed, corruption, tail } = this.#state;
+    return isClosed || corruption !== null ? null : tail.select(offset, maxBytes, upToOffset, minOneBatch);
+  }
+
+  /**
+   * The bytes between two offsets, without reading from disk. The count is exact in the tail. Elsewhere it is rounded up
+   * to index entries, so that a response never exceeds its limit and a fetch never waits although it has enough.
+   */
   bytesBetween(offset: number, upToOffset: number): number {
     const state = this.#state;
     const bound = Math.min(upToOffset, state.logEndOffset);
     if (offset >= bound) return 0;
+    const exact = state.tail.bytesBetween(offset, bound);
+    if (exact >= 0) return Math.max(exact, 1);
     const first = Math.max(0, segmentIndexFor(state.segments, offset));
     const last = Math.max(0, segmentIndexFor(state.segments, bound - 1));
     let bytes = this.#positionEstimate(bound, last, true) - this.#positionEstimate(offset, first);
@@ -104,6 +121,14 @@ export class LogReader {
     assert(segment !== null, 'a read needs a location');
     if (segment.isGone || state.isClosed) return done(new LogError('gone', `${segment.file.path} is gone`), noResult);
     const length = Math.min(location.lengthBytes, target.length);
+    const tail = this.selectTail(location.fetchOffset, length, location.upToOffset, false);
+    if (tail !== null && tail.lengthBytes > 0) {
+      if (tail.isKept) {
+        tail.copyTo(target, 0);
+        return done(null, { lengthBytes: tail.lengthBytes, nextOffset: tail.nextOffset, requiredBytes: 0 });
+      }
+      state.tail.wasMissed(tail.lengthBytes);
+    }
     const into = length === target.length ? target : target.subarray(0, length);
     const recent = isRecent(state, segment, location.positionBytes);
     state.disk.read(segment.file, location.positionBytes, into, recent, (error, read) => {
@@ -115,7 +140,8 @@ export class LogReader {
         const where = `${segment.file.path} ends at ${location.positionBytes + read} instead of ${segment.sizeBytes}`;
         return done(new LogError('corrupt', where), noResult);
       }
-      if (read === location.lengthBytes && location.endOffset >= 0) {
+      // Positions from the tail say nothing about the file, so its headers are checked.
+      if (tail === null && read === location.lengthBytes && location.endOffset >= 0) {
         state.positions.remember(location.endOffset, segment, location.positionBytes + read);
         return done(null, { lengthBytes: read, nextOffset: location.endOffset, requiredBytes: 0 });
       }
@@ -256,12 +282,9 @@ export class LogReader {
     let limitBytes = readLimit(state, segment, positionBytes);
     if (limitBytes <= positionBytes) return done(corruptAt(segment, positionBytes), nothing);
     let endOffset = -1;
-    if (
-      state.positions.find(bound) &&
-      state.positions.segment === segment &&
-      state.positions.positionBytes <= limitBytes
-    ) {
-      limitBytes = state.positions.positionBytes;
+    const boundBytes = this.#knownPosition(bound, segment);
+    if (boundBytes >= 0 && boundBytes <= limitBytes) {
+      limitBytes = boundBytes;
       endOffset = bound;
     }
     const rest = limitBytes - positionBytes;
@@ -281,14 +304,31 @@ export class LogReader {
     });
   }
 
+  /** The position in `segment` of the batch that begins at `offset`, or -1 if it would take a lookup. */
+  #knownPosition(offset: number, segment: Segment): number {
+    const state = this.#state;
+    if (state.positions.find(offset) && state.positions.segment === segment) return state.positions.positionBytes;
+    return state.tail.positionIn(segment, offset);
+  }
+
   #positionEstimate(offset: number, segmentAt: number, isEnd = false): number {
     const state = this.#state;
     const segment = state.segments[segmentAt];
-    if (state.positions.find(offset) && state.positions.segment === segment) return state.positions.positionBytes;
     if (offset >= state.logEndOffset) return segment.sizeBytes;
+    const known = this.#knownPosition(offset, segment);
+    if (known >= 0) return known;
     const offsets = segment.indexes?.offsets;
-    return (isEnd ? offsets?.endPositionFor(offset) : offsets?.positionFor(offset)) ?? 0;
+    return isEnd ? (offsets?.endPositionFor(offset) ?? segment.sizeBytes) : (offsets?.positionFor(offset) ?? 0);
   }
+}
+
+/** If not even the first batch is within the limits, `readInto` finds out why. */
+function locationOf(range: TailRange, fetchOffset: number, maxBytes: number, upToOffset: number): ReadLocation {
+  const { segment, positionBytes, firstBatchBytes } = range;
+  const isEmpty = range.lengthBytes === 0;
+  const lengthBytes = isEmpty ? Math.min(maxBytes, firstBatchBytes) : range.lengthBytes;
+  const endOffset = isEmpty ? -1 : range.nextOffset;
+  return { status: 'found', segment, positionBytes, lengthBytes, firstBatchBytes, fetchOffset, upToOffset, endOffset };
 }
 
 /** Whether the bytes are among the last that this process wrote to the log. The disk takes that only as a hint. */

@@ -36,6 +36,7 @@ export function truncateLog(state: LogState, offset: number, done: Finished) {
     return truncateWholeLog(state, offset, done);
   }
   state.heldStableOffset = state.lastStableOffset;
+  state.tail.clear();
   const keep = state.segments.findLastIndex((segment) => segment.baseOffset <= offset) + 1;
   const removed = state.segments.splice(keep);
   for (const segment of removed) segment.isGone = true;
@@ -78,7 +79,7 @@ export function truncateWholeLog(state: LogState, offset: number, done: Finished
   state.segments = [];
   state.snapshotOffsets = [];
   state.pendingSnapshots = [];
-  state.positions.clear();
+  state.forgetPositions();
   state.epochs.clear();
   state.producers.clear(offset);
   state.logEndOffset = offset;

@@ -1,7 +1,7 @@
 import { Fifo } from '../base/fifo.ts';
 import { limits } from '../base/limits.ts';
 import { connectionMoveLimits } from '../base/move-limits.ts';
-import type { Sendable, Transport, TransportEvents } from '../base/transport.ts';
+import type { ResponseMemory, Sendable, Transport, TransportEvents } from '../base/transport.ts';
 import { Exchange } from './exchange.ts';
 import { IngressBuffer } from './ingress-buffer.ts';
 import type { IngressMemory } from './ingress-memory.ts';
@@ -72,6 +72,8 @@ export class Connection implements TransportEvents {
   private writtenBytes = 0;
   private isPeerDone = false;
   private readonly inFlight = new Fifo<Exchange>();
+  /** The memory of responses that the transport may still be sending. */
+  private readonly outputs = new Fifo<ResponseMemory>();
 
   constructor(memory: IngressMemory, handler: RequestHandler, settings: ConnectionSettings) {
     this.memory = memory;
@@ -236,6 +238,7 @@ export class Connection implements TransportEvents {
       this.send(exchange);
     }
     this.transport.uncork();
+    this.releaseOutputs();
     this.countUnread();
     this.lastActiveMs = this.handler.nowMs();
     this.proceed();
@@ -254,9 +257,17 @@ export class Connection implements TransportEvents {
 
   /** Called when the kernel has accepted all queued bytes. */
   drained(): void {
+    this.releaseOutputs();
     this.countUnread();
     this.proceed();
     this.notifyIfQuiet();
+  }
+
+  /** The memory of a connection that has closed is left to the collector, since its transport may still refer to it. */
+  private releaseOutputs(): void {
+    const { outputs } = this;
+    if (outputs.length === 0 || this.isClosed || this.transport.unsentBytes() > 0) return;
+    while (outputs.length > 0) outputs.shift()!.release();
   }
 
   private notifyIfQuiet(): void {
@@ -302,12 +313,15 @@ export class Connection implements TransportEvents {
   }
 
   private send(exchange: Exchange): void {
-    const { parts, releases } = exchange;
+    const { parts, releases, output } = exchange;
     exchange.parts = undefined;
     exchange.releases = undefined;
     this.readyBytes -= exchange.heapBytes;
     this.writtenBytes += exchange.heapBytes;
     if (parts === undefined) return;
+    // A client that never catches up must not hold more and more buffers.
+    if (this.outputs.length >= limits.outputsPerConnection) this.outputs.shift();
+    if (output !== undefined) this.outputs.push(output);
     for (let index = 0; index < parts.length; index++) this.write(parts[index]!, releases?.[index]);
   }
 

@@ -1,3 +1,4 @@
+import { copyBytes } from '../base/copy-bytes.ts';
 import { limits } from '../base/limits.ts';
 import { IngressBlock, type IngressMemory } from './ingress-memory.ts';
 
@@ -19,6 +20,7 @@ export class IngressBuffer {
   private receivesIntoBlock = false;
   /** The socket has been given `block` for its next read. */
   private isAwaited = false;
+  private sharedBuffer: Uint8Array | undefined = undefined;
   private nextChunkBytes: number = limits.firstChunkBytes;
   private largestFrameBytes = 0;
   /** The number of frames consumed. */
@@ -54,7 +56,7 @@ export class IngressBuffer {
     this.isAwaited = this.receivesIntoBlock && this.hasBlock();
     if (this.isAwaited) return this.block!.bytes.subarray(this.end, this.receiveEnd());
     const { bytes, receiveStart, landingBytes } = this.memory;
-    return bytes.subarray(receiveStart, receiveStart + landingBytes);
+    return (this.sharedBuffer ??= bytes.subarray(receiveStart, receiveStart + landingBytes));
   }
 
   private hasBlock(): boolean {
@@ -99,12 +101,7 @@ export class IngressBuffer {
     const { memory } = this;
     const left = this.available;
     if (this.block === undefined || this.block.end - this.end < length || left === 0) this.moveTo(left + length, true);
-    const block = this.block!;
-    if (block.chunk === -1) {
-      block.bytes.set(memory.bytes.subarray(memory.receiveStart, memory.receiveStart + length), this.end);
-    } else {
-      memory.bytes.copyWithin(this.end, memory.receiveStart, memory.receiveStart + length);
-    }
+    copyBytes(memory.bytes, memory.receiveStart, this.block!.bytes, this.end, length);
     memory.countCopied(length);
     this.end += length;
   }
@@ -206,8 +203,7 @@ export class IngressBuffer {
     const left = this.available;
     const old = this.block;
     if (old !== undefined && left > 0) {
-      if (old.bytes === next.bytes) next.bytes.copyWithin(next.start, this.start, this.end);
-      else next.bytes.set(old.bytes.subarray(this.start, this.end), next.start);
+      copyBytes(old.bytes, this.start, next.bytes, next.start, left);
       memory.countCopied(left);
     }
     old?.release();

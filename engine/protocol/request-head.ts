@@ -14,10 +14,13 @@ export interface RequestHead {
 const heads = new Writer();
 
 /** Encodes the size prefix and header that precede a request body. */
-export function requestHead({ apiKey, version, correlationId, clientId }: RequestHead, bodyBytes: number): Uint8Array {
+export function requestHead(
+  { apiKey, version, correlationId, clientId }: RequestHead,
+  bodyBytes: number,
+  writer = heads.next(),
+): Uint8Array {
   const row = apiRow(apiKey);
   assert(row !== undefined, `there is no api with key ${apiKey}`);
-  const writer = heads.next();
   writer.int32(0);
   const fields = { requestApiKey: apiKey, requestApiVersion: version, correlationId, clientId };
   encodeRequestHeader(writer, fields, row.requestHeaderVersion(version));

@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { Uuid } from '../base/brands.ts';
+import { copyBytes } from '../base/copy-bytes.ts';
 import { joinedBytes } from '../base/joined-bytes.ts';
 import { CachedList } from './cached-list.ts';
 import { ProtocolError } from './protocol-error.ts';
@@ -13,6 +14,9 @@ const initialBytes = 512;
 const sharedBytes = 32 * 1024;
 /** Record bytes shorter than this are copied: cheaper than one more buffer in a gathered write. */
 export const splicedFromBytes = 2048;
+
+/** Up to this size, a loop is faster than a call. */
+const copiedInLoopBytes = 48;
 
 export interface TaggedFieldInParts extends UnknownTaggedField {
   /** Buffers that follow `data`. Such a field cannot be nested in another tagged field. */
@@ -77,6 +81,15 @@ export class Writer {
     if (this.#done.length > 0) this.#done = [];
     this.#doneBytes = 0;
     return this;
+  }
+
+  /** Like `next`, but only if the Writer is still in `memory`, and that has room for `bytes` more. */
+  tryNextIn(memory: Uint8Array, bytes: number): boolean {
+    if (this.#bytes !== memory || memory.length - this.#at < bytes) return false;
+    this.#segmentStart = this.#at;
+    if (this.#done.length > 0) this.#done = [];
+    this.#doneBytes = 0;
+    return true;
   }
 
   /** Skips these lists, including their lengths, from now on. `takeDeferred` returns their positions. */
@@ -250,7 +263,8 @@ export class Writer {
   copy(source: Uint8Array, start: number, length: number): void {
     const at = this.#take(length);
     const bytes = this.#bytes;
-    for (let i = 0; i < length; i++) bytes[at + i] = source[start + i]!;
+    if (length > copiedInLoopBytes) copyBytes(source, start, bytes, at, length);
+    else for (let i = 0; i < length; i++) bytes[at + i] = source[start + i]!;
   }
 
   /** Writes a string from its UTF-8 bytes in `source`. */
@@ -266,9 +280,14 @@ export class Writer {
       this.raw(value);
       return;
     }
+    this.refer(value);
+  }
+
+  /** Makes `value` a segment of the output, and returns the segment's index. */
+  refer(value: Uint8Array): number {
     this.#endSegment();
-    this.#done.push(value);
     this.#doneBytes += value.length;
+    return this.#done.push(value) - 1;
   }
 
   /** Ends the current segment, so that something other than bytes can follow. Returns the number of segments so far. */

@@ -1,8 +1,11 @@
 import type { TimestampMs } from '../base/brands.ts';
 import { compressionCodec } from '../base/codec.ts';
 import { Fifo } from '../base/fifo.ts';
-import { batchLimits } from '../base/limits.ts';
+import { batchLimits, limits } from '../base/limits.ts';
+import { Pool } from '../base/pool.ts';
 import type { ProduceDetail } from '../base/produce-entry.ts';
+import { type ReadonlyList, ReusableList } from '../base/reusable-list.ts';
+import type { LogFailure } from '../log/log-error.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { readProducerKey } from '../log/producer-key.ts';
 import type { ProducerVerdict } from '../log/producer-state.ts';
@@ -46,7 +49,7 @@ export interface AppendTarget {
   /** A batch was staged. */
   countAppended(bytes: number, records: number): void;
   /** A write of staged batches ended; if it succeeded, they are in the log. */
-  written(appends: readonly Append[], errorCode: number): void;
+  written(appends: ReadonlyList<Append>, errorCode: number): void;
 }
 
 type Rejection = Pick<CompletedBatch, 'errorCode' | 'errorMessage' | 'recordErrors' | 'unknownSchema'>;
@@ -59,6 +62,20 @@ const result = new ValidationResult();
  * batches cannot stall a turn.
  */
 let inflatedBytes = 0;
+
+/** The batches that one partition has staged in a turn, until they are written. */
+class StagedAppends extends ReusableList<Append> {
+  target: AppendTarget | undefined = undefined;
+
+  readonly written = (error: LogFailure | null): void => {
+    this.target!.written(this, error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR);
+    this.target = undefined;
+    this.clear();
+    stagedLists.give(this);
+  };
+}
+
+const stagedLists = new Pool(() => new StagedAppends(), limits.pooledObjects);
 
 /**
  * A partition's pending appends, in arrival order. While the first batch is being decompressed, recompressed or
@@ -73,7 +90,7 @@ export class AppendQueue {
   private isOffloaded = false;
   /** The compression ratio of the last compressed batch, used to predict which batches are too large for the shard. */
   private inflationRatio = 1;
-  private staged: Append[] = [];
+  private staged: StagedAppends | undefined = undefined;
   /**
    * When the first batch was staged. The turn's other batches reuse this time, because reading the clock is expensive.
    */
@@ -87,7 +104,7 @@ export class AppendQueue {
 
   /** Whether no batch is offloaded, queued or staged. */
   get isIdle(): boolean {
-    return !this.isOffloaded && this.waiting.length === 0 && this.staged.length === 0;
+    return !this.isOffloaded && this.waiting.length === 0 && this.staged === undefined;
   }
 
   push(append: Append): void {
@@ -108,12 +125,10 @@ export class AppendQueue {
   /** Writes the batches staged in this turn with one vectored write. */
   submit(): void {
     inflatedBytes = 0;
-    const appends = this.staged;
-    if (appends.length === 0) return;
-    this.staged = [];
-    this.target.log.submit((error) => {
-      this.target.written(appends, error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR);
-    });
+    const { staged } = this;
+    if (staged === undefined) return;
+    this.staged = undefined;
+    this.target.log.submit(staged.written);
   }
 
   private process(append: Append): void {
@@ -123,7 +138,7 @@ export class AppendQueue {
       return;
     }
     // A delay must not start before its record arrived.
-    if (this.staged.length === 0 || this.target.validation.delays !== undefined)
+    if (this.staged === undefined || this.target.validation.delays !== undefined)
       this.stagedMs = this.host.clock.wallMs();
     const nowMs = this.stagedMs;
     const status = isMarker(append) ? acceptInternal(append) : this.validate(append, nowMs);
@@ -262,7 +277,11 @@ export class AppendQueue {
   }
 
   private addStaged(append: Append): void {
-    if (this.staged.length === 0) this.host.needsSubmit(this);
+    if (this.staged === undefined) {
+      this.staged = stagedLists.take();
+      this.staged.target = this.target;
+      this.host.needsSubmit(this);
+    }
     this.staged.push(append);
   }
 

@@ -1,3 +1,6 @@
+import { assert } from '../base/assert.ts';
+import { limits } from '../base/limits.ts';
+import { Pool } from '../base/pool.ts';
 import type { ProduceDetail } from '../base/produce-entry.ts';
 import type { AppendOrigin } from '../log/producer-state.ts';
 import { emptyBytes } from '../protocol/types.ts';
@@ -34,15 +37,15 @@ export class Append {
   bytes: Uint8Array;
   from: number;
   length: number;
-  readonly acks: number;
-  readonly sink: AppendSink;
-  readonly tag: number;
+  acks: number;
+  sink: AppendSink;
+  tag: number;
   baseOffset = -1;
   endOffset = -1;
   logAppendTimeMs = -1;
   recordCount = 0;
   /** How long the batch, once written, may wait for the in-sync replicas. */
-  readonly timeoutMs: number;
+  timeoutMs: number;
   /** The monotonic deadline for that wait. */
   deadlineMs = Number.POSITIVE_INFINITY;
   /** A coordinator's batches skip client validation and the sequence number check. */
@@ -60,7 +63,10 @@ export class Append {
   verificationError = 0;
   /** For transactional batches and markers: see `ProducerState.check`. */
   transactionVersion = 0;
+  /** Set when the batch first waits for an unknown schema. */
+  schemaWaitEndMs: number | undefined = undefined;
   private isWritten = false;
+  private isRecycled = false;
 
   constructor(
     bytes: Uint8Array,
@@ -80,6 +86,33 @@ export class Append {
     this.timeoutMs = timeoutMs;
   }
 
+  /** Like the constructor, for a client's batch. The object is reused as soon as it has been completed. */
+  static recycled(
+    bytes: Uint8Array,
+    from: number,
+    length: number,
+    acks: number,
+    sink: AppendSink,
+    tag: number,
+    timeoutMs: number,
+  ): Append {
+    const append = pool.take();
+    append.bytes = bytes;
+    append.from = from;
+    append.length = length;
+    append.acks = acks;
+    append.sink = sink;
+    append.tag = tag;
+    append.timeoutMs = timeoutMs;
+    append.baseOffset = append.endOffset = append.logAppendTimeMs = -1;
+    append.recordCount = append.verifiedAtMs = append.verificationError = append.transactionVersion = 0;
+    append.deadlineMs = Number.POSITIVE_INFINITY;
+    append.schemaWaitEndMs = undefined;
+    append.isWritten = false;
+    append.isRecycled = true;
+    return append;
+  }
+
   /** Substitutes another batch for the original. */
   replace(batch: Uint8Array): void {
     this.bytes = batch;
@@ -96,9 +129,23 @@ export class Append {
 
   succeed(): void {
     this.sink.completed(this.tag, 0, this.baseOffset, this.logAppendTimeMs, undefined, this.isWritten);
+    this.recycle();
   }
 
   fail(errorCode: number, detail?: ProduceDetail): void {
     this.sink.completed(this.tag, errorCode, -1, -1, detail, this.isWritten);
+    this.recycle();
+  }
+
+  private recycle(): void {
+    if (!this.isRecycled) return;
+    this.isRecycled = false;
+    this.bytes = emptyBytes;
+    this.sink = completedSink;
+    pool.give(this);
   }
 }
+
+const completedTwice = (): void => assert(false, 'append: a batch was completed twice');
+const completedSink: AppendSink = { written: completedTwice, completed: completedTwice };
+const pool = new Pool(() => new Append(emptyBytes, 0, 0, 0, completedSink, 0), limits.pooledObjects);

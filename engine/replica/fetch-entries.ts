@@ -24,8 +24,10 @@ export function mustReport(words: Int32Array, at: number): boolean {
 export function diverges(words: Int32Array, at: number, log: PartitionLog, fetchOffset: number): boolean {
   const lastFetchedEpoch = words[at + fetchEntry.lastFetchedEpoch]!;
   if (lastFetchedEpoch < 0) return false;
+  const isInLog = fetchOffset >= log.logStartOffset && fetchOffset <= log.logEndOffset;
+  if (isInLog && lastFetchedEpoch === log.latestEpoch) return false;
   const end = log.endOffsetFor(lastFetchedEpoch);
-  if (end.epoch < 0 || end.endOffset < 0) {
+  if (end.epoch < 0 || end.endOffset < 0 || fetchOffset < log.logStartOffset) {
     failEntry(words, at, errorCode.OFFSET_OUT_OF_RANGE);
     return true;
   }

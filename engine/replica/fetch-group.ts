@@ -1,18 +1,25 @@
+import { countdown } from '../base/countdown.ts';
 import type { FileRegion } from '../base/disk.ts';
 import { fetchEntry, fetchEntryWords } from '../base/fetch-entry.ts';
 import { type FetchReader, readerId } from '../base/fetch-reader.ts';
+import { ReusableList } from '../base/reusable-list.ts';
 import { turnLimits } from '../base/turn-limits.ts';
 import { getWide, putWide } from '../base/words.ts';
+import type { TailLoan } from '../log/tail/tail-pages.ts';
 import { evaluateEntry, mayRedirect, readBound } from './evaluate-entry.ts';
 import { failEntry, mustReport } from './fetch-entries.ts';
 import type { FetchMemory } from './fetch-memory.ts';
 import type { FetchWatch, SessionWatches } from './fetch-watches.ts';
 import { firstBatchBytes } from './first-batch.ts';
 import type { Partition } from './partition.ts';
-import { type FileSender, PartitionReads } from './partition-read.ts';
+import { PartitionReads, type ResponseSender } from './partition-read.ts';
 
 /** Caps the total readable bytes, which threads exchange in one int32. No fetch waits for more. */
 const maxReadable = 0x7fff_ffff;
+
+/** How often a probe finds its partitions again because some of them had to be opened. */
+const maxOpeningRounds = 3;
+const noWords: Int32Array = new Int32Array(0);
 
 /** Finds the partitions of this thread. */
 export interface PartitionSource {
@@ -27,41 +34,53 @@ export interface PartitionSource {
  * (engine/base/fetch-entry.ts), which may be memory of the requesting thread.
  */
 export class FetchGroup {
-  readonly count: number;
-  private readonly words: Int32Array;
-  private readonly base: number;
-  private readonly reader: FetchReader;
+  count = 0;
+  readable = 0;
+  private words = noWords;
+  private base = 0;
+  private reader!: FetchReader;
+  private watches!: SessionWatches;
   private readonly source: PartitionSource;
   private readonly memory: FetchMemory;
   private readonly reads: PartitionReads;
-  private readonly watches: SessionWatches;
-  private readonly partitions: (Partition | undefined)[];
-  private pendingReads = 0;
+  private readonly partitions = new ReusableList<Partition | undefined>();
   private hasUrgentEntry = false;
-  readable = 0;
+  /** Nothing has happened since the entries were evaluated, because the caller of `probe` is being called back. */
+  private isJustEvaluated = false;
+  /** When a follower's positions were reported. The clock is read once for all of them. */
+  private reportedMs = -1;
+  private pendingReads = 0;
+  private onRead: (() => void) | undefined = undefined;
 
-  constructor(
+  constructor(source: PartitionSource, memory: FetchMemory) {
+    this.source = source;
+    this.memory = memory;
+    this.reads = new PartitionReads(memory);
+  }
+
+  /** Begins to serve `count` entries from `base` on. The object can serve other entries after `close`. */
+  open(
     words: Int32Array,
     base: number,
     count: number,
     reader: FetchReader,
     watches: SessionWatches,
-    source: PartitionSource,
-    memory: FetchMemory,
-    sendsFiles: FileSender = 'none',
-  ) {
+    sender: ResponseSender,
+  ): void {
     this.words = words;
     this.base = base;
     this.count = count;
     this.reader = reader;
     this.watches = watches;
-    this.partitions = new Array(count);
-    this.source = source;
-    this.memory = memory;
-    this.reads = new PartitionReads(words, reader, memory, sendsFiles);
+    this.reads.open(words, reader, sender);
   }
 
-  /** An entry has an error, a divergence or records from tiered storage, so the fetch must not wait. */
+  close(): void {
+    this.partitions.clear();
+    this.isJustEvaluated = false;
+  }
+
+  /** An entry has an error, a divergence, or records from an older segment or tiered storage, so the fetch must not wait. */
   get mustRespond(): boolean {
     return this.hasUrgentEntry || this.reads.hasFailed;
   }
@@ -76,19 +95,36 @@ export class FetchGroup {
     return this.reads.fileRegionFor(at);
   }
 
+  /** The memory of the log's tail that the entry at `at` is sent from. The caller must release it. */
+  loanFor(at: number): TailLoan {
+    return this.reads.loanFor(at);
+  }
+
   /**
    * Determines each partition's readable bytes or error, and arms the watches. Calls `done` when all logs are open.
    * `isNewRequest` means that the request has just arrived, so a follower's positions are current.
    */
-  probe(isNewRequest: boolean, done: () => void): void {
+  probe(isNewRequest: boolean, done: () => void, openingRounds = 0): void {
+    if (openingRounds < maxOpeningRounds && !this.findAll()) {
+      // A log may be closed while the others are being opened, so all of them are found again.
+      this.whenAllOpen(this.probe.bind(this, isNewRequest, done, openingRounds + 1));
+      return;
+    }
+    this.evaluate(isNewRequest && this.isFromFollower);
+    this.isJustEvaluated = true;
+    done();
+    this.isJustEvaluated = false;
+  }
+
+  probeAndRead(isNewRequest: boolean, done: () => void): void {
+    this.probe(isNewRequest, this.read.bind(this, done));
+  }
+
+  /** Returns false if a partition is not open. */
+  private findAll(): boolean {
     const { words, partitions } = this;
-    let opening = 1;
-    const opened = (): void => {
-      opening -= 1;
-      if (opening > 0) return;
-      this.evaluate(isNewRequest && this.isFromFollower);
-      done();
-    };
+    let areOpen = true;
+    partitions.truncate(0);
     for (let index = 0; index < this.count; index++) {
       const at = this.at(index);
       // Keep an error from an earlier step of the round.
@@ -96,11 +132,24 @@ export class FetchGroup {
       const found = hasFailed
         ? undefined
         : this.find(words[at + fetchEntry.row], words[at + fetchEntry.topicGeneration]);
-      partitions[index] = typeof found === 'number' ? undefined : found;
+      partitions.push(typeof found === 'number' ? undefined : found);
       if (typeof found === 'number') failEntry(words, at, found);
-      else if (found?.isOpen === false) {
-        opening += 1;
-        found.whenOpen(opened);
+      else if (found?.isOpen === false) areOpen = false;
+    }
+    return areOpen;
+  }
+
+  /** The watches are armed early, because they keep the logs from being closed as idle meanwhile. */
+  private whenAllOpen(done: () => void): void {
+    const opened = countdown(this.count + 1, done);
+    for (let index = 0; index < this.count; index++) {
+      const partition = this.partitions.at(index);
+      if (partition === undefined) opened();
+      else {
+        partition.whenOpen(() => {
+          this.watches.watch(this.words[this.at(index) + fetchEntry.watchId])?.arm(partition);
+          opened();
+        });
       }
     }
     opened();
@@ -120,10 +169,12 @@ export class FetchGroup {
     const { words } = this;
     this.readable = 0;
     this.hasUrgentEntry = false;
+    this.reads.begin();
     this.reads.hasFailed = false;
+    this.reportedMs = -1;
     for (let index = 0; index < this.count; index++) {
       const at = this.at(index);
-      const partition = this.partitions[index];
+      const partition = this.partitions.at(index);
       const watch = this.watches.watch(words[at + fetchEntry.watchId]);
       const page = partition === undefined ? null : evaluateEntry(words, at, partition, this.reader);
       if (reportsPositions && !mustReport(words, at) && this.reportPosition(at, partition!, watch)) {
@@ -139,8 +190,17 @@ export class FetchGroup {
         watch.arm(partition!);
         words[at + fetchEntry.isIdle] = this.isIdle(at, partition!, watch) ? 1 : 0;
       }
+      if (words[at + fetchEntry.readable] > 0 && this.isBehindBySegments(at, partition!)) this.hasUrgentEntry = true;
       this.readable = Math.min(this.readable + words[at + fetchEntry.readable], maxReadable);
     }
+  }
+
+  /** A read ends with its segment, so waiting would not make the response any larger. */
+  private isBehindBySegments(at: number, partition: Partition): boolean {
+    return partition.log.spansSegments(
+      getWide(this.words, at + fetchEntry.fetchOffset),
+      readBound(partition, this.reader),
+    );
   }
 
   /** A follower's fetch offset shows how far it has replicated the log. False: the leader refuses the follower. */
@@ -151,7 +211,14 @@ export class FetchGroup {
     const logStartOffset = getWide(words, at + fetchEntry.followerLogStartOffset);
     // Completing an append may cause another, which must fire the watch.
     watch?.arm(partition);
-    const refused = partition.replication.followerFetched(replicaId, fetchOffset, logStartOffset, brokerEpoch);
+    if (this.reportedMs < 0) this.reportedMs = Math.floor(partition.host.clock.monotonicMs());
+    const refused = partition.replication.followerFetched(
+      replicaId,
+      fetchOffset,
+      logStartOffset,
+      brokerEpoch,
+      this.reportedMs,
+    );
     if (refused === 0) watch?.onPositionReported(partition, fetchOffset === partition.log.logEndOffset);
     else failEntry(words, at, refused);
     return refused === 0;
@@ -172,59 +239,66 @@ export class FetchGroup {
   read(done: () => void): void {
     this.reads.begin();
     this.pendingReads = 1;
-    const finished = (): void => {
-      this.pendingReads -= 1;
-      if (this.pendingReads === 0) done();
-    };
-    this.readFrom(0, finished);
+    this.onRead = done;
+    this.readFrom(0);
   }
 
-  private readFrom(firstIndex: number, finished: () => void): void {
+  private readonly readEnded = (): void => {
+    if (--this.pendingReads > 0) return;
+    const { onRead } = this;
+    this.onRead = undefined;
+    onRead!();
+  };
+
+  private readFrom(firstIndex: number): void {
     const yieldAtBytes = this.reads.takenBytes + turnLimits.copiedBytes;
     for (let index = firstIndex; index < this.count; index++) {
       const at = this.at(index);
-      const partition = this.partitions[index];
+      const partition = this.partitions.at(index);
       if (partition === undefined || this.words[at + fetchEntry.readable] === 0) continue;
       // Reads for followers do not yield: producers are waiting for them, and the cluster's configuration bounds their
       // size.
       if (this.reads.takenBytes >= yieldAtBytes && !this.isFromFollower) {
-        this.memory.copyLater(this.readFrom.bind(this, index, finished));
+        this.memory.copyLater(this.readFrom.bind(this, index));
         return;
       }
       // A partition with records stays on the ready list, so a wake-up would be wasted.
       this.watches.watch(this.words[at + fetchEntry.watchId])?.disarm();
+      // The reads before this one may have used up the replication quota.
+      const isThrottled = this.isFromFollower && partition.throttle.isLeaderThrottled;
+      if (!this.isJustEvaluated || isThrottled) evaluateEntry(this.words, at, partition, this.reader);
+      if (this.reads.readFromTail(at, partition)) continue;
       this.pendingReads += 1;
-      this.reads.readOne(at, partition, finished);
+      this.reads.readFromFile(at, partition, this.readEnded);
     }
-    finished();
+    this.readEnded();
   }
 
   /** Looks up the sizes of the batches that would be read first. */
   lookUpSizes(done: () => void): void {
     const { words } = this;
-    let pending = 1;
-    const looked = (): void => {
-      pending -= 1;
-      if (pending === 0) done();
-    };
+    this.reads.begin();
+    this.pendingReads = 1;
+    this.onRead = done;
     for (let index = 0; index < this.count; index++) {
       const at = this.at(index);
-      const partition = this.partitions[index];
+      const partition = this.partitions.at(index);
       if (partition === undefined || words[at + fetchEntry.readable] === 0) continue;
-      if (evaluateEntry(this.words, at, partition, this.reader) !== null || words[at + fetchEntry.readable] === 0)
-        continue;
-      pending += 1;
-      firstBatchBytes(
-        partition.log,
-        getWide(words, at + fetchEntry.fetchOffset),
-        readBound(partition, this.reader),
-        (bytes) => {
-          words[at + fetchEntry.firstBatch] = bytes;
-          looked();
-        },
-      );
+      if (evaluateEntry(words, at, partition, this.reader) !== null || words[at + fetchEntry.readable] === 0) continue;
+      const tail = partition.log.selectTail(getWide(words, at + fetchEntry.fetchOffset), 0, 0, false);
+      if (tail === null) this.lookUpSizeInFile(at, partition);
+      else words[at + fetchEntry.firstBatch] = tail.firstBatchBytes;
     }
-    looked();
+    this.readEnded();
+  }
+
+  private lookUpSizeInFile(at: number, partition: Partition): void {
+    const offset = getWide(this.words, at + fetchEntry.fetchOffset);
+    this.pendingReads += 1;
+    firstBatchBytes(partition.log, offset, readBound(partition, this.reader), (bytes) => {
+      this.words[at + fetchEntry.firstBatch] = bytes;
+      this.readEnded();
+    });
   }
 
   private at(index: number): number {

@@ -7,6 +7,11 @@ export interface FetchMemory {
    * the free memory, so some is left however many clients are slow, and it is 0 while other requests find no memory.
    */
   readonly shareBytes: number;
+  /** The most that a consumer reads of one partition, unless its first batch is larger. It falls with the free memory. */
+  readonly maxReadBytes: number;
+  /** The chunk lies in these bytes, from this position on. */
+  bytesOf(chunk: number): Uint8Array;
+  startOf(chunk: number): number;
   /** The memory that a chunk takes. */
   sizeOf(chunk: number): number;
   /** The first `bytes` bytes of the chunk. */

@@ -1,6 +1,7 @@
 import type { PartitionRow, TopicId } from '../base/brands.ts';
 import { Deadline, Deadlines } from '../base/deadlines.ts';
-import type { FollowedLog, FollowerPosition } from './follower.ts';
+import { type ReadonlyList, ReusableList } from '../base/reusable-list.ts';
+import type { FollowedLog, ReplicationOutcome } from './follower.ts';
 import type { ReportedStart } from './tier-start.ts';
 
 /** A followed partition in one leader epoch. */
@@ -25,8 +26,15 @@ export class FollowedEntry {
   /** Whether the follower had all committed records at the leader's last response; false before the first response. */
   isInSync = false;
   tierStart: ReportedStart | undefined = undefined;
-  /** The position that the leader's session has; undefined if the partition is not in that session. */
-  sent: FollowerPosition | undefined = undefined;
+  isInSession = false;
+  /** The position that the leader's session has. */
+  sentEndOffset = -1;
+  sentLastEpoch = -1;
+  sentLogStartOffset = -1;
+  /** The high watermark of the response whose records are being appended. */
+  leaderHighWatermark = -1;
+  /** The fetcher's callback for those appends, which is created once. */
+  onAppended: ((outcome: ReplicationOutcome) => void) | undefined = undefined;
   /** Set while the partition is not fetched. */
   backoff: Deadline | undefined = undefined;
   /** How often the leader has rejected the partition in this epoch. */
@@ -48,7 +56,8 @@ export class FollowedEntry {
 export class FetcherPartitions {
   private readonly entries = new Map<PartitionRow, FollowedEntry>();
   private readonly backoffs = new Deadlines();
-  private changedEntries: FollowedEntry[] = [];
+  private changedEntries = new ReusableList<FollowedEntry>();
+  private takenEntries = new ReusableList<FollowedEntry>();
 
   get size(): number {
     return this.entries.size;
@@ -60,15 +69,19 @@ export class FetcherPartitions {
   }
 
   /** The changed entries, with those whose backoff has ended. Removed ones are included, so that the session forgets them. */
-  changed(nowMs: number): readonly FollowedEntry[] {
+  changed(nowMs: number): ReadonlyList<FollowedEntry> {
     this.backoffs.fireDue(nowMs);
     return this.changedEntries;
   }
 
-  takeChanged(nowMs: number): readonly FollowedEntry[] {
-    const taken = this.changed(nowMs);
-    this.changedEntries = [];
-    for (const entry of taken) entry.isChanged = false;
+  /** The result is valid until the next call. */
+  takeChanged(nowMs: number): ReadonlyList<FollowedEntry> {
+    this.backoffs.fireDue(nowMs);
+    const taken = this.changedEntries;
+    this.changedEntries = this.takenEntries;
+    this.changedEntries.clear();
+    this.takenEntries = taken;
+    for (let index = 0; index < taken.length; index++) taken.at(index).isChanged = false;
     return taken;
   }
 
@@ -104,10 +117,10 @@ export class FetcherPartitions {
 
   /** Puts these entries ahead of those already marked as changed, such as ones that just received records. */
   markChangedFirst(entries: Iterable<FollowedEntry>): void {
-    const later = this.changedEntries;
-    this.changedEntries = [];
+    const later = [...this.changedEntries];
+    this.changedEntries.clear();
     for (const entry of entries) this.markChanged(entry);
-    this.changedEntries = this.changedEntries.concat(later);
+    for (const entry of later) this.changedEntries.push(entry);
   }
 
   /** The partition is not fetched before this monotonic time. */

@@ -1,25 +1,21 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
+import { type ReadonlyList, ReusableList } from '../base/reusable-list.ts';
 import { TopicPartitionMap } from '../base/topic-partition-map.ts';
 import { errorCode } from '../protocol/errors.ts';
-import { encodeFetchRequest, type FetchPartition } from '../protocol/generated/fetch-request.js';
-import type { Init } from '../protocol/types.ts';
 import { Writer } from '../protocol/writer.ts';
 import type { FetcherSettings } from './fetcher.ts';
 import type { FetcherPartitions, FollowedEntry } from './fetcher-partitions.ts';
-import type { FollowerPosition } from './follower.ts';
 
 /** This version has topic IDs, diverging epochs in responses, and the follower's broker epoch in ReplicaState. */
 export const fetchVersion = 17;
 /** The fetch size of a follower with a full disk: enough for a dozen transaction markers. */
 const pausedMaxBytes = 1024;
 
-interface TopicPartitions<T> {
-  readonly topicId: TopicId;
-  readonly partitions: T[];
-}
+/** The tag of ReplicaState in a Fetch request. */
+const replicaStateTag = 1;
 
-/** One buffer is reused for all of a thread's requests. */
-const requests = new Writer();
+/** The entries that the request being built lists. */
+const listed = new ReusableList<FollowedEntry>();
 
 /**
  * The follower's side of an incremental fetch session (KIP-227). A request lists only the partitions that were added,
@@ -33,6 +29,8 @@ export class FetcherSession {
   private id = 0;
   /** 0: the next request begins a session. */
   private epoch = 0;
+  /** A request is built only after the response to the last one, so all of them use the same memory. */
+  private writer = new Writer();
   private readonly entries = new TopicPartitionMap<FollowedEntry>();
 
   constructor(nodeId: NodeId, partitions: FetcherPartitions) {
@@ -45,8 +43,8 @@ export class FetcherSession {
    * next backoff. Returns null if there is nothing to fetch.
    */
   request(
-    wanted: readonly FollowedEntry[],
-    leaving: readonly FollowedEntry[],
+    wanted: ReadonlyList<FollowedEntry>,
+    leaving: ReadonlyList<FollowedEntry>,
     settings: FetcherSettings,
     untilResumeMs: number,
     brokerEpoch: number,
@@ -55,49 +53,47 @@ export class FetcherSession {
     if (isRestarted) this.restart();
     if (isRestarted && wanted.length === 0) return null;
     let maxWaitMs = Math.min(settings.maxWaitMs, untilResumeMs);
-    const topics: TopicPartitions<Init<FetchPartition>>[] = [];
-    for (const entry of wanted) {
-      const { topicId, partition, leaderEpoch, log } = entry.followed;
-      if (entry.sent === undefined && !this.add(entry)) {
+    for (let index = 0; index < wanted.length; index++) {
+      const entry = wanted.at(index);
+      const { log } = entry.followed;
+      if (!entry.isInSession && !this.add(entry)) {
         // The leader would not repeat the high watermark that it reported for the partition's earlier entry. So this
         // request removes that entry without waiting, and the next one adds the new entry.
         this.partitions.markChanged(entry);
         maxWaitMs = 0;
         continue;
       }
-      const position = log.position();
-      if (entry.sent !== undefined && isSame(entry.sent, position)) continue;
-      entry.sent = position;
+      if (this.isAtRequestedOffset(entry) && entry.sentLogStartOffset === log.logStartOffset) continue;
+      entry.isInSession = true;
+      entry.sentEndOffset = log.endOffset;
+      entry.sentLastEpoch = log.lastEpoch;
+      entry.sentLogStartOffset = log.logStartOffset;
       // Do not wait for records, because further replicas are opened only after the leader's first response for this
       // one.
       if (entry.isNew) maxWaitMs = 0;
       entry.isNew = false;
-      partitionsOf(topics, topicId).push({
-        partition,
-        currentLeaderEpoch: leaderEpoch,
-        fetchOffset: BigInt(position.endOffset),
-        lastFetchedEpoch: position.lastEpoch,
-        logStartOffset: BigInt(position.logStartOffset),
-        partitionMaxBytes: log.isPaused === true ? pausedMaxBytes : settings.partitionMaxBytes,
-      });
+      listed.push(entry);
     }
-    const writer = requests.next();
-    encodeFetchRequest(
-      writer,
-      {
-        replicaState: { replicaId: this.nodeId, replicaEpoch: BigInt(brokerEpoch) },
-        maxWaitMs,
-        minBytes: settings.minBytes,
-        maxBytes: settings.maxBytes,
-        isolationLevel: 0,
-        sessionId: this.id,
-        sessionEpoch: this.epoch,
-        topics,
-        forgottenTopicsData: isRestarted ? [] : this.forget(leaving),
-        rackId: '',
-      },
-      fetchVersion,
-    );
+    const writer = this.writer.reset();
+    writer.int32(maxWaitMs);
+    writer.int32(settings.minBytes);
+    writer.int32(settings.maxBytes);
+    // The isolation level is read_uncommitted.
+    writer.int8(0);
+    writer.int32(this.id);
+    writer.int32(this.epoch);
+    writeTopics(writer, listed, settings, writePosition);
+    listed.clear();
+    writeTopics(writer, isRestarted ? listed : leaving, settings, writeIndex);
+    if (!isRestarted) this.forget(leaving);
+    // There is no rack, and one tagged field.
+    writer.string('', true);
+    writer.uvarint(1);
+    const tag = writer.beginTag(replicaStateTag);
+    writer.int32(this.nodeId);
+    writer.int64Number(brokerEpoch);
+    writer.uvarint(0);
+    writer.endTag(tag);
     return writer.toBytes();
   }
 
@@ -106,9 +102,8 @@ export class FetcherSession {
   }
 
   /** Whether the log is still at the offset that was asked for. */
-  isAtRequestedOffset({ sent, followed }: FollowedEntry): boolean {
-    const { endOffset, lastEpoch } = followed.log.position();
-    return sent?.endOffset === endOffset && sent.lastEpoch === lastEpoch;
+  isAtRequestedOffset({ isInSession, sentEndOffset, sentLastEpoch, followed: { log } }: FollowedEntry): boolean {
+    return isInSession && sentEndOffset === log.endOffset && sentLastEpoch === log.lastEpoch;
   }
 
   /** A leader whose session cache is full returns session ID 0. Every request is then a full fetch. */
@@ -121,7 +116,9 @@ export class FetcherSession {
   /** The next request begins a new session, which replaces this one. */
   restart(): void {
     this.epoch = 0;
-    for (const entry of this.entries.values()) entry.sent = undefined;
+    // An abandoned connection may not have sent the last request yet.
+    this.writer = new Writer();
+    for (const entry of this.entries.values()) entry.isInSession = false;
     this.partitions.markChangedFirst(this.entries.values());
     this.entries.clear();
     this.size = 0;
@@ -146,25 +143,53 @@ export class FetcherSession {
     return true;
   }
 
-  private forget(leaving: readonly FollowedEntry[]): TopicPartitions<number>[] {
-    const topics: TopicPartitions<number>[] = [];
-    for (const entry of leaving) {
-      const { topicId, partition } = entry.followed;
-      entry.sent = undefined;
-      this.entries.delete(topicId, partition);
-      partitionsOf(topics, topicId).push(partition);
+  private forget(leaving: ReadonlyList<FollowedEntry>): void {
+    for (let index = 0; index < leaving.length; index++) {
+      const entry = leaving.at(index);
+      entry.isInSession = false;
+      this.entries.delete(entry.followed.topicId, entry.followed.partition);
     }
     this.size -= leaving.length;
-    return topics;
   }
 }
 
-/** A topic may occur several times in a request, as it does in those of Java's client. */
-function partitionsOf<T>(topics: TopicPartitions<T>[], topicId: TopicId): T[] {
-  if (topics.at(-1)?.topicId !== topicId) topics.push({ topicId, partitions: [] });
-  return topics[topics.length - 1].partitions;
+/** Writes the entries in their order, so a topic may occur several times, as it does in the requests of Java's client. */
+function writeTopics(
+  writer: Writer,
+  entries: ReadonlyList<FollowedEntry>,
+  settings: FetcherSettings,
+  writePartition: (writer: Writer, entry: FollowedEntry, settings: FetcherSettings) => void,
+): void {
+  let topicCount = 0;
+  for (let from = 0; from < entries.length; from = endOfTopic(entries, from)) topicCount += 1;
+  writer.count(topicCount, true);
+  for (let from = 0; from < entries.length; ) {
+    const end = endOfTopic(entries, from);
+    writer.uuid(entries.at(from).followed.topicId);
+    writer.count(end - from, true);
+    for (; from < end; from++) writePartition(writer, entries.at(from), settings);
+    writer.uvarint(0);
+  }
 }
 
-function isSame(a: FollowerPosition, b: FollowerPosition): boolean {
-  return a.endOffset === b.endOffset && a.lastEpoch === b.lastEpoch && a.logStartOffset === b.logStartOffset;
+function endOfTopic(entries: ReadonlyList<FollowedEntry>, from: number): number {
+  const { topicId } = entries.at(from).followed;
+  let end = from + 1;
+  while (end < entries.length && entries.at(end).followed.topicId === topicId) end += 1;
+  return end;
+}
+
+function writePosition(writer: Writer, entry: FollowedEntry, { partitionMaxBytes }: FetcherSettings): void {
+  const { partition, leaderEpoch, log } = entry.followed;
+  writer.int32(partition);
+  writer.int32(leaderEpoch);
+  writer.int64Number(entry.sentEndOffset);
+  writer.int32(entry.sentLastEpoch);
+  writer.int64Number(entry.sentLogStartOffset);
+  writer.int32(log.isPaused === true ? pausedMaxBytes : partitionMaxBytes);
+  writer.uvarint(0);
+}
+
+function writeIndex(writer: Writer, { followed }: FollowedEntry): void {
+  writer.int32(followed.partition);
 }

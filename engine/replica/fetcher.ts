@@ -5,12 +5,13 @@ import type { Logger } from '../base/logger.ts';
 import { sleepLimits } from '../base/partition-limits.ts';
 import { PartitionLogBatcher } from '../base/partition-log-batcher.ts';
 import type { RequestSender } from '../base/request-sender.ts';
+import { type ReadonlyList, ReusableList } from '../base/reusable-list.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
-import { decodeFetchResponse, type FetchResponse, type PartitionData } from '../protocol/generated/fetch-response.js';
-import { nullIfMalformed } from '../protocol/null-if-malformed.ts';
-import { Reader } from '../protocol/reader.ts';
+import { ProtocolError } from '../protocol/protocol-error.ts';
 import { emptyBytes } from '../protocol/types.ts';
+import { uuidFromBytes } from '../protocol/uuid.ts';
+import { FetchResponseView } from '../protocol/views/fetch-response-view.ts';
 import {
   FetcherPartitions,
   type FollowedEntry,
@@ -67,6 +68,11 @@ const partitionsPerInterruptingChange = 64;
 /** The backoff of a rejected partition doubles from this up to `replica.fetch.backoff.ms`. */
 const firstRejectionMs = 100;
 
+/** The response that is being handled, and the entries of the request that is being built. */
+const view = new FetchResponseView();
+const wanted = new ReusableList<FollowedEntry>();
+const leaving = new ReusableList<FollowedEntry>();
+
 /** A failed connection is tried again sooner than a partition: usually the broker is just starting. */
 export function failureDelayMs(earlierFailures: number, backoffMs: number): number {
   return backoffDelayMs(20, backoffMs, Math.min(earlierFailures, 10));
@@ -83,6 +89,8 @@ export class Fetcher {
   /** Incremented for each request, so that stale responses can be ignored. */
   private requestNumber = 0;
   private inFlight: 'nothing' | 'fetch' | 'offsets' | 'copying' = 'nothing';
+  /** The appends that the next request waits for. */
+  private pendingAppends = 0;
   private failures = 0;
   private nextKeepAliveMs = Number.NEGATIVE_INFINITY;
   private timer: Timer | undefined;
@@ -143,10 +151,10 @@ export class Fetcher {
     this.options.connection.interrupt();
   }
 
-  private hasUnrequestedChanges(changed: readonly FollowedEntry[]): boolean {
+  private hasUnrequestedChanges(changed: ReadonlyList<FollowedEntry>): boolean {
     for (; this.checkedCount < changed.length; this.checkedCount++) {
-      const entry = changed[this.checkedCount];
-      if (entry.sent === undefined && this.isWanted(entry)) return true;
+      const entry = changed.at(this.checkedCount);
+      if (!entry.isInSession && this.isWanted(entry)) return true;
     }
     return false;
   }
@@ -180,24 +188,23 @@ export class Fetcher {
     const nowMs = this.options.clock.monotonicMs();
     const { partitions } = this;
     const changed = partitions.changed(nowMs);
-    for (const entry of changed) if (!entry.followed.log.isOnline) partitions.drop(entry);
-    for (const entry of changed) {
-      const { state } = entry;
-      if (state === 'fetching' || !this.isWanted(entry)) continue;
-      this.sendOffsets(
-        changed.filter((each) => each.state === state && this.isWanted(each)),
-        state,
-      );
+    for (let index = 0; index < changed.length; index++) {
+      if (!changed.at(index).followed.log.isOnline) partitions.drop(changed.at(index));
+    }
+    for (let index = 0; index < changed.length; index++) {
+      const { state } = changed.at(index);
+      if (state === 'fetching' || !this.isWanted(changed.at(index))) continue;
+      this.sendOffsets(changed, state);
       return;
     }
     const settings = this.options.settings();
-    const wanted: FollowedEntry[] = [];
-    const leaving: FollowedEntry[] = [];
+    const taken = partitions.takeChanged(nowMs);
     let wakeMs = partitions.nextResumeMs;
     this.checkedCount = 0;
-    for (const entry of partitions.takeChanged(nowMs)) {
+    for (let index = 0; index < taken.length; index++) {
+      const entry = taken.at(index);
       if (this.isWanted(entry)) wanted.push(entry);
-      else if (entry.sent !== undefined) leaving.push(entry);
+      else if (entry.isInSession) leaving.push(entry);
       if (entry.backoff !== undefined || !this.isSubjectToQuota(entry)) continue;
       // Quota changes trigger no event, so the next request checks again.
       partitions.markChanged(entry);
@@ -205,21 +212,26 @@ export class Fetcher {
     }
     const waitMs = Math.max(1, Math.ceil(wakeMs - nowMs));
     const body = this.session.request(wanted, leaving, settings, waitMs, this.options.brokerEpoch());
-    if (body !== null) this.sendFetch(body, settings);
-    else if (wakeMs !== Number.POSITIVE_INFINITY) {
-      this.timer = this.options.clock.schedule(waitMs, () => this.pump());
-    }
+    wanted.clear();
+    leaving.clear();
+    if (body !== null) {
+      const timeoutMs = Math.max(settings.timeoutMs, settings.maxWaitMs + 1000);
+      this.send('fetch', apiKey.Fetch, fetchVersion, body, timeoutMs, this.onFetchResponse);
+    } else if (wakeMs !== Number.POSITIVE_INFINITY)
+      this.timer = this.options.clock.schedule(waitMs, this.pump.bind(this));
   }
 
-  private sendFetch(body: Uint8Array, settings: FetcherSettings): void {
-    const { maxWaitMs, timeoutMs } = settings;
-    this.send('fetch', apiKey.Fetch, fetchVersion, body, Math.max(timeoutMs, maxWaitMs + 1000), (result) => {
-      const response =
-        result === null ? null : nullIfMalformed(() => decodeFetchResponse(new Reader(result), fetchVersion));
-      if (response === null) this.failed();
-      else this.fetched(response);
-    });
-  }
+  private readonly onFetchResponse = (response: Uint8Array | null): void => {
+    try {
+      if (response !== null) view.open(response, fetchVersion);
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error;
+      this.failed();
+      return;
+    }
+    if (response === null) this.failed();
+    else this.fetched();
+  };
 
   private send(
     what: 'fetch' | 'offsets',
@@ -255,82 +267,74 @@ export class Fetcher {
     this.pump();
   }
 
-  private fetched(response: FetchResponse): void {
+  private fetched(): void {
+    const { errorCode: code, sessionId } = view;
     this.failures = 0;
-    if (response.errorCode !== 0) {
-      const isOfSession = this.session.refused(response.errorCode);
+    if (code !== 0) {
+      const isOfSession = this.session.refused(code);
       if (!isOfSession) this.failed();
       else this.pump();
       return;
     }
-    const appends = this.beginAppends();
-    for (const { topicId, partitions } of response.responses) {
-      for (const data of partitions) {
-        const entry = this.session.entryOf(topicId, data.partitionIndex);
+    this.beginAppends();
+    while (view.nextTopic()) {
+      const topicId = uuidFromBytes(view.bytes, view.topicIdStart);
+      while (view.nextPartition()) {
+        const entry = this.session.entryOf(topicId, view.partition);
         if (entry === undefined || entry.isRemoved) continue;
-        appends.left += 1;
         this.partitions.markChanged(entry);
-        this.processPartitionData(entry, data, appends.ended);
+        // The response belongs to the requested offset, but an earlier response may have truncated the log since then.
+        if (this.session.isAtRequestedOffset(entry)) this.processPartition(entry);
       }
     }
-    this.session.onResponse(response.sessionId);
-    appends.ended();
+    this.session.onResponse(sessionId);
+    this.appendEnded();
   }
 
-  /** The partitions of a response are appended concurrently. The next request is sent when all have `ended`. */
-  private beginAppends(): { left: number; readonly ended: () => void } {
+  /** The partitions of a response are appended concurrently. The caller holds one count, until its own `appendEnded`. */
+  private beginAppends(): void {
     this.inFlight = 'copying';
-    const appends = {
-      // The caller holds one count.
-      left: 1,
-      ended: (): void => {
-        appends.left -= 1;
-        if (appends.left > 0) return;
-        this.inFlight = 'nothing';
-        this.pump();
-      },
-    };
-    return appends;
+    this.pendingAppends = 1;
   }
 
-  private processPartitionData(entry: FollowedEntry, data: PartitionData, done: () => void): void {
-    const { log, leaderEpoch } = entry.followed;
-    const replicated = (outcome: ReplicationOutcome): void => {
-      this.replicated(entry, outcome);
-      done();
-    };
-    // The response belongs to the requested offset, but an earlier response may have truncated the log since then.
-    if (!this.session.isAtRequestedOffset(entry)) {
-      done();
-    } else if (data.errorCode === errorCode.OFFSET_MOVED_TO_TIERED_STORAGE) {
-      requestTierStart(entry, Number(data.logStartOffset));
-      done();
-    } else if (data.errorCode !== 0) {
-      this.partitionFailed(entry, data.errorCode);
-      done();
-    } else if (data.divergingEpoch.epoch >= 0) {
-      const { epoch, endOffset } = data.divergingEpoch;
-      this.options.logger.info(
-        {
-          topic: entry.followed.topic,
-          partition: entry.followed.partition,
-          leaderEpoch,
-          epoch,
-          endOffset: Number(endOffset),
-        },
-        'truncating a log that has diverged from its leader',
-      );
-      log.truncateTo(epoch, Number(endOffset), replicated);
-    } else {
-      const records = data.records === null || data.records.length === 0 ? null : data.records;
-      const highWatermark = Number(data.highWatermark);
+  private readonly appendEnded = (): void => {
+    if (--this.pendingAppends > 0) return;
+    this.inFlight = 'nothing';
+    this.pump();
+  };
+
+  private processPartition(entry: FollowedEntry): void {
+    const { log } = entry.followed;
+    const code = view.partitionErrorCode;
+    if (code === errorCode.OFFSET_MOVED_TO_TIERED_STORAGE) requestTierStart(entry, view.logStartOffset);
+    else if (code !== 0) this.partitionFailed(entry, code);
+    else if (view.divergingEpoch >= 0) this.truncate(entry, view.divergingEpoch, view.divergingEndOffset);
+    else {
+      const bytes = view.recordsEnd - view.recordsStart;
       // The bytes count whether the replica is in sync or not.
-      if (records !== null && log.isThrottled) this.options.quota.record(records.length);
-      log.append(records, highWatermark, Number(data.logStartOffset), (outcome) => {
-        if (outcome === 'ok') entry.isInSync = log.position().endOffset >= highWatermark;
-        replicated(outcome);
-      });
+      if (bytes > 0 && log.isThrottled) this.options.quota.record(bytes);
+      this.pendingAppends += 1;
+      entry.leaderHighWatermark = view.highWatermark;
+      entry.onAppended ??= this.onAppended.bind(this, entry);
+      log.append(view, entry.onAppended);
     }
+  }
+
+  private onAppended(entry: FollowedEntry, outcome: ReplicationOutcome): void {
+    if (outcome === 'ok') entry.isInSync = entry.followed.log.endOffset >= entry.leaderHighWatermark;
+    this.replicated(entry, outcome);
+    this.appendEnded();
+  }
+
+  private truncate(entry: FollowedEntry, epoch: number, endOffset: number): void {
+    const { topic, partition, leaderEpoch, log } = entry.followed;
+    const fields = { topic, partition, leaderEpoch, epoch, endOffset };
+    this.options.logger.info(fields, 'truncating a log that has diverged from its leader');
+    this.pendingAppends += 1;
+    log.truncateTo(epoch, endOffset, (outcome) => {
+      this.replicated(entry, outcome);
+      this.appendEnded();
+    });
   }
 
   private replicated(entry: FollowedEntry, outcome: ReplicationOutcome): void {
@@ -362,7 +366,8 @@ export class Fetcher {
     );
   }
 
-  private sendOffsets(entries: readonly FollowedEntry[], state: Exclude<FollowedState, 'fetching'>): void {
+  private sendOffsets(changed: Iterable<FollowedEntry>, state: Exclude<FollowedState, 'fetching'>): void {
+    const entries = [...changed].filter((entry) => entry.state === state && this.isWanted(entry));
     const asked = leaderOffsetsRequest(this.options.nodeId, entries, state);
     const { timeoutMs } = this.options.settings();
     this.send('offsets', asked.key, asked.version, asked.body, timeoutMs, (response) => {
@@ -373,7 +378,7 @@ export class Fetcher {
         this.failed();
         return;
       }
-      const appends = this.beginAppends();
+      this.beginAppends();
       for (const entry of entries) {
         const told = offsets.get(entry);
         if (entry.isRemoved) continue;
@@ -385,16 +390,16 @@ export class Fetcher {
           this.onTierOffset(entry, told);
           continue;
         }
-        appends.left += 1;
-        if (state === 'needsEnd') this.onLeaderEndOffset(entry, told.offset, appends.ended);
-        else this.onLeaderStartOffset(entry, told.offset, appends.ended);
+        this.pendingAppends += 1;
+        if (state === 'needsEnd') this.onLeaderEndOffset(entry, told.offset, this.appendEnded);
+        else this.onLeaderStartOffset(entry, told.offset, this.appendEnded);
       }
-      appends.ended();
+      this.appendEnded();
     });
   }
 
   private onLeaderEndOffset(entry: FollowedEntry, endOffset: number, done: () => void): void {
-    if (endOffset >= entry.followed.log.position().endOffset) {
+    if (endOffset >= entry.followed.log.endOffset) {
       entry.state = 'needsStart';
       done();
       return;
@@ -408,7 +413,7 @@ export class Fetcher {
 
   private onLeaderStartOffset(entry: FollowedEntry, startOffset: number, done: () => void): void {
     entry.state = 'fetching';
-    if (startOffset <= entry.followed.log.position().endOffset) {
+    if (startOffset <= entry.followed.log.endOffset) {
       done();
       return;
     }

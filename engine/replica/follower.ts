@@ -1,10 +1,13 @@
 import type { NodeId } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
+import { limits } from '../base/limits.ts';
+import { Pool } from '../base/pool.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../protocol/records/delay-marks.ts';
 import { isLegacyBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
+import { emptyBytes } from '../protocol/types.ts';
 import { followerLacksSpace, leadingMarkers } from './disk-admission.ts';
 import type { FetchWaiter } from './fetch-waiters.ts';
 import type { Partition } from './partition.ts';
@@ -34,9 +37,18 @@ export interface TierStart {
   readonly epoch: number;
 }
 
+/** A partition's part of the leader's response. */
+export interface LeaderRecords {
+  /** The records lie in `bytes` between these positions, which are equal if there are none. */
+  readonly bytes: Uint8Array;
+  readonly recordsStart: number;
+  readonly recordsEnd: number;
+  readonly highWatermark: number;
+  readonly logStartOffset: number;
+}
+
 /** The log of one partition as its fetcher sees it, in one epoch of the leader. */
-export interface FollowedLog {
-  position(): FollowerPosition;
+export interface FollowedLog extends FollowerPosition {
   /** Calls `onChanged` when something other than the fetcher, such as retention, changes the position or a property. */
   watch(onChanged: () => void): void;
   /** False if its directory has failed. It must then stop fetching, so that the leader does not consider it in sync. */
@@ -47,14 +59,9 @@ export interface FollowedLog {
   readonly isPaused?: boolean;
   /**
    * Appends the leader's records unchanged, then takes over the leader's high watermark and log start. The bytes must
-   * not change until `done`.
+   * not change until `done`, but `records` itself may change when the call returns.
    */
-  append(
-    records: Uint8Array | null,
-    highWatermark: number,
-    logStartOffset: number,
-    done: (outcome: ReplicationOutcome) => void,
-  ): void;
+  append(records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void;
   /** This log diverges from the leader's, so it is truncated to the last offset on which they agree. */
   truncateTo(leaderEpoch: number, endOffset: number, done: (outcome: ReplicationOutcome) => void): void;
   /** The leader has none of this log's records any more: the log starts again, empty. */
@@ -80,6 +87,30 @@ export interface FollowedLeader {
   readonly mustHaveCommitted: boolean;
   /** Called when a response of the leader shows that the replica lacks committed records. */
   readonly onLag?: (partition: Partition) => void;
+}
+
+/** What a follower remembers of a response while it writes the records. */
+class ReplicatedWrite {
+  followed: FollowedPartition | undefined = undefined;
+  done: ((outcome: ReplicationOutcome) => void) | undefined = undefined;
+  highWatermark = 0;
+  logStartOffset = 0;
+  isSound = true;
+
+  readonly written = (error: Error | null): void => {
+    const { followed, done } = this;
+    const outcome = followed!.onWritten(this, error !== null);
+    this.followed = this.done = undefined;
+    replicatedWrites.give(this);
+    done!(outcome);
+  };
+}
+
+const replicatedWrites = new Pool(() => new ReplicatedWrite(), limits.pooledObjects);
+const walk = walkStored(emptyBytes);
+
+function copyOf({ bytes, recordsStart, recordsEnd, highWatermark, logStartOffset }: LeaderRecords): LeaderRecords {
+  return { bytes, recordsStart, recordsEnd, highWatermark, logStartOffset };
 }
 
 /**
@@ -155,74 +186,84 @@ export class FollowedPartition implements FollowedLog {
     return followerLacksSpace(this.partition, this.leader?.mustHaveCommitted === true, bytes);
   }
 
-  position(): FollowerPosition {
-    const { log } = this.partition;
-    return { endOffset: log.logEndOffset, lastEpoch: log.latestEpoch, logStartOffset: log.logStartOffset };
+  get endOffset(): number {
+    return this.partition.log.logEndOffset;
   }
 
-  append(
-    records: Uint8Array | null,
-    highWatermark: number,
-    logStartOffset: number,
-    done: (outcome: ReplicationOutcome) => void,
-  ): void {
-    if (!this.lacksSpace(records?.length ?? 0)) this.write(records, highWatermark, logStartOffset, done);
-    else {
-      const backOff = (outcome: ReplicationOutcome): void => done(outcome === 'ok' ? 'later' : outcome);
-      this.write(records && leadingMarkers(records), highWatermark, logStartOffset, backOff);
-    }
+  get lastEpoch(): number {
+    return this.partition.log.latestEpoch;
   }
 
-  private write(
-    records: Uint8Array | null,
-    highWatermark: number,
-    logStartOffset: number,
-    done: (outcome: ReplicationOutcome) => void,
-  ): void {
-    if (!this.isCurrent) {
-      done('gone');
-      return;
-    }
-    if (!this.partition.isOpen) {
-      this.partition.whenOpen(() => this.append(records, highWatermark, logStartOffset, done));
-      return;
-    }
-    const begin = records === null ? -1 : beginsBefore(this.partition.log, records);
-    if (begin >= 0) {
-      this.beginAt(begin, (outcome) => {
-        if (outcome === 'ok') this.append(records, highWatermark, logStartOffset, done);
-        else done(outcome);
-      });
-      return;
-    }
+  get logStartOffset(): number {
+    return this.partition.log.logStartOffset;
+  }
+
+  append(records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
+    if (this.lacksSpace(records.recordsEnd - records.recordsStart)) this.appendMarkers(records, done);
+    else this.write(records, done);
+  }
+
+  private appendMarkers(records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
+    const markers = leadingMarkers(records.bytes.subarray(records.recordsStart, records.recordsEnd));
+    const recordsEnd = records.recordsStart + (markers?.length ?? 0);
+    this.write({ ...copyOf(records), recordsEnd }, (outcome) => done(outcome === 'ok' ? 'later' : outcome));
+  }
+
+  private write(records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
     const { partition } = this;
-    const isSound = records === null || this.stage(records);
-    if (!isSound) this.reportCorruption();
-    partition.replicationBegan();
-    partition.log.submit((error) => {
-      if (error === null) partition.replication.leaderResponded(this.leaderEpoch, highWatermark, logStartOffset);
-      else partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
-      if (partition.replication.lag > 0) this.leader?.onLag?.(partition);
-      partition.replicationEnded();
-      done(error !== null ? 'failed' : isSound ? 'ok' : 'corrupt');
+    if (!this.isCurrent) done('gone');
+    else if (!partition.isOpen) partition.whenOpen(this.append.bind(this, copyOf(records), done));
+    else {
+      const begin = beginsBefore(partition.log, records.bytes, records.recordsStart, records.recordsEnd);
+      if (begin >= 0) this.appendFrom(begin, copyOf(records), done);
+      else this.submit(records, done);
+    }
+  }
+
+  private appendFrom(offset: number, records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
+    this.beginAt(offset, (outcome) => {
+      if (outcome === 'ok') this.append(records, done);
+      else done(outcome);
     });
   }
 
+  private submit(records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
+    const write = replicatedWrites.take();
+    write.followed = this;
+    write.done = done;
+    write.highWatermark = records.highWatermark;
+    write.logStartOffset = records.logStartOffset;
+    write.isSound = this.stage(records);
+    if (!write.isSound) this.reportCorruption();
+    this.partition.replicationBegan();
+    this.partition.log.submit(write.written);
+  }
+
+  /** Called when the staged records are in the log, or could not be written. */
+  onWritten({ highWatermark, logStartOffset, isSound }: ReplicatedWrite, hasFailed: boolean): ReplicationOutcome {
+    const { partition } = this;
+    if (hasFailed) partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
+    else partition.replication.leaderResponded(this.leaderEpoch, highWatermark, logStartOffset);
+    if (partition.replication.lag > 0) this.leader?.onLag?.(partition);
+    partition.replicationEnded();
+    return hasFailed ? 'failed' : isSound ? 'ok' : 'corrupt';
+  }
+
   /** Stages whole batches up to the first invalid one. Returns false if there was one. */
-  private stage(records: Uint8Array): boolean {
+  private stage({ bytes, recordsStart, recordsEnd }: LeaderRecords): boolean {
     const { log } = this.partition;
-    const walk = walkStored(records);
+    walk.reset(bytes, recordsStart, recordsEnd);
     while (walk.next()) {
       const { at, sizeBytes } = walk;
-      if (!isValidBatch(log, this.checksum, records, at)) return false;
+      if (!isValidBatch(log, this.checksum, bytes, at, recordsEnd)) return false;
       // Leave the batch for the next response, which starts with it and so has room for the batch that confirms its
       // offset.
-      if (at > 0 && isUnconfirmed(log, records, at)) return true;
+      if (at > recordsStart && isUnconfirmed(log, bytes, at, recordsEnd)) return true;
       // This follower does not know the batch's epoch yet. It fetches the batch again when it does.
-      const isFromLaterEpoch = !isLegacyBatch(records, at) && batchPartitionLeaderEpoch(records, at) > this.leaderEpoch;
+      const isFromLaterEpoch = !isLegacyBatch(bytes, at) && batchPartitionLeaderEpoch(bytes, at) > this.leaderEpoch;
       if (isFromLaterEpoch) return true;
-      if (hasDelayMark(records, at)) this.partition.expectDelays();
-      log.stage(records, at, sizeBytes);
+      if (hasDelayMark(bytes, at)) this.partition.expectDelays();
+      log.stage(bytes, at, sizeBytes);
       this.partition.countReplicated(sizeBytes);
     }
     return walk.stopped !== 'corrupt';

@@ -156,6 +156,10 @@ export class Leadership {
     return true;
   }
 
+  get isFullyReplicated(): boolean {
+    return this.isr.length > this.followers.size;
+  }
+
   /** Records a follower's fetch offset. Returns false if the broker is not a follower, or its broker epoch is stale. */
   fetched(
     id: NodeId,

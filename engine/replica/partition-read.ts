@@ -1,9 +1,12 @@
 import type { FileRegion } from '../base/disk.ts';
 import { atLeastOneBatch, fetchEntry } from '../base/fetch-entry.ts';
 import { type FetchReader, readsStored } from '../base/fetch-reader.ts';
+import { logLimits } from '../base/limits.ts';
 import { getWide } from '../base/words.ts';
 import { LogError } from '../log/log-error.ts';
 import type { ReadLocation } from '../log/reader.ts';
+import type { TailRange } from '../log/tail/log-tail.ts';
+import type { TailLoan } from '../log/tail/tail-pages.ts';
 import type { AbortedTransaction } from '../log/transaction-index.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { abortedBytes, writeAborted } from './aborted-list.ts';
@@ -16,34 +19,41 @@ import { copyVisible, partOf, type TierPage } from './tier.ts';
 /** How often a lookup is repeated because a segment was replaced before the read. */
 const maxAttempts = 4;
 
-/** Used instead of a chunk when the records are sent with sendfile. */
+/** Used instead of a chunk when the records are sent with sendfile, or straight from the tail of their log. */
 export const fileRegionChunk = -0x80000000;
+export const tailLoanChunk = -0x7fffffff;
 
-/** Which threads can send the records with sendfile. */
-export type FileSender = 'none' | 'thisThread' | 'otherThread';
+/** The thread that sends the response, and whether its connection supports sendfile. */
+export type ResponseSender = 'thisThread' | 'thisThreadWithoutFiles' | 'otherThread' | 'otherThreadWithoutFiles';
 
-/** Reads the records for the entries of one `FetchGroup`, partition by partition, into chunks or as file regions. */
+/** Reads the records for the entries of one `FetchGroup`: from the tail of the log if it can, and else from the file. */
 export class PartitionReads {
   /** A read was skipped for lack of memory. */
   isStarved = false;
   /** A read failed, and its entry has the error. */
   hasFailed = false;
-  private readonly words: Int32Array;
-  private readonly reader: FetchReader;
-  private readonly memory: FetchMemory;
-  private readonly isFromFollower: boolean;
   /** The memory allocated since `begin`. */
   takenBytes = 0;
-  /** The file regions that are sent with sendfile, by entry. */
-  private pinnedRegions: Map<number, FileRegion> | undefined;
-  private readonly sendsFiles: FileSender;
+  private words!: Int32Array;
+  private reader!: FetchReader;
+  private readonly memory: FetchMemory;
+  private isFromFollower = false;
+  private isSentHere = false;
+  private supportsSendfile = false;
+  /** The records that are not in chunks, by entry. */
+  private held: Map<number, FileRegion | TailLoan> | undefined = undefined;
 
-  constructor(words: Int32Array, reader: FetchReader, memory: FetchMemory, sendsFiles: FileSender) {
+  constructor(memory: FetchMemory) {
+    this.memory = memory;
+  }
+
+  open(words: Int32Array, reader: FetchReader, sender: ResponseSender): void {
     this.words = words;
     this.reader = reader;
-    this.memory = memory;
     this.isFromFollower = reader.replicaId >= 0;
-    this.sendsFiles = sendsFiles;
+    this.isSentHere = sender === 'thisThread' || sender === 'thisThreadWithoutFiles';
+    this.supportsSendfile = sender === 'thisThread' || sender === 'otherThread';
+    this.held = undefined;
   }
 
   /** All entries are about to be read, perhaps for the second time. */
@@ -52,14 +62,57 @@ export class PartitionReads {
     this.takenBytes = 0;
   }
 
-  /** Reads the entry at `at` up to its budget. */
-  readOne(at: number, partition: Partition, finished: () => void, tries = maxAttempts): void {
+  /**
+   * Serves the entry at `at`, which has just been evaluated, from memory. Returns false if that takes `readFromFile`: its
+   * records are older, sendfile is cheaper for them, or they must be looked at before they are sent.
+   */
+  readFromTail(at: number, partition: Partition): boolean {
+    const { words, reader } = this;
+    const { log } = partition;
+    if (words[at + fetchEntry.readable] === 0) return true;
+    if (partition.delays !== null && !readsStored(reader)) return false;
+    if (reader.readCommitted && log.mayHaveAborts) return false;
+    const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
+    const minOneBatch = (words[at + fetchEntry.budget] & atLeastOneBatch) !== 0;
+    const range = log.selectTail(fetchOffset, this.wantedBytes(at), readBound(partition, reader), minOneBatch);
+    if (range === null || !range.isKept || fetchOffset < log.localLogStartOffset) return false;
+    const { lengthBytes } = range;
+    if (lengthBytes === 0) return true;
+    const prefersFile = this.supportsSendfile && lengthBytes >= logLimits.sentFromFileBytes;
+    if (prefersFile && range.nextOffset <= log.highWatermark && partition.delays === null) return false;
+    if (!this.takeFromTail(at, range, minOneBatch)) return true;
+    if (this.isFromFollower || reader.isMirror === true) partition.readFailures.fetched(reader.replicaId, fetchOffset);
+    if (this.isFromFollower) partition.throttle.sent(lengthBytes);
+    return true;
+  }
+
+  /** Returns false if there is no memory for a copy. */
+  private takeFromTail(at: number, range: TailRange, minOneBatch: boolean): boolean {
     const { words, memory } = this;
+    const { lengthBytes } = range;
+    const loan = this.isSentHere && lengthBytes >= logLimits.lentPieceBytes ? range.lend() : null;
+    const chunk = loan === null ? this.allocate(lengthBytes, minOneBatch) : tailLoanChunk;
+    if (chunk === -1) return false;
+    if (loan === null) range.copyTo(memory.bytesOf(chunk), memory.startOf(chunk));
+    else (this.held ??= new Map()).set(at, loan);
+    words[at + fetchEntry.chunk] = chunk;
+    words[at + fetchEntry.length] = lengthBytes;
+    return true;
+  }
+
+  private wantedBytes(at: number): number {
+    const { words } = this;
+    const budget = words[at + fetchEntry.budget] & ~atLeastOneBatch;
+    return Math.min(budget, words[at + fetchEntry.maxBytes], this.memory.largestChunkBytes);
+  }
+
+  /** Reads the entry at `at` up to its budget. */
+  readFromFile(at: number, partition: Partition, finished: () => void, tries = maxAttempts): void {
+    const { words } = this;
     // Budgets come from an earlier probe; the response contains the state at the time of the read.
     const page = evaluateEntry(this.words, at, partition, this.reader);
-    const dealt = words[at + fetchEntry.budget]!;
-    const minOneBatch = (dealt & atLeastOneBatch) !== 0;
-    const wanted = Math.min(dealt & ~atLeastOneBatch, words[at + fetchEntry.maxBytes]!, memory.largestChunkBytes);
+    const minOneBatch = (words[at + fetchEntry.budget] & atLeastOneBatch) !== 0;
+    const wanted = this.wantedBytes(at);
     const readable = words[at + fetchEntry.readable]! > 0 && words[at + fetchEntry.errorCode] === 0;
     if (!readable || words[at + fetchEntry.divergingEpoch] !== -1 || (wanted === 0 && !minOneBatch)) {
       finished();
@@ -79,10 +132,10 @@ export class PartitionReads {
     // sendfile.
     const committed = Math.min(bound, log.highWatermark);
     const isCommitted = committed === bound || log.bytesBetween(fetchOffset, committed) >= Math.max(wanted, 1);
-    const maySendFile = this.sendsFiles !== 'none' && isCommitted && partition.delays === null;
+    const maySendFile = this.supportsSendfile && isCommitted && partition.delays === null;
     log.locate(fetchOffset, wanted, maySendFile ? committed : bound, minOneBatch, (error, location) => {
       if (error !== null && tries > 1 && partition.hasLeft(log, error)) {
-        this.readOne(at, partition, finished, tries - 1);
+        this.readFromFile(at, partition, finished, tries - 1);
       } else if (error !== null) {
         this.failRead(at, partition, error, finished);
       } else if (location.status !== 'found') {
@@ -91,13 +144,17 @@ export class PartitionReads {
         finished();
       } else {
         // If the segment was replaced or deleted since the lookup, the records are looked up again.
-        const again = tries > 1 ? () => this.readOne(at, partition, finished, tries - 1) : undefined;
-        const read = () =>
-          this.readLocated(at, partition, location, location.lengthBytes, minOneBatch, finished, again);
+        const again = tries > 1 ? () => this.readFromFile(at, partition, finished, tries - 1) : undefined;
+        const read = () => {
+          const bytes = this.isFromFollower
+            ? location.lengthBytes
+            : Math.min(location.lengthBytes, this.memory.maxReadBytes);
+          this.readLocated(at, partition, location, bytes, minOneBatch, finished, again);
+        };
         if (!maySendFile) read();
         else
           log.pin(location, minOneBatch, (range, nextOffset) => {
-            const isUsable = range !== null && (this.sendsFiles === 'thisThread' || range.share?.() === true);
+            const isUsable = range !== null && (this.isSentHere || range.share?.() === true);
             if (!isUsable) {
               range?.release();
               read();
@@ -144,8 +201,8 @@ export class PartitionReads {
     const { words } = this;
     words[at + fetchEntry.chunk] = fileRegionChunk;
     words[at + fetchEntry.length] = range.lengthBytes;
-    this.pinnedRegions ??= new Map();
-    this.pinnedRegions.set(at, range);
+    this.held ??= new Map();
+    this.held.set(at, range);
     if (this.isFromFollower) partition.throttle.sent(range.lengthBytes);
   }
 
@@ -205,7 +262,12 @@ export class PartitionReads {
 
   /** The file region pinned for the entry at `at`. The caller must release it. */
   fileRegionFor(at: number): FileRegion {
-    return this.pinnedRegions!.get(at)!;
+    return this.held!.get(at) as FileRegion;
+  }
+
+  /** Like `fileRegionFor`, for records in the tail. */
+  loanFor(at: number): TailLoan {
+    return this.held!.get(at) as TailLoan;
   }
 
   private readLocated(

@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId } from '../base/brands.ts';
+import type { ReadonlyList } from '../base/reusable-list.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { submitAlterPartition } from './alter-partition.ts';
 import type { Append } from './append.ts';
@@ -130,10 +131,9 @@ export class PartitionReplication {
   }
 
   /** A follower fetches from `offset` on. Returns 0, or the error code for its response. */
-  followerFetched(id: NodeId, offset: number, logStartOffset: number, brokerEpoch: number): number {
+  followerFetched(id: NodeId, offset: number, logStartOffset: number, brokerEpoch: number, nowMs: number): number {
     const { followers } = this;
-    const { log, host } = this.partition;
-    const nowMs = host.clock.monotonicMs();
+    const { log } = this.partition;
     if (followers?.fetched(id, offset, logStartOffset, brokerEpoch, log.logEndOffset, nowMs) !== true) {
       return errorCode.NOT_LEADER_OR_FOLLOWER;
     }
@@ -171,7 +171,7 @@ export class PartitionReplication {
   }
 
   /** The batches are in the log. `offlineCode` is 0 unless the partition has gone offline meanwhile. */
-  written(appends: readonly Append[], offlineCode: number): void {
+  written(appends: ReadonlyList<Append>, offlineCode: number): void {
     if (this.currentRole !== 'leader') {
       // Leadership was lost meanwhile, so the new leader decides whether the batches survive. A sole replica keeps
       // them.
@@ -182,10 +182,11 @@ export class PartitionReplication {
     }
     if (this.followers === null) {
       this.advanceHighWatermark();
-      for (const append of appends) append.succeed();
+      for (let index = 0; index < appends.length; index++) appends.at(index).succeed();
       return;
     }
-    for (const append of appends) {
+    for (let index = 0; index < appends.length; index++) {
+      const append = appends.at(index);
       if (append.acks !== -1) append.succeed();
       // An offline partition serves no followers, so the batch would never be replicated.
       else if (offlineCode !== 0) append.fail(offlineCode);
@@ -204,12 +205,15 @@ export class PartitionReplication {
     if (followers === null) log.setHighWatermark(log.logEndOffset);
     else {
       const { minInsyncReplicas } = partition;
-      const nowMs = partition.host.clock.monotonicMs();
+      // The time matters only for a follower that is about to join the ISR.
+      const nowMs = followers.isFullyReplicated ? 0 : partition.host.clock.monotonicMs();
       log.setHighWatermark(followers.highWatermark(log.logEndOffset, before, minInsyncReplicas, nowMs));
       const isEnough = followers.maximalIsr.length >= followers.effectiveMinIsr(minInsyncReplicas);
       if (!isEnough) code = errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
     }
     partition.logChanged('end');
+    // Fetch sessions on other shards must be told before the producer is.
+    if (log.highWatermark > before) partition.waiters.fireWatches();
     if (!this.unreplicated.isEmpty) this.unreplicated.reached(log.highWatermark, code);
     if (log.highWatermark > before) partition.waiters.notify();
   }

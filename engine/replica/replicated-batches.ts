@@ -13,9 +13,15 @@ import { hasBatchHeader, isIntactStoredBatch, isLegacyBatch, StoredHeader } from
 const header = new StoredHeader();
 
 /** Whether a complete batch in `bytes` is intact, and its offsets are consistent with `log` and with the next batch. */
-export function isValidBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8Array, at: number): boolean {
+export function isValidBatch(
+  log: PartitionLog,
+  checksum: Checksum,
+  bytes: Uint8Array,
+  at: number,
+  end = bytes.length,
+): boolean {
   if (!isIntactStoredBatch(bytes, at, checksum)) return false;
-  if (isContradicted(bytes, at, log.nextOffset, log.epochForOffset(log.nextOffset - 1))) return false;
+  if (isContradicted(bytes, at, log.nextOffset, log.epochForOffset(log.nextOffset - 1), end)) return false;
   header.open(bytes, at, log.nextOffset);
   if (!batchOffsetsAreSafe(header.bytes, header.at)) return false;
   return (
@@ -24,9 +30,9 @@ export function isValidBatch(log: PartitionLog, checksum: Checksum, bytes: Uint8
 }
 
 /** Whether the batch follows a gap, and `bytes` lacks the next header, which is needed to confirm its base offset. */
-export function isUnconfirmed(log: PartitionLog, bytes: Uint8Array, at: number): boolean {
+export function isUnconfirmed(log: PartitionLog, bytes: Uint8Array, at: number, end: number): boolean {
   if (isLegacyBatch(bytes, at) || batchBaseOffset(bytes, at) === log.nextOffset) return false;
-  return !hasBatchHeader(bytes, at + batchSizeBytes(bytes, at), bytes.length);
+  return !hasBatchHeader(bytes, at + batchSizeBytes(bytes, at), end);
 }
 
 /**
@@ -34,9 +40,9 @@ export function isUnconfirmed(log: PartitionLog, bytes: Uint8Array, at: number):
  * offset of the batch, or -1 if the log does not start inside one. A batch in an old format is accepted as it is,
  * because it does not state its base offset.
  */
-export function beginsBefore(log: PartitionLog, records: Uint8Array): number {
-  if (log.logEndOffset !== log.logStartOffset || !hasBatchHeader(records, 0, records.length)) return -1;
-  const { bytes, at } = header.open(records, 0, log.nextOffset);
+export function beginsBefore(log: PartitionLog, records: Uint8Array, start = 0, end = records.length): number {
+  if (log.logEndOffset !== log.logStartOffset || !hasBatchHeader(records, start, end)) return -1;
+  const { bytes, at } = header.open(records, start, log.nextOffset);
   const baseOffset = batchBaseOffset(bytes, at);
   const isAround = baseOffset < log.nextOffset && batchLastOffset(bytes, at) >= log.nextOffset;
   return isAround && baseOffset >= 0 && batchOffsetsAreSafe(bytes, at) ? baseOffset : -1;

@@ -12,8 +12,6 @@ const checkIntervalMs = 10;
  */
 export class SchemaWait {
   private readonly clock: Clock;
-  private append: Append | null = null;
-  private endMs = 0;
   private missed: string | null = null;
   private missedAtChange = 0;
 
@@ -27,18 +25,15 @@ export class SchemaWait {
     const ids = new SchemaIds(memory);
     const { changes } = ids;
     if (this.missed === unknown && this.missedAtChange === changes) return false;
-    if (this.append !== append) {
-      this.append = append;
-      this.endMs = clock.monotonicMs() + longestWaitMs;
-    }
-    if (clock.monotonicMs() >= this.endMs) {
-      this.append = null;
+    append.schemaWaitEndMs ??= clock.monotonicMs() + longestWaitMs;
+    const endMs = append.schemaWaitEndMs;
+    if (clock.monotonicMs() >= endMs) {
       this.missed = unknown;
       this.missedAtChange = changes;
       return false;
     }
     const check = (): void => {
-      if (ids.changes !== changes || clock.monotonicMs() >= this.endMs) again();
+      if (ids.changes !== changes || clock.monotonicMs() >= endMs) again();
       else clock.schedule(checkIntervalMs, check);
     };
     clock.schedule(checkIntervalMs, check);

@@ -35,7 +35,7 @@ export class ReplicationThrottle {
     if (this.isLeaderThrottled) this.host.leaderQuota.record(bytes);
   }
 
-  private get isLeaderThrottled(): boolean {
+  get isLeaderThrottled(): boolean {
     return this.isListedIn(this.settings().leaderThrottled);
   }
 

@@ -27,7 +27,7 @@ export function onTierOffset(entry: FollowedEntry, told: LeaderOffset): number |
   const start = entry.tierStart!;
   if (entry.state === 'needsEpoch') return told.offset >= start.offset ? told.leaderEpoch : start.epoch;
   if (entry.state === 'needsTierEnd' && told.offset < 0) entry.state = 'needsLocalStart';
-  else if (told.offset <= entry.followed.log.position().endOffset) entry.state = 'fetching';
+  else if (told.offset <= entry.followed.log.endOffset) entry.state = 'fetching';
   else {
     start.offset = told.offset;
     start.epoch = told.leaderEpoch;

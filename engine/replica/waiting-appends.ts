@@ -1,12 +1,12 @@
 import type { Clock, Timer } from '../base/clock.ts';
+import { Fifo } from '../base/fifo.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Append } from './append.ts';
 
 /** Written acks=all batches above the high watermark, in offset order. */
 export class WaitingAppends {
   private readonly clock: Clock;
-  private appends: Append[] = [];
-  private head = 0;
+  private readonly appends = new Fifo<Append>();
   private timer: Timer | undefined;
   /**
    * When the timer fires, which is no later than the earliest deadline. It is not rescheduled when a batch completes.
@@ -18,7 +18,7 @@ export class WaitingAppends {
   }
 
   get isEmpty(): boolean {
-    return this.head === this.appends.length;
+    return this.appends.length === 0;
   }
 
   add(append: Append): void {
@@ -31,35 +31,36 @@ export class WaitingAppends {
 
   /** The position is nearly always at the end; only a retried batch has the offsets of its original. */
   private insert(append: Append): void {
-    const { appends, head } = this;
-    let at = appends.length;
-    while (at > head && appends[at - 1]!.endOffset > append.endOffset) at -= 1;
-    if (at === appends.length) appends.push(append);
-    else appends.splice(at, 0, append);
+    const { appends } = this;
+    const newest = appends.newest();
+    if (newest === undefined || newest.endOffset <= append.endOffset) appends.push(append);
+    else this.insertEarlier(append);
+  }
+
+  private insertEarlier(append: Append): void {
+    const { appends } = this;
+    const later: Append[] = [];
+    for (; (appends.newest()?.endOffset ?? -1) > append.endOffset; appends.pop()) later.push(appends.newest()!);
+    appends.push(append);
+    while (later.length > 0) appends.push(later.pop()!);
   }
 
   /** Ends the wait of batches below the high watermark, with `code`, 0 for success. */
   reached(highWatermark: number, code: number): void {
-    while (this.head < this.appends.length && this.appends[this.head]!.endOffset <= highWatermark) {
-      const append = this.appends[this.head]!;
-      this.head += 1;
+    const { appends } = this;
+    while (appends.length > 0 && appends.first!.endOffset <= highWatermark) {
+      const append = appends.shift()!;
       if (code === 0) append.succeed();
       else append.fail(code);
-    }
-    if (this.head === this.appends.length) {
-      this.appends = [];
-      this.head = 0;
-    } else if (this.head > 1024) {
-      this.appends = this.appends.slice(this.head);
-      this.head = 0;
     }
   }
 
   failAll(code: number): void {
-    const left = this.appends.slice(this.head);
-    this.appends = [];
-    this.head = 0;
-    for (const append of left) append.fail(code);
+    for (const append of this.takeAll()) append.fail(code);
+  }
+
+  private takeAll(): Append[] {
+    return Array.from({ length: this.appends.length }, () => this.appends.shift()!);
   }
 
   /** Clients choose their own time-outs, so all batches are checked when the earliest deadline passes. */
@@ -67,13 +68,17 @@ export class WaitingAppends {
     this.timer = undefined;
     this.dueMs = Number.POSITIVE_INFINITY;
     const nowMs = this.clock.monotonicMs();
-    const left = this.appends.slice(this.head);
-    this.appends = left.filter(({ deadlineMs }) => deadlineMs > nowMs);
-    this.head = 0;
+    const expired: Append[] = [];
     let next = Number.POSITIVE_INFINITY;
-    for (const { deadlineMs } of this.appends) next = Math.min(next, deadlineMs);
+    for (const append of this.takeAll()) {
+      if (append.deadlineMs <= nowMs) expired.push(append);
+      else {
+        this.appends.push(append);
+        next = Math.min(next, append.deadlineMs);
+      }
+    }
     if (next !== Number.POSITIVE_INFINITY) this.arm(next);
-    for (const append of left) if (append.deadlineMs <= nowMs) append.fail(errorCode.REQUEST_TIMED_OUT);
+    for (const append of expired) append.fail(errorCode.REQUEST_TIMED_OUT);
   }
 
   private arm(dueMs: number): void {

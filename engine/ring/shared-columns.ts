@@ -173,9 +173,12 @@ export class SharedTable {
   setInt64(row: number, column: number, value: number): void {
     assert(Number.isSafeInteger(value), 'table: int64 beyond 2^53');
     const index = this.wideIndexOf(row, column);
-    // The row's only writer may read it plainly, which is much cheaper than an atomic store.
-    if (int64In(this.wordsOf(row), 2 * index) === value) return;
-    Atomics.store(this.wideSegments[row >>> this.segmentShift], index, BigInt(value));
+    const words = this.wordsOf(row);
+    // The row's only writer may read it plainly, which is much cheaper than an atomic store. A BigInt is allocated only
+    // when both halves must change together.
+    if (words[2 * index + 1] !== Math.floor(value / twoTo32)) {
+      Atomics.store(this.wideSegments[row >>> this.segmentShift], index, BigInt(value));
+    } else if (words[2 * index] !== (value | 0)) Atomics.store(words, 2 * index, value | 0);
   }
 
   private wideIndexOf(row: number, column: number): number {

@@ -50,6 +50,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       checksum,
       compression,
       loadedIndexes: parts.logMemory.indexes,
+      tailCache: parts.logMemory.tailCache,
       producerBudget: parts.logMemory.producers,
       flushed: (ms) => metrics.countFlush(ms),
     },

@@ -1,4 +1,5 @@
 import type { DirectoryId, ThreadIndex } from '../base/brands.ts';
+import { Fifo } from '../base/fifo.ts';
 import { limits } from '../base/limits.ts';
 import { loggerOf } from '../base/logger.ts';
 import { Slices } from '../base/slices.ts';
@@ -26,7 +27,6 @@ import { brokerCallsFactory, type OpenBrokerCalls } from './broker-calls.ts';
 import { Forwarder } from './controller/forwarder.ts';
 import { type CoordinatorParts, createGroups, createShareState, createTransactions } from './coordinator-wiring.ts';
 import { DelayedFetches } from './fetch/delayed-fetches.ts';
-import { FetchRouter } from './fetch/fetch-router.ts';
 import { ShardFetchMemory } from './fetch/shard-fetch-memory.ts';
 import type { GroupMachines } from './groups/group-machines.ts';
 import { ShardTopics } from './groups/shard-topics.ts';
@@ -106,7 +106,7 @@ export class Shard {
   readonly slices: Slices;
   private readonly deltas: ShardDeltas;
   private cluster: ClusterView;
-  private dirty: { submit(): void }[] = [];
+  private readonly dirty = new Fifo<{ submit(): void }>();
   readonly fetchSessions: FetchSessionCache;
   /** What the parts do at each event. See `shardParts`. */
   readonly handlers: ShardHandlers;
@@ -294,9 +294,17 @@ export class Shard {
   private createFetches(memory: ShardFetchMemory): DelayedFetches {
     const { mesh, waiters } = this;
     const { clock } = this.environment;
-    const router = new FetchRouter(mesh, this.replicas, memory, clock, this.metadata, waiters);
     const lagTimeMaxMs = this.config.number('replica.lag.time.max.ms');
-    return new DelayedFetches({ router, mesh, clock, waiters, lagTimeMaxMs, ensureTurn: () => this.ensureTurn() });
+    return new DelayedFetches({
+      mesh,
+      source: this.replicas,
+      memory,
+      metadata: this.metadata,
+      clock,
+      waiters,
+      lagTimeMaxMs,
+      ensureTurn: () => this.ensureTurn(),
+    });
   }
 
   private createReplication(): ShardReplication {
@@ -422,9 +430,7 @@ export class Shard {
   private submit(): void {
     if (this.dirty.length === 0) return;
     this.pulse.doing(activity.appending);
-    const dirty = this.dirty;
-    this.dirty = [];
-    for (const submittable of dirty) submittable.submit();
+    for (let left = this.dirty.length; left > 0; left--) this.dirty.shift()!.submit();
     this.environment.appended?.();
   }
 

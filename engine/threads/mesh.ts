@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { ThreadIndex } from '../base/brands.ts';
+import { Fifo } from '../base/fifo.ts';
 import { FreshMap } from '../base/fresh-map.ts';
 import { joinedBytes } from '../base/joined-bytes.ts';
 import { limits } from '../base/limits.ts';
@@ -72,6 +73,7 @@ export class MeshLink {
   isDead = false;
   /** The link is in the mesh's list for the next `publish`. */
   hasUnpublished = false;
+  needsDoorbell = false;
   readonly sender: PeerSender;
   readonly consumer: RingConsumer;
   readonly arena: ArenaView;
@@ -92,7 +94,7 @@ export class MeshLink {
   /** The pieces received so far of a message that is larger than a piece. */
   readonly inboundPieces: Uint8Array[] = [];
   /** Descriptors without a chunk that wait for a control slot: kind and three arguments each. */
-  readonly smallQueue: number[] = [];
+  readonly smallQueue = new Fifo<number>();
   /** The number of produces among our outstanding requests. Produces and fetches each have a limit. */
   produces = 0;
   private readonly maxOfOneKind: number;
@@ -239,12 +241,22 @@ export class Mesh {
     return waitingCount > 0;
   }
 
+  /** Makes the descriptors written so far visible at once. A sleeping peer is still woken only at the end of the turn. */
+  publishEarly(link: MeshLink): void {
+    if (link.isDead) return;
+    this.flushSmall(link);
+    if (!link.sender.publish()) return;
+    link.needsDoorbell = true;
+    this.ready.announce(link.thread);
+  }
+
   /** Returns false if some data did not fit. */
   private publishLink(link: MeshLink): boolean {
     const areReturned = link.returns.flush(link.sender);
     const areSmallSent = this.flushSmall(link);
     const isControlSent = this.flushControl(link);
-    if (link.sender.publish()) {
+    if (link.sender.publish() || link.needsDoorbell) {
+      link.needsDoorbell = false;
       this.ready.announce(link.thread);
       ringDoorbell(this.doorbells, link.thread, this.options.wake);
     }
@@ -275,7 +287,10 @@ export class Mesh {
 
   /** Sends a descriptor with three numbers and no chunk, on a control slot. */
   sendSmall(link: MeshLink, descriptorKind: number, first: number, second = 0, third = 0): void {
-    link.smallQueue.push(descriptorKind, first, second, third);
+    link.smallQueue.push(descriptorKind);
+    link.smallQueue.push(first);
+    link.smallQueue.push(second);
+    link.smallQueue.push(third);
     this.markWritten(link);
   }
 
@@ -341,17 +356,15 @@ export class Mesh {
 
   private flushSmall(link: MeshLink): boolean {
     const queue = link.smallQueue;
-    let taken = 0;
-    for (; taken < queue.length; taken += 4) {
+    while (queue.length > 0) {
       const position = link.sender.reserveControl();
       if (position === -1) break;
       const { words } = link.sender;
-      words[position + descriptorWord.kind] = queue[taken]!;
-      words[position + descriptorWord.argument] = queue[taken + 1]!;
-      words[position + descriptorWord.argument + 1] = queue[taken + 2]!;
-      words[position + descriptorWord.argument + 2] = queue[taken + 3]!;
+      words[position + descriptorWord.kind] = queue.shift()!;
+      words[position + descriptorWord.argument] = queue.shift()!;
+      words[position + descriptorWord.argument + 1] = queue.shift()!;
+      words[position + descriptorWord.argument + 2] = queue.shift()!;
     }
-    if (taken > 0) queue.splice(0, taken);
     return queue.length === 0;
   }
 

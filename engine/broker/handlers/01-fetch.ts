@@ -1,10 +1,13 @@
 import type { FetchReader } from '../../base/fetch-reader.ts';
+import { limits } from '../../base/limits.ts';
 import type { ApiRow } from '../../protocol/api-table.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { clusterName } from '../../security/acl-codes.ts';
 import type { ApiHandler, ListenerContext } from '../api.ts';
 import { notLeaderError } from '../ask-owners.ts';
 import type { FetchPartition, FetchTopic } from '../fetch-partition.ts';
+import type { FetchSession } from '../fetch-session.ts';
+import type { FetchCall } from '../ports.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { type FetchContext, openContext, view } from './fetch-context.ts';
@@ -30,6 +33,10 @@ export function fetchHandler(api: ApiRow, { services }: ListenerContext<BrokerSe
       const { exchange, version } = request;
       view.open(exchange.bytes, request.bodyStart, exchange.end, version);
       exchange.isFromReplica = view.replicaId >= 0;
+      if (view.partitionCount > limits.partitionsPerFetch + 2 * services.partitions.rowCount) {
+        exchange.abort(`a Fetch names ${view.partitionCount} partitions, far more than the cluster has`);
+        return true;
+      }
       const isolationIsKnown = view.isolationLevel === 0 || view.isolationLevel === 1;
       const context = isolationIsKnown ? openContext(request, services) : errorCode.UNKNOWN_SERVER_ERROR;
       if (typeof context === 'number') {
@@ -58,26 +65,39 @@ function maxBytes(request: Request, { config, quotas }: BrokerServices): number 
     : bytes;
 }
 
-function serve(
-  request: Request,
-  services: BrokerServices,
-  context: FetchContext,
-  maxBytes: number,
-  resume: () => void,
-): boolean {
-  const { session, reader } = context;
-  const { peer, exchange } = request;
-  const sessions = services.fetchSessions;
-  const failedCount = resolveReady(request, services, context);
-  sessions.acquire(session, services.clock.monotonicMs());
-  let isDone = false;
-  const finish = (): void => {
-    peer.onClose = undefined;
-    peer.completeEarly = undefined;
+/** One Fetch request, from the moment its session is up to date until the response. */
+class ServedFetch implements FetchCall {
+  readonly session: FetchSession;
+  readonly reader: FetchReader;
+  readonly minBytes: number;
+  readonly maxBytes: number;
+  maxWaitMs: number;
+  readonly supportsSendfile: boolean;
+  isDone = false;
+  private readonly request: Request;
+  private readonly services: BrokerServices;
+  private readonly context: FetchContext;
+
+  constructor(request: Request, services: BrokerServices, context: FetchContext, maxBytes: number) {
+    this.request = request;
+    this.services = services;
+    this.context = context;
+    this.session = context.session;
+    this.reader = context.reader;
+    this.minBytes = Math.min(view.minBytes, maxBytes);
+    this.maxBytes = maxBytes;
+    this.maxWaitMs = Math.max(view.maxWaitMs, 0);
+    this.supportsSendfile = request.exchange.supportsSendfile;
+  }
+
+  done(): void {
+    const { request, services, context, session } = this;
+    request.peer.onClose = undefined;
+    request.peer.completeEarly = undefined;
     // After 2^31 - 1 requests the epochs start again at 1, because 0 and -1 have other meanings.
     if (context.allPartitions === undefined) session.nextEpoch = (session.nextEpoch % 0x7fffffff) + 1;
-    sessions.release(session, exchange.isGone);
-    isDone = true;
+    services.fetchSessions.release(session, request.exchange.isGone);
+    this.isDone = true;
     try {
       sendResponse(request, services, context);
     } catch (error) {
@@ -85,19 +105,28 @@ function serve(
       for (const partition of session.ready()) partition.resetResult(0);
       services.fail(request, error);
     }
-  };
+  }
+}
+
+function serve(
+  request: Request,
+  services: BrokerServices,
+  context: FetchContext,
+  maxBytes: number,
+  resume: () => void,
+): boolean {
+  const { session } = context;
+  const { peer, exchange } = request;
+  const sessions = services.fetchSessions;
+  const fetch = new ServedFetch(request, services, context, maxBytes);
+  const failedCount = resolveReady(request, services, context, fetch);
+  sessions.acquire(session, services.clock.monotonicMs());
   // A fetch with no partitions to read, such as one that closes a session, completes immediately.
   if (failedCount === session.size) {
-    finish();
+    fetch.done();
     return true;
   }
-  const minBytes = Math.min(view.minBytes, maxBytes);
-  const maxWaitMs = failedCount > 0 ? 0 : Math.max(view.maxWaitMs, 0);
-  const { supportsSendfile } = exchange;
-  const started = services.fetch.start(
-    { session, reader, minBytes, maxBytes, maxWaitMs, supportsSendfile, done: finish },
-    resume,
-  );
+  const started = services.fetch.start(fetch, resume);
   if (started === false) {
     sessions.release(session);
     // The request will be restarted unchanged, and would otherwise create a second session.
@@ -105,15 +134,23 @@ function serve(
     return false;
   }
   exchange.releaseRequest();
-  // Do not create a closure here: V8 would keep each one, with everything that the request references, until the next
-  // major GC, and every minor GC would copy them.
-  if (!isDone) peer.onClose = started.cancel;
-  if (!isDone) peer.completeEarly = started.completeEarly;
+  if (!fetch.isDone) peer.onClose = started.cancel;
+  if (!fetch.isDone) peer.completeEarly = started.completeEarly;
   return true;
 }
 
+/**
+ * As in Apache Kafka, a consumer's fetch still waits for its other partitions after these errors. The consumer would
+ * only repeat it at once. A follower backs off instead, and should learn early that it has to.
+ */
+const lastingErrors: ReadonlySet<number> = new Set([
+  topicRefused,
+  errorCode.UNKNOWN_TOPIC_ID,
+  errorCode.UNKNOWN_TOPIC_OR_PARTITION,
+]);
+
 /** Authorizes the ready partitions and finds their owners. Returns how many failed. */
-function resolveReady(request: Request, services: BrokerServices, context: FetchContext): number {
+function resolveReady(request: Request, services: BrokerServices, context: FetchContext, fetch: ServedFetch): number {
   const { session, reader, allPartitions } = context;
   const { access, exchange, peer } = request;
   session.useAs(reader, access, peer.authorizer?.version ?? 0);
@@ -128,7 +165,9 @@ function resolveReady(request: Request, services: BrokerServices, context: Fetch
   // A follower replicates the records of all producers, so it would fall behind with only one connection's time slice.
   if (exchange.isFromReplica && mayFetch) exchange.prioritize?.();
   let failedCount = 0;
-  for (const partition of session.ready()) {
+  const ready = session.ready();
+  for (let index = 0; index < ready.length; index++) {
+    const partition = ready.at(index);
     const code = mayFetch
       ? resolveTopic(request, services, partition.sessionTopic, session.usesTopicIds) ||
         resolve(services, partition, reader)
@@ -137,6 +176,7 @@ function resolveReady(request: Request, services: BrokerServices, context: Fetch
     if (code === 0) continue;
     partition.row = -1;
     failedCount += 1;
+    if (exchange.isFromReplica || !lastingErrors.has(code)) fetch.maxWaitMs = 0;
   }
   return failedCount;
 }

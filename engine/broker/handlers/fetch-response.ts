@@ -1,10 +1,14 @@
 /** Encodes a Fetch response and records its metrics. */
+
+import { countdown } from '../../base/countdown.ts';
 import type { FetchReader } from '../../base/fetch-reader.ts';
-import { type Releases, type Sendable, sendableBytes } from '../../base/transport.ts';
+import { logLimits } from '../../base/limits.ts';
+import { ReusableList } from '../../base/reusable-list.ts';
+import type { Releases } from '../../base/transport.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { FetchResponseWriter } from '../../protocol/views/fetch-response-writer.ts';
-import { splicedFromBytes, Writer } from '../../protocol/writer.ts';
-import type { FetchPartition } from '../fetch-partition.ts';
+import type { Writer } from '../../protocol/writer.ts';
+import type { FetchedRecords, FetchPartition } from '../fetch-partition.ts';
 import { LeaderHints } from '../leader-hints.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
@@ -15,8 +19,11 @@ import type { FetchContext } from './fetch-context.ts';
 const leadersSince = 16;
 
 const responseWriter = new FetchResponseWriter();
-/** All of a thread's responses share this writer's buffer. */
-const responses = new Writer();
+/** The partitions of the response that is being written. */
+const included = new ReusableList<FetchPartition>();
+/** The usual size of the fields of a partition and its topic, and of those of the response itself. */
+const overheadBytes = 48;
+const noEndpoints: readonly never[] = [];
 
 export function sendErrorResponse(request: Request, code: number): void {
   request.respondEncoded((writer) => {
@@ -26,86 +33,105 @@ export function sendErrorResponse(request: Request, code: number): void {
 }
 
 export function sendResponse(request: Request, services: BrokerServices, context: FetchContext): void {
-  const { session, reader, allPartitions } = context;
+  const { session, allPartitions, reader } = context;
   const ready = session.ready();
-  const fetched = ready.filter(hasRecords);
-  const parts = writeResponse(request, services, context, allPartitions ?? ready.filter(mustBeSent), bytesOf(fetched));
-  for (const partition of allPartitions ?? ready) if (partition.row >= 0) count(services, partition, reader);
-  services.monitoring?.traffic?.countFetch(request, fetched);
-  if (services.trafficSample.isRecording) services.trafficSample.recordFetch(request.peer.id, fetched);
-  session.peerId = request.peer.id;
-  for (const { records, shard } of fetched) {
-    const { lengthBytes, fileRegion } = records!;
-    request.peer.home?.note(shard, lengthBytes);
-    if (lengthBytes < splicedFromBytes) services.metrics.add('copiedFetchBytes', lengthBytes);
-    fileRegion?.whenTruncated(() => request.exchange.abort('the log was truncated while its records were being sent'));
+  try {
+    if (allPartitions !== undefined) for (const partition of allPartitions) included.push(partition);
+    for (let index = 0; allPartitions === undefined && index < ready.length; index++) {
+      const partition = ready.at(index);
+      if (partition.mustBeSent) included.push(partition);
+      else if (partition.row >= 0) count(services, partition, reader);
+    }
+    const recordBytes = countIncluded(request, services, reader);
+    const output = request.beginResponse(expectedBytes());
+    const releases = writeResponse(request, services, context, output.writer, recordBytes);
+    for (let index = 0; index < included.length; index++) {
+      const { records } = included.at(index);
+      if (records !== undefined && isCopied(records)) records.release();
+    }
+    session.peerId = request.peer.id;
+    session.markSent();
+    request.sendResponse(output, responseWriter.parts(), releases);
+  } finally {
+    included.clear();
   }
-  const releases = releasesOf(parts, fetched);
-  session.markSent();
-  request.exchange.respond(parts, releases);
 }
 
-const hasRecords = (partition: FetchPartition): boolean => partition.records !== undefined;
-const mustBeSent = (partition: FetchPartition): boolean => partition.mustBeSent;
+/** A copy is cheaper than one more part of a vectored write, and frees the memory of the records at once. */
+function isCopied({ lengthBytes, fileRegion, pieces }: FetchedRecords): boolean {
+  return lengthBytes < logLimits.lentPieceBytes && fileRegion === undefined && pieces === undefined;
+}
 
+/** Records the metrics of the included partitions, and returns the size of their records. */
+function countIncluded(request: Request, services: BrokerServices, reader: FetchReader): number {
+  let bytes = 0;
+  for (let index = 0; index < included.length; index++) {
+    const partition = included.at(index);
+    const { records } = partition;
+    if (partition.row >= 0) count(services, partition, reader);
+    services.metrics.countError(request.api.key, partition.errorCode);
+    if (records === undefined) continue;
+    bytes += records.lengthBytes;
+    request.peer.home?.note(partition.shard, records.lengthBytes);
+    if (isCopied(records)) services.metrics.add('copiedFetchBytes', records.lengthBytes);
+  }
+  services.metrics.countError(request.api.key, 0);
+  services.monitoring?.traffic?.countFetch(request, included);
+  if (services.trafficSample.isRecording) services.trafficSample.recordFetch(request.peer.id, included);
+  return bytes;
+}
+
+/** The usual size of what is written into the response's own memory. */
+function expectedBytes(): number {
+  let bytes = overheadBytes;
+  for (let index = 0; index < included.length; index++) {
+    const { sessionTopic, records } = included.at(index);
+    bytes += overheadBytes + sessionTopic.bytes.length;
+    if (records !== undefined && isCopied(records)) bytes += records.lengthBytes;
+  }
+  return bytes;
+}
+
+/** Returns the callbacks that release the records that were not copied, when they have been sent. */
 function writeResponse(
   request: Request,
   services: BrokerServices,
   { sessionId, reader }: FetchContext,
-  included: readonly FetchPartition[],
+  writer: Writer,
   recordBytes: number,
-): readonly Sendable[] {
-  const { version, exchange, replyHeaderBytes } = request;
+): Releases | undefined {
+  const { version, exchange } = request;
   const throttleMs = exchange.isFromReplica ? 0 : throttle(services.quotas, request, 'consumer_byte_rate', recordBytes);
-  const writer = responses.next();
-  writer.skip(replyHeaderBytes);
-  responseWriter.begin(writer, version, throttleMs, 0, sessionId, countTopics(included));
+  responseWriter.begin(writer, version, throttleMs, 0, sessionId, countTopics());
   let hints: LeaderHints | undefined;
+  let releases: Releases[number][] | undefined;
   for (let from = 0; from < included.length; ) {
-    const topic = included[from].sessionTopic;
-    let end = from;
-    while (end < included.length && included[end].sessionTopic === topic) end += 1;
+    const topic = included.at(from).sessionTopic;
+    const end = endOfTopic(from);
     responseWriter.topic(topic.bytes, 0, topic.bytes.length, end - from);
     for (; from < end; from++) {
-      const partition = included[from];
+      const partition = included.at(from);
       if (partition.errorCode !== 0 && version >= leadersSince) {
         hints ??= new LeaderHints(services, request.identity.listenerName);
       }
       writePartition(partition, reader, hints);
-      services.metrics.countError(request.api.key, partition.errorCode);
+      const { records } = partition;
+      if (records === undefined) continue;
+      if (isCopied(records)) responseWriter.copyRecords(records.bytes, records.start, records.lengthBytes);
+      else referTo(records, request, (releases ??= []));
     }
   }
-  responseWriter.end(hints?.endpoints ?? []);
-  services.metrics.countError(request.api.key, 0);
-  const parts = responseWriter.parts();
-  let bodyBytes = -replyHeaderBytes;
-  for (const part of parts) bodyBytes += sendableBytes(part);
-  request.writeReplyHeader(parts[0] as Uint8Array, bodyBytes);
-  return parts;
-}
-
-function bytesOf(fetched: readonly FetchPartition[]): number {
-  let bytes = 0;
-  for (const { records } of fetched) bytes += records!.lengthBytes;
-  return bytes;
-}
-
-/** Each partition's records are released when they have been sent; small ones were copied, and are released at once. */
-function releasesOf(parts: readonly Sendable[], fetched: readonly FetchPartition[]): Releases | undefined {
-  let releases: Releases[number][] | undefined;
-  let next = 0;
-  for (const { records } of fetched) {
-    const { lengthBytes, where, release } = records!;
-    const at = lengthBytes < splicedFromBytes ? -1 : parts.indexOf(where, next);
-    if (at === -1) {
-      release();
-      continue;
-    }
-    releases ??= new Array(parts.length).fill(undefined);
-    releases[at] = release;
-    next = at + 1;
-  }
+  responseWriter.end(hints?.endpoints ?? noEndpoints);
   return releases;
+}
+
+function referTo(records: FetchedRecords, { exchange }: Request, releases: Releases[number][]): void {
+  const { bytes, start, lengthBytes, fileRegion } = records;
+  fileRegion?.whenTruncated(() => exchange.abort('the log was truncated while its records were being sent'));
+  const pieces = records.pieces ?? [fileRegion ?? bytes.subarray(start, start + lengthBytes)];
+  // A transport that copies a small piece is done with it before the larger ones that precede it.
+  const sent = pieces.length === 1 ? records.release : countdown(pieces.length, records.release);
+  for (const piece of pieces) releases[responseWriter.referToRecords(piece)] = sent;
 }
 
 /** Errors that Apache Kafka does not count as failed requests. */
@@ -132,17 +158,20 @@ function count({ metrics }: BrokerServices, target: FetchPartition, { replicaId 
  * The number of topics in the response. It lists partitions in the session's order, so a topic may occur more than
  * once.
  */
-function countTopics(included: readonly FetchPartition[]): number {
+function countTopics(): number {
   let count = 0;
-  for (let index = 0; index < included.length; index++) {
-    if (index === 0 || included[index].sessionTopic !== included[index - 1].sessionTopic) count += 1;
-  }
+  for (let from = 0; from < included.length; from = endOfTopic(from)) count += 1;
   return count;
+}
+
+function endOfTopic(from: number): number {
+  let end = from + 1;
+  while (end < included.length && included.at(end).sessionTopic === included.at(from).sessionTopic) end += 1;
+  return end;
 }
 
 function writePartition(partition: FetchPartition, reader: FetchReader, hints: LeaderHints | undefined): void {
   const code = partition.errorCode;
-  const records = code === 0 ? partition.records : undefined;
   responseWriter.partition(
     partition.partition,
     code,
@@ -151,7 +180,7 @@ function writePartition(partition: FetchPartition, reader: FetchReader, hints: L
     partition.logStartOffset,
     reader.readCommitted ? partition.abortedTransactions : null,
     code === 0 ? partition.preferredReplica : -1,
-    records?.lengthBytes ?? 0,
+    partition.records?.lengthBytes ?? 0,
   );
   if (partition.divergingEpoch !== -1)
     responseWriter.divergingEpoch(partition.divergingEpoch, partition.divergingEndOffset);
@@ -159,5 +188,4 @@ function writePartition(partition: FetchPartition, reader: FetchReader, hints: L
     const leader = hints?.leaderOfId(partition.topic, partition.partition);
     if (leader !== undefined) responseWriter.currentLeader(leader.id, leader.epoch);
   }
-  if (records !== undefined) responseWriter.records(records.where);
 }

@@ -1,11 +1,13 @@
 import { closeSync, existsSync } from 'node:fs';
+import { nativeWriteTable, openWriterThread, type WriteTable } from '#native/writes.ts';
+import { ByteRanges } from '../../base/byte-ranges.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { DiskError, Done } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { OperationWatch } from '../../base/operation-watch.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
-import { toDiskError } from './errors.ts';
+import { systemError, toDiskError } from './errors.ts';
 import type { FileOpener } from './file-opener.ts';
 import { GatheredWrites } from './gathered-writes.ts';
 import { lane, type OperationQueue } from './operation-queue.ts';
@@ -27,6 +29,8 @@ interface DirectParts {
   readonly isOneOfMany: boolean;
 }
 
+type FileWrites = GatheredWrites<RealFile, Done<number>>;
+
 /** The operations on one log directory that bypass libuv's pool. */
 export class DirectTransfers {
   private readonly root: string;
@@ -40,9 +44,11 @@ export class DirectTransfers {
   private readonly opener: FileOpener;
   private readonly isOneOfMany: boolean;
   /** Created when it is first needed; null without native code. */
-  private gathered: GatheredWrites | null | undefined;
+  private gathered: FileWrites | null | undefined;
   /** A second writer thread, for which the shard never waits, so that small writes do not queue behind large ones. */
-  private bulk: GatheredWrites | null | undefined;
+  private bulk: FileWrites | null | undefined;
+  /** When the first write of the current batch was added. The others reuse it, because reading the clock is expensive. */
+  private gatheredMs = 0;
 
   constructor(parts: DirectParts) {
     this.root = parts.root;
@@ -76,14 +82,28 @@ export class DirectTransfers {
       this.writeSync(file, positionBytes, buffers, nowMs, done);
       return true;
     }
-    const bytes = totalBytes(buffers);
-    const writer = this.writerFor(this.policy.isBulk(nowMs) && bytes >= diskLimits.bulkWriteBytes);
+    const ranges = ByteRanges.of(buffers);
+    const writer = this.writerFor(this.policy.isBulk(nowMs) && ranges.totalBytes >= diskLimits.bulkWriteBytes);
+    if (writer !== null) this.gather(writer, file, positionBytes, ranges, done);
+    return writer !== null;
+  }
+
+  /** Batches a write with the others of the turn. Returns false if that is not possible. */
+  tryAppend(file: RealFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): boolean {
+    const { policy } = this;
+    if (policy === undefined) return false;
+    // Whole milliseconds are small integers, which V8 passes without allocating.
+    if (this.gathered?.isEmpty !== false) this.gatheredMs = Math.ceil(this.clock.monotonicMs());
+    const { gatheredMs: nowMs } = this;
+    const writer = this.writerFor(policy.isBulk(nowMs) && ranges.totalBytes >= diskLimits.bulkWriteBytes);
     if (writer === null) return false;
-    this.gather(writer, file, positionBytes, buffers, bytes, done);
+    file.recordWrite(positionBytes, nowMs);
+    policy.writing(ranges.totalBytes, nowMs);
+    this.gather(writer, file, positionBytes, ranges, done);
     return true;
   }
 
-  private writerFor(isBulk: boolean): GatheredWrites | null {
+  private writerFor(isBulk: boolean): FileWrites | null {
     if (isBulk) {
       if (this.bulk === undefined) this.bulk = this.gatheredWrites(0);
       if (this.bulk !== null) return this.bulk;
@@ -166,23 +186,36 @@ export class DirectTransfers {
     done(this.operations.verdict('write', file.path, error), written);
   }
 
-  private gatheredWrites(waitMs: number): GatheredWrites | null {
-    return GatheredWrites.open({
+  private gatheredWrites(waitMs: number): FileWrites | null {
+    const writer = openWriterThread(diskLimits.writeBytes);
+    if (writer === null) return null;
+    return new GatheredWrites(writer, {
       waitMs,
+      writeHere: (table, bytes) => this.writeHere(table, bytes),
       timed: (blockedMs, bytes) => this.policy?.offloaded(blockedMs, bytes, this.clock.monotonicMs()),
       occupy: (run) => {
         // In-flight writes must be awaited even if the queue is full.
         if (!this.queue.submit(lane.change, run)) run(() => {});
       },
+      completed: (file, done, bytes, result) => this.completed(file, done, bytes, result),
     });
   }
 
+  /** The writes end after the first slow one, so that a stalled disk blocks this thread only once. */
+  private writeHere(table: WriteTable, bytes: number): number {
+    const startedMs = this.clock.monotonicMs();
+    if (!this.mayBlock(startedMs)) return 0;
+    this.watch.enterCall();
+    const writtenCount = nativeWriteTable!(table, diskLimits.writeBytes, diskLimits.speed.slowMs);
+    this.recordDuration(startedMs, bytes + writtenCount * diskLimits.bytesPerWriteCall);
+    return writtenCount;
+  }
+
   private gather(
-    gathered: GatheredWrites,
+    writer: FileWrites,
     file: RealFile,
     positionBytes: number,
-    buffers: readonly Uint8Array[],
-    bytes: number,
+    ranges: ByteRanges,
     done: Done<number>,
   ): void {
     markWritten(file);
@@ -190,14 +223,17 @@ export class DirectTransfers {
     file.changing = true;
     file.pending++;
     file.inFlight++;
-    gathered.add(file.fd, positionBytes, buffers, (thrown, written) => {
-      file.inFlight--;
-      file.changing = false;
-      this.operations.release(file);
-      const error = thrown === null ? null : toDiskError(thrown, 'write', file.path);
-      const verdict = error ?? (written === bytes ? null : shortWriteError(this.root, file, written, bytes));
-      this.operations.settle(file, 'write', verdict, written, done);
-    });
+    writer.add(file, positionBytes, ranges, done);
+  }
+
+  private completed(file: RealFile, done: Done<number>, bytes: number, result: number): void {
+    file.inFlight--;
+    file.changing = false;
+    this.operations.release(file);
+    let error: DiskError | null = null;
+    if (result < 0) error = toDiskError(systemError(result, 'write'), 'write', file.path);
+    else if (result !== bytes) error = shortWriteError(this.root, file, result, bytes);
+    this.operations.settle(file, 'write', error, Math.max(0, result), done);
   }
 
   read(file: RealFile, positionBytes: number, into: Uint8Array, done: Done<number>): void {

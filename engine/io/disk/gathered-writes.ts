@@ -1,80 +1,88 @@
-import { openWriterThread, type WriterThread, writeColumn, writeColumns } from '#native/writes.ts';
-import { diskLimits } from '../../base/io-limits.ts';
-import { systemError } from './errors.ts';
+import { rangeColumns, type WriterThread, type WriteTable, writeColumn, writeColumns } from '#native/writes.ts';
+import type { ByteRanges } from '../../base/byte-ranges.ts';
+import { ReusableList } from '../../base/reusable-list.ts';
 
-/** Receives the result of one write: the number of bytes written, or the error. */
-export type WriteCallback = (error: Error | null, written: number) => void;
-
-/** Writes that go to the kernel together. The writer's thread reads the table and the buffers until it is done. */
-class Batch {
-  table = new Float64Array(16 * writeColumns);
+/** Writes that go to the kernel together. The writer thread reads the table and the buffers until it is done. */
+class Batch<File, Callback> implements WriteTable {
+  rows = new Float64Array(16 * writeColumns);
   count = 0;
-  buffers: Uint8Array[] = [];
+  ranges = new Float64Array(16 * rangeColumns);
+  /** Nearly all ranges of a turn lie in the same buffer, which is listed once for each run of them. */
+  readonly buffers: (Uint8Array | undefined)[] = [];
   bytes = 0;
-  waiting: WriteCallback[] = [];
+  readonly files = new ReusableList<File>();
+  readonly callbacks = new ReusableList<Callback>();
+  readonly lengths = new ReusableList<number>();
+  private rangeCount = 0;
+  private bufferCount = 0;
 
-  add(fd: number, positionBytes: number, buffers: readonly Uint8Array[], written: WriteCallback): void {
-    const row = this.count * writeColumns;
-    if (row === this.table.length) {
-      const larger = new Float64Array(2 * row);
-      larger.set(this.table);
-      this.table = larger;
+  add(fd: number, positionBytes: number, ranges: ByteRanges): void {
+    const row = this.count++ * writeColumns;
+    this.rows = withRoom(this.rows, row + writeColumns);
+    this.ranges = withRoom(this.ranges, (this.rangeCount + ranges.count) * rangeColumns);
+    for (let index = 0; index < ranges.count; index++) {
+      const bytes = ranges.bytesAt(index);
+      if (this.bufferCount === 0 || this.buffers[this.bufferCount - 1] !== bytes)
+        this.buffers[this.bufferCount++] = bytes;
+      const at = this.rangeCount++ * rangeColumns;
+      this.ranges[at] = this.bufferCount - 1;
+      this.ranges[at + 1] = ranges.startAt(index);
+      this.ranges[at + 2] = ranges.lengthAt(index);
     }
-    for (const buffer of buffers) {
-      this.buffers.push(buffer);
-      this.bytes += buffer.length;
-    }
-    this.table[row + writeColumn.descriptor] = fd;
-    this.table[row + writeColumn.positionBytes] = positionBytes;
-    this.table[row + writeColumn.buffersEnd] = this.buffers.length;
-    this.waiting.push(written);
-    this.count++;
+    this.rows[row + writeColumn.descriptor] = fd;
+    this.rows[row + writeColumn.positionBytes] = positionBytes;
+    this.rows[row + writeColumn.rangesEnd] = this.rangeCount;
+    this.lengths.push(ranges.totalBytes);
+    this.bytes += ranges.totalBytes;
   }
 
-  /** Empties the batch and calls all callbacks. These may write again, into the other batch. */
-  complete(): void {
-    const { waiting, table } = this;
+  clear(): void {
+    while (this.bufferCount > 0) this.buffers[--this.bufferCount] = undefined;
     this.count = 0;
+    this.rangeCount = 0;
     this.bytes = 0;
-    this.buffers = [];
-    this.waiting = [];
-    for (let index = 0; index < waiting.length; index++) {
-      const result = table[index * writeColumns + writeColumn.result]!;
-      waiting[index]!(result < 0 ? systemError(result, 'write') : null, Math.max(0, result));
-    }
+    this.files.clear();
+    this.callbacks.clear();
+    this.lengths.clear();
   }
+}
+
+function withRoom(numbers: Float64Array<ArrayBuffer>, length: number): Float64Array<ArrayBuffer> {
+  if (length <= numbers.length) return numbers;
+  const larger = new Float64Array(2 * length);
+  larger.set(numbers);
+  return larger;
 }
 
 /** The settings and callbacks that the disk supplies. */
-export interface WriterOptions {
+export interface WriterOptions<File, Callback> {
   /** How long this thread waits for a batch before it continues with other work. */
   readonly waitMs: number;
-  /** Reports how long a completed batch was blocked on the disk. */
+  /** Performs as many writes on this thread as it may, from the first on, and returns their number. */
+  writeHere(table: WriteTable, bytes: number): number;
+  /** Reports how long a batch that the writer thread has completed was blocked on the disk. */
   timed(blockedMs: number, bytes: number): void;
   /** Acquires a slot in libuv's pool in which to wait for the batch. */
   occupy(run: (finished: () => void) => void): void;
+  /** Reports the result of one write of `bytes`: the number of bytes written, or a negative errno. */
+  completed(file: File, callback: Callback, bytes: number, result: number): void;
 }
 
 /**
- * Batches one turn's writes to one disk. The writer thread performs them while this thread waits briefly, which bounds
- * the delay that a stalled disk causes. The handover costs more than a write to memory, so it happens once per turn.
+ * Batches one turn's writes to one disk, so that they cross into native code once. This thread performs them while the
+ * disk is fast. Otherwise the writer thread does, while this thread waits briefly, which bounds the delay that a stalled
+ * disk causes.
  */
-export class GatheredWrites {
+export class GatheredWrites<File extends { readonly fd: number }, Callback> {
   readonly #writer: WriterThread;
-  readonly #options: WriterOptions;
-  #gathering = new Batch();
-  #spare = new Batch();
+  readonly #options: WriterOptions<File, Callback>;
+  #gathering = new Batch<File, Callback>();
+  #spare = new Batch<File, Callback>();
   #isFlushing = false;
   #isBusy = false;
   readonly #flushLater = (): void => this.flush();
 
-  /** Null if the native writer is unavailable. */
-  static open(options: WriterOptions): GatheredWrites | null {
-    const writer = openWriterThread(diskLimits.writeBytes);
-    return writer === null ? null : new GatheredWrites(writer, options);
-  }
-
-  constructor(writer: WriterThread, options: WriterOptions) {
+  constructor(writer: WriterThread, options: WriterOptions<File, Callback>) {
     this.#writer = writer;
     this.#options = options;
   }
@@ -84,13 +92,17 @@ export class GatheredWrites {
     return this.#isBusy;
   }
 
-  /**
-   * Queues a write for the next `flush`, or the end of the current event. `buffers` must stay unchanged until it
-   * completes.
-   */
-  add(fd: number, positionBytes: number, buffers: readonly Uint8Array[], written: WriteCallback): void {
-    if (this.#gathering.count === 0) queueMicrotask(this.#flushLater);
-    this.#gathering.add(fd, positionBytes, buffers, written);
+  get isEmpty(): boolean {
+    return this.#gathering.count === 0;
+  }
+
+  /** Queues a write for the next `flush`, or the end of the current event. Its bytes must not change until it completes. */
+  add(file: File, positionBytes: number, ranges: ByteRanges, callback: Callback): void {
+    const batch = this.#gathering;
+    if (batch.count === 0) queueMicrotask(this.#flushLater);
+    batch.add(file.fd, positionBytes, ranges);
+    batch.files.push(file);
+    batch.callbacks.push(callback);
   }
 
   flush(): void {
@@ -104,11 +116,15 @@ export class GatheredWrites {
     const batch = this.#gathering;
     this.#gathering = this.#spare;
     this.#spare = batch;
-    if (this.#writer.write(batch.table, batch.count, batch.buffers, this.#options.waitMs)) {
+    const writtenCount = this.#options.writeHere(batch, batch.bytes);
+    if (writtenCount === batch.count) this.#complete(batch);
+    else if (this.#writer.write(batch, writtenCount, this.#options.waitMs)) {
       this.#options.timed(this.#writer.blockedMs(), batch.bytes);
-      batch.complete();
-      return;
-    }
+      this.#complete(batch);
+    } else this.#awaitWriter(batch);
+  }
+
+  #awaitWriter(batch: Batch<File, Callback>): void {
     this.#isBusy = true;
     this.#options.occupy((finished) =>
       this.#writer.finish(() => {
@@ -117,10 +133,20 @@ export class GatheredWrites {
         this.#options.timed(this.#writer.blockedMs(), batch.bytes);
         // If a callback flushed now, it would reuse the table whose results are still being read.
         this.#isFlushing = true;
-        batch.complete();
+        this.#complete(batch);
         this.#isFlushing = false;
         this.flush();
       }),
     );
+  }
+
+  /** The callbacks may write again, into the other batch. */
+  #complete(batch: Batch<File, Callback>): void {
+    const { rows, files, callbacks, lengths } = batch;
+    for (let index = 0; index < batch.count; index++) {
+      const result = rows[index * writeColumns + writeColumn.result];
+      this.#options.completed(files.at(index), callbacks.at(index), lengths.at(index), result);
+    }
+    batch.clear();
   }
 }

@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import { isPortable } from '#native/portable.ts';
 import { assert } from '../../base/assert.ts';
+import type { ByteRanges } from '../../base/byte-ranges.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { DirectoryHealth } from '../../base/directory-health.ts';
 import {
@@ -26,7 +27,6 @@ import { lane, type OperationLane, OperationQueue, type QueuedOperation } from '
 import { PinnedRegion } from './pinned-region.ts';
 import { PooledOperations } from './pooled-operations.ts';
 import { type DescriptorOwner, markWritten, RealFile, shortWriteError } from './real-file.ts';
-import { LastWrite, RecentWrites } from './recent-writes.ts';
 import { RenameGate } from './rename-gate.ts';
 import type { SpeedPolicy } from './speed-policy.ts';
 import { readFully, totalBytes, writePooled } from './transfer.ts';
@@ -72,7 +72,6 @@ export class RealDisk implements Disk, DescriptorOwner {
   readonly #queue: OperationQueue;
   readonly #gate = new RenameGate();
   readonly #operations: PooledOperations;
-  readonly #recentWrites = new RecentWrites();
   readonly #files = new FileNames();
   /** Serializes replacements of the same file, which would otherwise share a temporary name. */
   readonly #replacing = new Map<string, (() => void)[]>();
@@ -151,11 +150,18 @@ export class RealDisk implements Disk, DescriptorOwner {
     // The first write creates the file, which waits for the file system's journal.
     if (isWritable && real.fd < 0 && positionBytes > 0) this.#direct.tryOpen(real, this.#clock.monotonicMs());
     const nowMs = this.#clock.monotonicMs();
-    if (real.lastWrite !== null) this.#recentWrites.keep(real.lastWrite, positionBytes, buffers, bytes, nowMs);
     real.recordWrite(positionBytes, nowMs);
     this.#policy?.writing(bytes, nowMs);
     if (!isWritable || real.fd < 0 || !this.#direct.tryWrite(real, positionBytes, buffers, nowMs, done)) {
       this.#writePooled(real, positionBytes, buffers, done);
+    }
+  }
+
+  append(file: DiskFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): void {
+    const real = this.#asRealFile(file);
+    const isWritable = !real.changing && real.fd >= 0 && this.#state.isOnline() && !this.#sparesReserve;
+    if (!isWritable || !this.#direct.tryAppend(real, positionBytes, ranges, done)) {
+      this.write(real, positionBytes, ranges.views(), done);
     }
   }
 
@@ -188,13 +194,6 @@ export class RealDisk implements Disk, DescriptorOwner {
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
     const real = this.#asRealFile(file);
     const nowMs = this.#clock.monotonicMs();
-    if (recent && this.#state.isOnline()) {
-      real.lastWrite ??= new LastWrite();
-      if (this.#recentWrites.read(real.lastWrite, positionBytes, into, nowMs)) {
-        done(null, into.length);
-        return;
-      }
-    }
     if (this.#state.isOnline() && real.mayReadNow(positionBytes, into.length, recent, nowMs)) {
       this.#direct.read(real, positionBytes, into, done);
       return;
@@ -253,7 +252,6 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void {
     const real = this.#asRealFile(file);
-    real.lastWrite = null;
     real.pinnedRegions.each((pinnedRegion) => pinnedRegion.truncateTo(sizeBytes));
     this.#operations.change(real, 'truncate', nothing, done, (finish) =>
       this.#operations.open(real, 'truncate', false, finish, () => {
@@ -387,6 +385,8 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   #asRealFile(file: DiskFile): RealFile {
+    if (file instanceof RealFile && file.owner === this && !file.closed) return file;
+    // The messages are built only here, because every write passes this check.
     assert(file instanceof RealFile && file.owner === this, `file ${file.path} of another disk`);
     assert(!file.closed, `file ${file.path} was closed`);
     return file;

@@ -4,7 +4,6 @@ import { DiskError, type DiskFile } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import { Roster } from '../../base/roster.ts';
 import type { PinnedRegion } from './pinned-region.ts';
-import type { LastWrite } from './recent-writes.ts';
 
 const { freshMs, coldMs, readAheadBytes } = diskLimits.cache;
 
@@ -28,10 +27,6 @@ export class RealFile implements DiskFile {
   readonly pinnedRegions = new Roster<PinnedRegion>();
   /** A second descriptor while regions are pinned for other threads. Node closes the first when this thread ends. */
   sharedFd: number | null = null;
-  /**
-   * A cached copy of the last write. It is null until the file's tail is first read, which spares followers the copy.
-   */
-  lastWrite: LastWrite | null = null;
   /** The bytes from this position on were written at `freshSinceMs` or later. */
   private freshFromBytes = 0;
   private freshSinceMs = Number.NEGATIVE_INFINITY;

@@ -84,7 +84,7 @@ export class LogRepair {
     state.corruption ??= new CorruptRanges();
     state.corruption.set(segment, ranges);
     // Positions may have been computed from a corrupt header.
-    state.positions.clear();
+    state.forgetPositions();
   }
 
   read(segment: Segment, positionBytes: number, lengthBytes: number): Promise<Uint8Array> {
@@ -99,7 +99,7 @@ export class LogRepair {
     return this.change(segment, [
       (next) => state.disk.write(segment.file, positionBytes, buffers, next),
       (next) => {
-        state.positions.clear();
+        state.forgetPositions();
         state.disk.sync(segment.file, next);
       },
     ]);

@@ -20,8 +20,8 @@ export class BatchWalk {
   sizeBytes = 0;
   /** Why `next` returned false; null until then. */
   stopped: BatchWalkEnd | null = null;
-  readonly bytes: Uint8Array;
-  readonly end: number;
+  bytes: Uint8Array;
+  end: number;
   readonly #minMagic: number;
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.length, minMagic = magicV2) {
@@ -29,6 +29,16 @@ export class BatchWalk {
     this.at = start;
     this.end = end;
     this.#minMagic = minMagic;
+  }
+
+  /** Starts over with other bytes. */
+  reset(bytes: Uint8Array, start: number, end: number): this {
+    this.bytes = bytes;
+    this.at = start;
+    this.end = end;
+    this.sizeBytes = 0;
+    this.stopped = null;
+    return this;
   }
 
   next(): boolean {

@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { type FileRange, type Sendable, sendableBytes } from '../../base/transport.ts';
-import type { Writer } from '../writer.ts';
+import { splicedFromBytes, type Writer } from '../writer.ts';
 import { type NodeEndpoint, writeNodeEndpoints } from './produce-response-writer.ts';
 
 const sessionsFrom = 7;
@@ -14,6 +14,7 @@ export interface AbortedTransactionEntry {
 }
 
 const absent = -1;
+const noEndpoints: readonly NodeEndpoint[] = [];
 
 /**
  * Writes a FetchResponse (versions 4 to 18) without copying record bytes. Call `begin`, then `topic` for each topic.
@@ -51,8 +52,10 @@ export class FetchResponseWriter {
     this.#compact = version >= flexibleFrom;
     this.#insideTopic = false;
     this.#insidePartition = false;
-    this.#files = [];
-    this.#segmentsBefore = [];
+    if (this.#files.length > 0) {
+      this.#files = [];
+      this.#segmentsBefore = [];
+    }
     writer.int32(throttleTimeMs);
     if (version >= sessionsFrom) {
       writer.int16(errorCode);
@@ -102,13 +105,24 @@ export class FetchResponseWriter {
 
   /** Adds record bytes to the current partition; may be called several times. */
   records(records: Sendable): void {
+    if (records instanceof Uint8Array && records.length < splicedFromBytes)
+      this.copyRecords(records, 0, records.length);
+    else this.referToRecords(records);
+  }
+
+  /** Like `records`, but always copies. */
+  copyRecords(bytes: Uint8Array, start: number, length: number): void {
+    this.#recordsLeftBytes -= length;
+    this.#writer.copy(bytes, start, length);
+  }
+
+  /** Like `records`, but never copies. Returns the index of the records in `parts`. */
+  referToRecords(records: Sendable): number {
     this.#recordsLeftBytes -= sendableBytes(records);
-    if (records instanceof Uint8Array) {
-      this.#writer.splice(records);
-      return;
-    }
-    this.#segmentsBefore.push(this.#writer.interrupt());
-    this.#files.push(records);
+    if (records instanceof Uint8Array) return this.#writer.refer(records) + this.#files.length;
+    const segmentCount = this.#writer.interrupt();
+    this.#segmentsBefore.push(segmentCount);
+    return segmentCount + this.#files.push(records) - 1;
   }
 
   /** The Writer's segments and the file ranges, in send order. */
@@ -145,7 +159,7 @@ export class FetchResponseWriter {
 
   end(nodeEndpoints: readonly NodeEndpoint[]): void {
     this.#leaveTopic();
-    if (this.#compact) writeNodeEndpoints(this.#writer, this.#version >= endpointsFrom ? nodeEndpoints : []);
+    if (this.#compact) writeNodeEndpoints(this.#writer, this.#version >= endpointsFrom ? nodeEndpoints : noEndpoints);
   }
 
   #abortedTransactions(list: readonly AbortedTransactionEntry[] | null): void {

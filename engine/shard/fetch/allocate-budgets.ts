@@ -1,36 +1,57 @@
-import { atLeastOneBatch, fetchEntry, fetchEntryWords } from '../../base/fetch-entry.ts';
+import { atLeastOneBatch, fetchEntry } from '../../base/fetch-entry.ts';
 import { limits } from '../../base/limits.ts';
 import type { FetchPartition } from '../../broker/fetch-partition.ts';
-import type { FetchRound } from './fetch-round.ts';
+import type { FetchPart } from './fetch-part.ts';
+import type { SessionFetch } from './session-fetch.ts';
 
-/** Visits the targets in the session's order, with the words of each. */
-function eachTarget(round: FetchRound, visit: (target: FetchPartition, words: Int32Array, at: number) => void): void {
-  const { parts } = round;
-  if (parts.length === 1) {
-    const { targets, words, base } = parts[0];
-    for (let index = 0; index < targets.length; index++) visit(targets[index], words, base + index * fetchEntryWords);
-    return;
+/** Walks the targets of a round in the session's order, with the entry of each. */
+class TargetWalk {
+  target!: FetchPartition;
+  words!: Int32Array;
+  at = 0;
+  private round!: SessionFetch;
+  private index = 0;
+
+  get readable(): number {
+    return this.words[this.at + fetchEntry.readable];
   }
-  const visited = parts.map(() => 0);
-  for (const target of round.targets) {
-    const index = parts.findIndex(({ thread, targets }, i) => thread === target.shard && visited[i]! < targets.length);
-    const part = parts[index]!;
-    visit(target, part.words, part.base + visited[index]! * fetchEntryWords);
-    visited[index]! += 1;
+
+  begin(round: SessionFetch): void {
+    this.round = round;
+    this.index = 0;
+    for (let index = 0; index < round.parts.length; index++) round.parts.at(index).visitedCount = 0;
+  }
+
+  next(): boolean {
+    if (this.index === this.round.targets.length) return false;
+    this.target = this.round.targets.at(this.index++);
+    const part = this.partOfTarget();
+    this.words = part.words;
+    this.at = part.at(part.visitedCount++);
+    return true;
+  }
+
+  private partOfTarget(): FetchPart {
+    for (let index = 0; ; index++) {
+      const part = this.round.parts.at(index);
+      if (part.thread === this.target.shard && part.visitedCount < part.targets.length) return part;
+    }
   }
 }
+
+const walk = new TargetWalk();
 
 /**
  * Divides max_bytes among the partitions in session order, and returns the bytes allocated. The first partition with
  * records gets a batch of any size; any other gets nothing if its first batch is known not to fit. If there has been no
  * probe, the caller supplies `firstWithRecords`.
  */
-export function allocateBudgets(round: FetchRound, firstWithRecords?: FetchPartition): number {
+export function allocateBudgets(round: SessionFetch, firstWithRecords?: FetchPartition): number {
   let left = round.call.maxBytes;
   let first = true;
   let dealt = 0;
-  eachTarget(round, (target, words, at) => {
-    const readable = words[at + fetchEntry.readable]!;
+  for (walk.begin(round); walk.next(); ) {
+    const { target, words, at, readable } = walk;
     const firstBatch = words[at + fetchEntry.firstBatch]!;
     const alwaysOne = first && (readable > 0 || target === firstWithRecords);
     if (alwaysOne) first = false;
@@ -40,7 +61,7 @@ export function allocateBudgets(round: FetchRound, firstWithRecords?: FetchParti
     const taken = Math.max(Math.min(budget, readable), alwaysOne && firstBatch > budget ? firstBatch : 0);
     dealt += taken;
     left = Math.max(left - taken, 0);
-  });
+  }
   return dealt;
 }
 
@@ -49,37 +70,33 @@ export function allocateBudgets(round: FetchRound, firstWithRecords?: FetchParti
  * read, or a first batch may be larger than its partition's limit and use up the rest. Followers' limits are far above
  * the size of a batch.
  */
-export function isBudgetConstrained(round: FetchRound): boolean {
+export function isBudgetConstrained(round: SessionFetch): boolean {
   const { call } = round;
   if (round.targets.length === 1 || call.reader.replicaId >= 0) return false;
   // Most fetches have room for everything that they ask for.
   let asked: number = limits.usualBatchBytes;
-  for (const { maxBytes } of round.targets) asked += maxBytes;
+  for (let index = 0; index < round.targets.length && asked <= call.maxBytes; index++)
+    asked += round.targets.at(index).maxBytes;
   if (asked <= call.maxBytes) return false;
   let left = call.maxBytes;
   let count = 0;
-  eachTarget(round, (target, words, at) => {
-    const readable = words[at + fetchEntry.readable]!;
-    if (readable === 0) return;
+  for (walk.begin(round); walk.next(); ) {
+    const { target, readable } = walk;
+    if (readable === 0) continue;
     left -= readable;
     if (count === 0 && readable >= target.maxBytes) left -= limits.usualBatchBytes;
     count += 1;
-  });
+  }
   return count > 1 && left < 0;
 }
 
 /** Whether the first batch may be larger than its partition's limit, and so count for more than that limit. */
-export function mayExceed(round: FetchRound): boolean {
+export function mayExceed(round: SessionFetch): boolean {
   const { call } = round;
   // Any batch satisfies a min_bytes of one.
   if (call.minBytes <= 1) return false;
-  let first = true;
-  let exceeds = false;
-  eachTarget(round, (target, words, at) => {
-    const readable = words[at + fetchEntry.readable]!;
-    if (readable === 0 || !first) return;
-    first = false;
-    exceeds = readable >= Math.min(target.maxBytes, call.maxBytes);
-  });
-  return exceeds;
+  for (walk.begin(round); walk.next(); ) {
+    if (walk.readable > 0) return walk.readable >= Math.min(walk.target.maxBytes, call.maxBytes);
+  }
+  return false;
 }

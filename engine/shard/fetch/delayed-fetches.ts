@@ -1,19 +1,42 @@
-import { assert } from '../../base/assert.ts';
+import type { ThreadIndex } from '../../base/brands.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
+import { Deadlines } from '../../base/deadlines.ts';
+import { fetchEntryWords } from '../../base/fetch-entry.ts';
+import { readsToLogEnd } from '../../base/fetch-reader.ts';
+import { Fifo } from '../../base/fifo.ts';
+import { limits } from '../../base/limits.ts';
+import { Pool } from '../../base/pool.ts';
 import { handoffLimits } from '../../base/shard-limits.ts';
+import type { FetchPartition } from '../../broker/fetch-partition.ts';
 import type { FetchCall, FetchPort, StartedFetch } from '../../broker/ports.ts';
+import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import { FetchGroup, type PartitionSource } from '../../replica/fetch-group.ts';
+import { descriptorWord } from '../../ring/layout.ts';
+import { kind } from '../../threads/kinds.ts';
 import type { Mesh, MeshLink } from '../../threads/mesh.ts';
 import type { Waiters } from '../../threads/waiters.ts';
-import type { FetchRoundOutcome, RoundOwner } from './fetch-round.ts';
-import type { FetchRouter } from './fetch-router.ts';
-import { type Subscription, Subscriptions } from './subscriptions.ts';
+import { fetchArgument, putReader } from './fetch-descriptor.ts';
+import { FetchPart, noChunk, writeEntry } from './fetch-part.ts';
+import { FetchResults } from './fetch-results.ts';
+import { PeerFetches } from './peer-fetches.ts';
+import { type FetchStep, SessionFetch } from './session-fetch.ts';
+import type { ShardFetchMemory } from './shard-fetch-memory.ts';
+import { SharedFileRegions } from './shared-file-regions.ts';
+import { Subscriptions } from './subscriptions.ts';
 
 /** How many times per `replica.lag.time.max.ms` other shards are notified of a follower's fetches. */
 const heartbeatsPerLagTime = 30;
+const pooledParts = 64;
+
+const kindOfStep = { probe: kind.fetchProbe, sizes: kind.fetchSizes, read: kind.fetchRead } as const;
+type OwnerStep = keyof typeof kindOfStep;
 
 export interface DelayedFetchesOptions {
-  readonly router: FetchRouter;
   readonly mesh: Mesh;
+  readonly source: PartitionSource;
+  readonly memory: ShardFetchMemory;
+  readonly metadata: SharedMetadata;
   readonly clock: Clock;
   readonly waiters: Waiters;
   readonly lagTimeMaxMs: number;
@@ -21,97 +44,37 @@ export interface DelayedFetchesOptions {
 }
 
 /**
- * One Fetch request (Kafka's DelayedFetch). It visits the ready partitions of its session in rounds, until one of them
- * finds enough for a response.
- *
- *     visiting -> waiting -> queued -> visiting ... -> done
- *
- * Invariant: it waits only if no watch has fired since its last round began.
+ * The Fetch requests of this shard's connections (Kafka's fetch purgatory). It carries out the steps of each
+ * `SessionFetch`, on the threads that own the ready partitions.
  */
-class DelayedFetch implements RoundOwner, StartedFetch {
-  readonly call: FetchCall;
-  readonly subscription: Subscription;
-  isFirstRound = true;
-  isDue: boolean;
-  isCancelled = false;
-  private readonly delayedFetches: DelayedFetches;
-  private state: 'visiting' | 'waiting' | 'queued' | 'done' = 'visiting';
-  private isWoken = false;
-  private timer: Timer | undefined;
-
-  constructor(all: DelayedFetches, call: FetchCall, subscription: Subscription) {
-    this.delayedFetches = all;
-    this.call = call;
-    this.subscription = subscription;
-    this.isDue = call.maxWaitMs <= 0;
-  }
-
-  readonly completeEarly = (): void => {
-    this.isDue = true;
-    this.wake();
-  };
-
-  readonly cancel = (): void => {
-    this.isCancelled = true;
-    if (this.state === 'waiting' || this.state === 'queued') this.finish();
-  };
-
-  wake(): void {
-    this.isWoken = true;
-    if (this.state !== 'waiting') return;
-    this.state = 'queued';
-    this.delayedFetches.enqueue(this);
-  }
-
-  nextRound(): void {
-    if (this.state !== 'queued') return;
-    const { router, waiters } = this.delayedFetches.options;
-    this.state = 'visiting';
-    this.isWoken = false;
-    if (router.visit(this)) return;
-    this.state = 'queued';
-    waiters.add(() => this.nextRound());
-  }
-
-  onRoundEnded(outcome: FetchRoundOutcome): void {
-    assert(this.state === 'visiting', 'fetch: only a round that has begun can end');
-    const { clock } = this.delayedFetches.options;
-    if (outcome === 'complete' || this.isCancelled) this.finish();
-    else if (outcome === 'handedOff') {
-      this.state = 'queued';
-      clock.schedule(handoffLimits.retryMs, () => this.delayedFetches.enqueue(this));
-    } else {
-      this.state = 'waiting';
-      this.isFirstRound = false;
-      this.timer ??= clock.schedule(this.call.maxWaitMs, this.completeEarly);
-      if (this.isWoken) this.wake();
-    }
-  }
-
-  /** Ends the fetch without a response. */
-  detach(): void {
-    this.state = 'done';
-    this.timer?.cancel();
-    this.subscription.fetch = undefined;
-    this.delayedFetches.size -= 1;
-  }
-
-  private finish(): void {
-    this.detach();
-    this.call.done();
-  }
-}
-
-/** The Fetch requests of this shard's connections (Kafka's fetch purgatory). */
 export class DelayedFetches implements FetchPort {
-  readonly options: DelayedFetchesOptions;
   size = 0;
+  private readonly options: DelayedFetchesOptions;
+  private readonly mesh: Mesh;
   private readonly subscriptions: Subscriptions;
-  private queued: DelayedFetch[] = [];
+  private readonly peerFetches: PeerFetches;
+  private readonly fileRegions: SharedFileRegions;
+  private readonly results: FetchResults;
+  private readonly parts: Pool<FetchPart>;
+  private readonly queued = new Fifo<SessionFetch>();
+  /** All waiting fetches share one timer, which is not moved when the earliest of them completes. */
+  private readonly deadlines = new Deadlines();
+  private timer: Timer | undefined = undefined;
+  private timerDueMs = Number.POSITIVE_INFINITY;
+  /** While a round is divided: the part that takes each thread's next partition. */
+  private readonly partOfThread: (FetchPart | undefined)[] = [];
 
   constructor(options: DelayedFetchesOptions) {
+    const { mesh, source, memory, clock, waiters } = options;
     this.options = options;
-    this.subscriptions = new Subscriptions(options.mesh);
+    this.mesh = mesh;
+    this.subscriptions = new Subscriptions(mesh);
+    this.fileRegions = new SharedFileRegions(mesh);
+    this.peerFetches = new PeerFetches(mesh, source, memory, clock, waiters, this.fileRegions);
+    this.results = new FetchResults(mesh, memory, this.fileRegions);
+    const responded = (part: FetchPart): void => this.onLocalResponse(part);
+    this.parts = new Pool(() => new FetchPart(new FetchGroup(source, memory), responded), pooledParts);
+    mesh.handle(kind.fetchDone, (link, words, position) => this.onPeerResponse(link, words, position));
   }
 
   get hasQueued(): boolean {
@@ -119,43 +82,275 @@ export class DelayedFetches implements FetchPort {
   }
 
   start(call: FetchCall, resume: () => void): StartedFetch | false {
-    const { router, waiters, lagTimeMaxMs } = this.options;
+    const { waiters, lagTimeMaxMs } = this.options;
     const { replicaId } = call.reader;
     const subscription = this.subscriptions.of(call.session, replicaId);
-    assert(subscription.fetch === undefined, 'fetch: a session serves one request at a time');
+    const fetch = (subscription.fetch ??= new SessionFetch(subscription, this.perform));
+    fetch.begin(call);
     if (replicaId >= 0) subscription.onFollowerFetch(lagTimeMaxMs / heartbeatsPerLagTime);
-    const fetch = new DelayedFetch(this, call, subscription);
-    subscription.fetch = fetch;
     this.size += 1;
-    if (router.visit(fetch)) return fetch;
-    fetch.detach();
-    waiters.add(resume);
-    return false;
-  }
-
-  enqueue(fetch: DelayedFetch): void {
-    this.queued.push(fetch);
-    this.options.ensureTurn();
+    // The rings may hold the wake-up for a record that the client knows to be acknowledged, so they are read first.
+    if (replicaId < 0 && subscription.owners.size > 0 && this.mesh.hasInbound()) this.enqueue(fetch);
+    else if (!this.visit(fetch)) {
+      this.end(fetch);
+      waiters.add(resume);
+      return false;
+    }
+    return fetch;
   }
 
   /** Runs every turn after the appends, so that one response includes all their records. */
   serveQueued(): void {
-    if (this.queued.length === 0) return;
-    const { queued } = this;
-    this.queued = [];
-    for (const fetch of queued) fetch.nextRound();
+    for (let left = this.queued.length; left > 0; left--) this.nextRound(this.queued.shift()!);
   }
 
-  /** A thread died: rounds complete without its partitions, and later ones ask its successor. */
+  /** A thread died: rounds complete without its partitions, later ones ask its successor, and its requests are dropped. */
   failPeer(link: MeshLink): void {
     this.subscriptions.failPeer(link);
-    this.options.router.failPeer(link);
+    link.pending.forEach((part, slot) => {
+      if (!(part instanceof FetchPart)) return;
+      link.pending[slot] = undefined;
+      this.onResponse(part, false);
+    });
+    this.peerFetches.failPeer(link);
+    this.fileRegions.failPeer(link);
   }
 
-  /**
-   * Counts the fetches that this thread coordinates, and the fetch parts and files that it shares with other threads.
-   */
+  /** Counts the fetches that this thread coordinates, and the fetch parts and files that it shares with other threads. */
   counts(): { readonly calls: number; readonly peerFetches: number } {
-    return { calls: this.size, peerFetches: this.options.router.sharedCount };
+    return { calls: this.size, peerFetches: this.peerFetches.size + this.fileRegions.size };
   }
+
+  private readonly perform = (fetch: SessionFetch, step: FetchStep): void => {
+    if (step === 'none') return;
+    if (step === 'probe' || step === 'read' || step === 'sizes') this.askOwners(fetch, step);
+    else if (step === 'complete' || step === 'notEnough') this.endRound(fetch, step === 'complete');
+    else if (step === 'wait') this.wait(fetch);
+    else if (step === 'enqueue') this.enqueue(fetch);
+    else if (step === 'respond') this.end(fetch).done();
+    else this.performLater(fetch, step);
+  };
+
+  private performLater(fetch: SessionFetch, step: 'retryLater' | 'enqueueLater'): void {
+    const { clock } = this.options;
+    if (step === 'enqueueLater') clock.schedule(handoffLimits.retryMs, () => this.enqueue(fetch));
+    else clock.schedule(limits.starvedFetchMs, () => this.perform(fetch, fetch.retry(clock.monotonicMs())));
+  }
+
+  private enqueue(fetch: SessionFetch): void {
+    this.queued.push(fetch);
+    this.options.ensureTurn();
+  }
+
+  private nextRound(fetch: SessionFetch): void {
+    if (fetch.isQueued && !this.visit(fetch)) this.options.waiters.add(this.nextRound.bind(this, fetch));
+  }
+
+  private end(fetch: SessionFetch): FetchCall {
+    const { call } = fetch;
+    this.deadlines.cancel(fetch.deadline);
+    fetch.end();
+    this.size -= 1;
+    return call;
+  }
+
+  private wait(fetch: SessionFetch): void {
+    if (fetch.deadline.index === -1) this.deadlines.set(fetch.deadline, fetch.dueMs);
+    if (this.deadlines.nextMs < this.timerDueMs) this.setTimer();
+    this.perform(fetch, fetch.afterWaitBegan());
+  }
+
+  private setTimer(): void {
+    const { clock } = this.options;
+    this.timer?.cancel();
+    this.timerDueMs = this.deadlines.nextMs;
+    this.timer = clock.schedule(Math.max(0, Math.ceil(this.timerDueMs - clock.monotonicMs())), this.expire);
+  }
+
+  private readonly expire = (): void => {
+    // A timer may fire a fraction of a millisecond early.
+    const nowMs = Math.max(this.timerDueMs, this.options.clock.monotonicMs());
+    this.timer = undefined;
+    this.timerDueMs = Number.POSITIVE_INFINITY;
+    this.deadlines.fireDue(nowMs);
+    if (this.deadlines.nextMs < this.timerDueMs) this.setTimer();
+  };
+
+  /** Begins a round, which may end within this call. False: a credit or memory is missing, and nothing has changed. */
+  private visit(fetch: SessionFetch): boolean {
+    const { parts } = fetch;
+    this.divide(fetch);
+    let isLocal = true;
+    for (let index = 0; index < parts.length; index++) {
+      const part = parts.at(index);
+      isLocal &&= part.thread === this.mesh.self;
+      if (this.place(part)) continue;
+      this.releaseParts(fetch);
+      return false;
+    }
+    for (let index = 0; index < parts.length; index++) {
+      const part = parts.at(index);
+      for (let target = 0; target < part.targets.length; target++) {
+        part.targets.at(target).hasChanged = false;
+        writeEntry(part.words, part.at(target), part.targets.at(target));
+      }
+    }
+    const first = isLocal || !fetch.mayReadWithoutProbing ? undefined : this.firstWithRecords(fetch);
+    this.perform(fetch, fetch.beginRound(first));
+    return true;
+  }
+
+  /** Collects the partitions that need a visit, and divides them by their owners. */
+  private divide(fetch: SessionFetch): void {
+    const { placement } = this.options.metadata;
+    const ready = fetch.call.session.ready();
+    fetch.placementVersion = placement.version;
+    for (let index = 0; index < ready.length; index++) {
+      const target = ready.at(index);
+      if (target.row < 0 || !target.needsVisit) continue;
+      if (fetch.placementVersion !== 0) target.shard = placement.ownerOf(placement.slotOfRow(target.row));
+      fetch.targets.push(target);
+      this.partFor(fetch, target.shard).targets.push(target);
+    }
+    for (let index = 0; index < fetch.parts.length; index++)
+      this.partOfThread[fetch.parts.at(index).thread] = undefined;
+  }
+
+  private partFor(fetch: SessionFetch, thread: ThreadIndex): FetchPart {
+    const known = this.partOfThread[thread];
+    const hasRoom = thread === this.mesh.self || (known?.targets.length ?? 0) < limits.partitionsPerFetchList;
+    if (known !== undefined && hasRoom) return known;
+    const part = this.parts.take();
+    part.fetch = fetch;
+    part.thread = thread;
+    fetch.parts.push(part);
+    this.partOfThread[thread] = part;
+    return part;
+  }
+
+  /** Gives a part the memory for its entries. False: a credit or memory is missing. */
+  private place(part: FetchPart): boolean {
+    const { mesh } = this;
+    const { call, subscription } = part.fetch!;
+    if (part.thread === mesh.self) {
+      part.useOwnWords();
+      const sender = call.supportsSendfile ? 'thisThread' : 'thisThreadWithoutFiles';
+      part.group.open(part.words, 0, part.targets.length, call.reader, subscription.localWatches, sender);
+      return true;
+    }
+    part.link = mesh.link(part.thread);
+    if (!part.link.canSendFetch) return false;
+    part.list = this.options.memory.allocateList(part.targets.length * fetchEntryWords * 4, call.reader.replicaId >= 0);
+    if (part.list === noChunk) return false;
+    part.words = mesh.arenaWords;
+    part.base = mesh.arena.offsetOf(part.list) >> 2;
+    return true;
+  }
+
+  /** Uses the offsets that the owners last published to all threads. */
+  private firstWithRecords({ targets, call }: SessionFetch): FetchPartition | undefined {
+    const { runtime } = this.options.metadata;
+    for (let index = 0; index < targets.length; index++) {
+      const { row, readOffset } = targets.at(index);
+      const bound = readsToLogEnd(call.reader) ? runtime.logEndOffset(row) : runtime.highWatermark(row);
+      if (bound > readOffset) return targets.at(index);
+    }
+    return undefined;
+  }
+
+  private askOwners({ parts }: SessionFetch, step: OwnerStep): void {
+    // A synchronous response to the last request starts the next step, so the loop must not look at the parts again.
+    let last = parts.length - 1;
+    while (!parts.at(last).isBusy) last -= 1;
+    for (let index = 0; index <= last; index++) {
+      const part = parts.at(index);
+      if (!part.isBusy) continue;
+      if (part.link !== undefined) this.send(part, part.link, step);
+      else if (step === 'sizes') part.group.lookUpSizes(part.responded);
+      else if (step === 'probe') part.group.probe(isNewRequest(part), part.responded);
+      else if (part.wasRequested) part.group.read(part.responded);
+      else part.group.probeAndRead(isNewRequest(part), part.responded);
+    }
+  }
+
+  private send(part: FetchPart, link: MeshLink, step: OwnerStep): void {
+    if (link.isDead) {
+      this.onResponse(part, false);
+      return;
+    }
+    if (!link.canSendFetch) {
+      this.options.waiters.add(this.send.bind(this, part, link, step));
+      return;
+    }
+    const { call, subscription } = part.fetch!;
+    const position = this.mesh.reserveRequest(link);
+    const { words } = link.sender;
+    words[position + descriptorWord.kind] = kindOfStep[step];
+    words[position + descriptorWord.chunk] = part.list;
+    words[position + descriptorWord.length] = part.targets.length;
+    words[position + fetchArgument.subscription] = subscription.id;
+    putReader(words, position, call.reader);
+    words[position + fetchArgument.supportsSendfile] = call.supportsSendfile ? 1 : 0;
+    words[position + fetchArgument.isNewRequest] = isNewRequest(part) ? 1 : 0;
+    subscription.owners.add(link.thread);
+    this.mesh.remember(link, words[position + descriptorWord.token], part);
+  }
+
+  private onPeerResponse(link: MeshLink, words: Int32Array, position: number): void {
+    const part = this.mesh.complete(link, words[position + descriptorWord.token]) as FetchPart;
+    const oversizeBytes = words[position + descriptorWord.length];
+    if (oversizeBytes > 0) part.oversize = this.mesh.takeOversize(link, oversizeBytes);
+    part.readable = words[position + fetchArgument.readable];
+    part.mustRespond = words[position + fetchArgument.mustRespond] === 1;
+    this.onResponse(part, words[position + fetchArgument.isStarved] === 1);
+  }
+
+  private onLocalResponse(part: FetchPart): void {
+    const { group } = part;
+    part.readable = group.readable;
+    part.mustRespond = group.mustRespond;
+    this.onResponse(part, group.isStarved);
+  }
+
+  private onResponse(part: FetchPart, isStarved: boolean): void {
+    const fetch = part.fetch!;
+    this.perform(fetch, fetch.onResponse(part, isStarved));
+  }
+
+  private endRound(fetch: SessionFetch, isComplete: boolean): void {
+    for (let index = 0; index < fetch.parts.length; index++) this.results.take(fetch.parts.at(index));
+    const wasHandedOff = this.options.metadata.placement.version !== 0 && this.wasRacedByHandoff(fetch);
+    if (wasHandedOff) for (const target of fetch.targets) target.resetResult(0);
+    this.releaseParts(fetch);
+    this.perform(fetch, fetch.onRoundEnded(isComplete, wasHandedOff));
+  }
+
+  /** Whether a shard may have rejected a partition only because it was handed off. */
+  private wasRacedByHandoff({ targets, placementVersion }: SessionFetch): boolean {
+    const { placement } = this.options.metadata;
+    for (let index = 0; index < targets.length; index++) {
+      const { errorCode: code, row, shard } = targets.at(index);
+      if (code !== errorCode.NOT_LEADER_OR_FOLLOWER) continue;
+      if (placement.version !== placementVersion || placement.settledOwnerOf(placement.slotOfRow(row)) !== shard)
+        return true;
+    }
+    return false;
+  }
+
+  /** No owner writes into the lists any more, because each has responded or died. */
+  private releaseParts({ parts, targets }: SessionFetch): void {
+    for (let index = 0; index < parts.length; index++) {
+      const part = parts.at(index);
+      if (part.list !== noChunk) this.mesh.arena.release(part.list, this.mesh.self);
+      part.clear();
+      this.parts.give(part);
+    }
+    parts.clear();
+    targets.clear();
+  }
+}
+
+/** Whether this is the owner's first message about a request that has not waited yet. */
+function isNewRequest({ fetch, wasRequested }: FetchPart): boolean {
+  return fetch!.isFirstRound && !wasRequested;
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import { fetchEntry, fetchEntryWords } from '../../base/fetch-entry.ts';
+import { Pool } from '../../base/pool.ts';
 import { FetchGroup, type PartitionSource } from '../../replica/fetch-group.ts';
 import { SessionWatches } from '../../replica/fetch-watches.ts';
 import { fileRegionChunk } from '../../replica/partition-read.ts';
@@ -9,9 +10,11 @@ import type { Mesh, MeshLink } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';
 import type { Waiters } from '../../threads/waiters.ts';
 import { fetchArgument, readerIn } from './fetch-descriptor.ts';
-import { noChunk } from './fetch-round.ts';
+import { noChunk } from './fetch-part.ts';
 import type { ShardFetchMemory } from './shard-fetch-memory.ts';
 import type { SharedFileRegions } from './shared-file-regions.ts';
+
+const pooledGroups = 64;
 
 /**
  * The owner's side of fetches that other threads coordinate. Between their requests it keeps nothing but the watches of
@@ -21,7 +24,7 @@ export class PeerFetches {
   /** The number of requests without a response. */
   size = 0;
   private readonly mesh: Mesh;
-  private readonly source: PartitionSource;
+  private readonly groups: Pool<FetchGroup>;
   private readonly memory: ShardFetchMemory;
   private readonly clock: Clock;
   private readonly waiters: Waiters;
@@ -39,7 +42,7 @@ export class PeerFetches {
   ) {
     this.fileRegions = fileRegions;
     this.mesh = mesh;
-    this.source = source;
+    this.groups = new Pool(() => new FetchGroup(source, memory), pooledGroups);
     this.memory = memory;
     this.clock = clock;
     this.waiters = waiters;
@@ -61,12 +64,14 @@ export class PeerFetches {
     const token = words[position + descriptorWord.token];
     const base = link.arena.offsetOf(words[position + descriptorWord.chunk]) >> 2;
     const count = words[position + descriptorWord.length];
-    const files = words[position + fetchArgument.supportsSendfile] === 1 ? 'otherThread' : 'none';
+    const files = words[position + fetchArgument.supportsSendfile] === 1 ? 'otherThread' : 'otherThreadWithoutFiles';
     const reader = readerIn(words, position);
     const watches = this.watchesOf(link, words[position + fetchArgument.subscription], reader.replicaId);
-    const group = new FetchGroup(link.arenaWords, base, count, reader, watches, this.source, this.memory, files);
+    const group = this.groups.take();
+    const isNewRequest = words[position + fetchArgument.isNewRequest] === 1;
+    group.open(link.arenaWords, base, count, reader, watches, files);
     this.size += 1;
-    group.probe(words[position + fetchArgument.isNewRequest] === 1, () => {
+    group.probe(isNewRequest, () => {
       if (what === kind.fetchProbe || link.isDead) this.respondToPeer(link, token, group);
       else if (what === kind.fetchRead) this.readGroup(link, token, group, base);
       else group.lookUpSizes(() => this.respondToPeer(link, token, group));
@@ -75,11 +80,16 @@ export class PeerFetches {
 
   /** A watch fires at most once per probe, which bounds the descriptors queued for a stalled thread. */
   private watchesOf(link: MeshLink, subscription: number, replicaId: number): SessionWatches {
-    this.sessions[link.thread] ??= new Map();
-    const sessions = this.sessions[link.thread]!;
-    const known = sessions.get(subscription);
-    if (known !== undefined) return known;
-    const watches = new SessionWatches(replicaId, (id) => this.mesh.sendSmall(link, kind.fetchReady, subscription, id));
+    return this.sessions[link.thread]?.get(subscription) ?? this.addSession(link, subscription, replicaId);
+  }
+
+  private addSession(link: MeshLink, subscription: number, replicaId: number): SessionWatches {
+    const sessions = (this.sessions[link.thread] ??= new Map());
+    const watches = new SessionWatches(replicaId, (id) => {
+      this.mesh.sendSmall(link, kind.fetchReady, subscription, id);
+      // No consumer may learn of an acknowledgement before the shard of its session can see the wake-up.
+      if (replicaId < 0) this.mesh.publishEarly(link);
+    });
     sessions.set(subscription, watches);
     return watches;
   }
@@ -106,6 +116,8 @@ export class PeerFetches {
     words[position + fetchArgument.readable] = group.readable;
     words[position + fetchArgument.mustRespond] = group.mustRespond ? 1 : 0;
     words[position + fetchArgument.isStarved] = group.isStarved ? 1 : 0;
+    group.close();
+    this.groups.give(group);
   }
 
   /** Reads, and hands the records to the thread that asked. */

@@ -52,6 +52,22 @@ export class ShardFetchMemory implements FetchMemory {
       : this.allocateChunk(minBytes, isFromFollower);
   }
 
+  /** Chunk sizes are powers of four, so the share is rounded down to one. */
+  get maxReadBytes(): number {
+    const share = this.arena.availableBytes(arenaClass.fetch) * limits.responseShareOfMemory;
+    let bytes = this.largestChunkBytes;
+    while (bytes > share && bytes > limits.smallReadBytes) bytes /= 4;
+    return bytes;
+  }
+
+  bytesOf(chunk: number): Uint8Array {
+    return chunk <= firstHeapBlock ? this.heap.get(chunk)! : this.arena.bytes;
+  }
+
+  startOf(chunk: number): number {
+    return chunk <= firstHeapBlock ? 0 : this.arena.offsetOf(chunk);
+  }
+
   /** Allocates the list of partitions that another thread is asked for. */
   allocateList(bytes: number, isFromFollower: boolean): number {
     const chunk = this.arena.alloc(bytes, arenaClass.lists);
@@ -86,7 +102,7 @@ export class ShardFetchMemory implements FetchMemory {
   private allocateOnHeap(bytes: number): number {
     if (!this.budget.reserve(bytes)) return -1;
     const block = this.nextHeapBlock;
-    this.nextHeapBlock = block > -0x7fffffff ? block - 1 : firstHeapBlock;
+    this.nextHeapBlock = block > -0x7ffffffe ? block - 1 : firstHeapBlock;
     this.heap.set(block, new Uint8Array(bytes));
     return block;
   }

@@ -5,6 +5,7 @@ import { SessionWatches } from '../../replica/fetch-watches.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
 import type { Mesh, MeshLink } from '../../threads/mesh.ts';
+import type { SessionFetch } from './session-fetch.ts';
 
 /** The session's side of its watches, on this shard and on others. */
 export class Subscription implements SessionSubscription {
@@ -13,8 +14,8 @@ export class Subscription implements SessionSubscription {
   readonly localWatches: SessionWatches;
   /** The other shards that have been asked for a partition. */
   readonly owners = new Set<ThreadIndex>();
-  /** The fetch in progress. */
-  fetch: { wake(): void } | undefined;
+  /** Created for the session's first request. */
+  fetch: SessionFetch | undefined = undefined;
   private readonly session: FetchSession;
   private readonly mesh: Mesh;
   private readonly onClosed: () => void;

@@ -4,6 +4,7 @@ import type { Slices } from '../../base/slices.ts';
 import { LoadedIndexes } from '../../log/loaded-indexes.ts';
 import { ProducerBudget } from '../../log/producer-budget.ts';
 import type { ProducerState } from '../../log/producer-state.ts';
+import { TailCache, tailLimitsFor } from '../../log/tail/tail-cache.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import { NodeTotal } from '../../threads/node-total.ts';
@@ -20,9 +21,10 @@ const partitionsPerStep = 256;
 
 type Environment = Pick<ShardEnvironment, 'clock' | 'logger'>;
 
-/** Keeps a shard's indexes and producer state within the node's budgets (docs/decisions/0059 and 0060). */
+/** Keeps a shard's indexes, producer state and recent batches within their budgets (docs/decisions/0059, 0060 and 0063). */
 export class LogMemory {
   readonly indexes: LoadedIndexes;
+  readonly tailCache: TailCache;
   readonly producers = new ProducerBudget();
   readonly gauges = { indexBytes: 0, producerEntries: 0, producerBytes: 0 };
   private readonly environment: Environment;
@@ -40,6 +42,8 @@ export class LogMemory {
     this.metrics = metrics;
     this.producerKib = new NodeTotal(start.nodeTotals, 'producerKib', start.memory.mesh.self);
     this.indexes = new LoadedIndexes(config.number('millrace.index.cache.bytes') / start.shards);
+    const { slabs, largestBytes } = start.memory.arena;
+    this.tailCache = new TailCache(tailLimitsFor(slabs * largestBytes), environment.clock);
     this.startedMs = environment.clock.monotonicMs();
     this.updateTime();
   }

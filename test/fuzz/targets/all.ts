@@ -1,5 +1,6 @@
 import type { FuzzTarget } from '../support/target.ts';
 import { batchesTarget } from './batches.ts';
+import { fetchResponsesTarget } from './fetch-responses.ts';
 import { logFilesTarget } from './log-files.ts';
 import { metadataFilesTarget } from './metadata-files.ts';
 import { requestsTarget } from './requests.ts';
@@ -10,6 +11,7 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   requestsTarget('broker', 38),
   requestsTarget('controller', 10),
   batchesTarget,
+  fetchResponsesTarget,
   smallFilesTarget,
   saslMessagesTarget,
   logFilesTarget,

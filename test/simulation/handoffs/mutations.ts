@@ -19,8 +19,8 @@ export const handoffMutations: readonly Mutation[] = [
   },
   {
     name: 'a fetch that races with a handoff is not retried',
-    file: 'engine/shard/fetch/fetch-router.ts',
-    from: 'this.placement.version !== 0 && this.wasRacedByHandoff(round)',
+    file: 'engine/shard/fetch/delayed-fetches.ts',
+    from: 'this.options.metadata.placement.version !== 0 && this.wasRacedByHandoff(fetch)',
     to: 'false',
     seeds: 50,
     withHandoffs: true,

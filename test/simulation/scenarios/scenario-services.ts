@@ -100,7 +100,7 @@ function appendAll(call: ProduceCall, replicas: ShardReplicas): boolean {
 
 /** Responds as soon as there are records, or when the wait expires. */
 function fetchAll(call: FetchCall, { clock, led }: ScenarioServicesOptions): { readonly cancel: () => void } {
-  const targets = call.session.ready().filter(({ row }) => row >= 0);
+  const targets = [...call.session.ready()].filter(({ row }) => row >= 0);
   let isOver = false;
   const finish = (): void => {
     if (isOver) return;
@@ -137,7 +137,7 @@ function fill(target: FetchPartition, partition: LedPartition | undefined, call:
   target.lastStableOffset = log.lastStableOffset;
   target.logStartOffset = 0;
   const records = Buffer.concat(log.read(target.fetchOffset, end));
-  target.records = { lengthBytes: records.length, where: records, release: () => {} };
+  target.records = { lengthBytes: records.length, bytes: records, start: 0, release: () => {} };
   if (!call.reader.readCommitted) return;
   target.abortedTransactions = log.abortedIn(target.fetchOffset, end).map(({ producerId, firstOffset }) => {
     return { producerId: BigInt(producerId), firstOffset };

@@ -296,7 +296,8 @@ export class FakeBroker {
     return {
       produce: {
         start: (call) => {
-          this.produceCalls.push(call);
+          // A completed call is reused for the next request, so it is recorded as a copy.
+          this.produceCalls.push(this.holdsCalls ? call : Object.assign(Object.create(call), call));
           if (!this.holdsCalls) completeAll(call);
           return true;
         },

@@ -10,12 +10,13 @@ import type { FetchCall, FetchPort } from '#engine/broker/ports.ts';
 import { evaluateEntry } from '#engine/replica/evaluate-entry.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { descriptorWord } from '#engine/ring/layout.ts';
-import { readEntry, writeEntries } from '#engine/shard/fetch/entry-lists.ts';
+import { readEntry, writeEntry } from '#engine/shard/fetch/fetch-part.ts';
 import type { Subscription } from '#engine/shard/fetch/subscriptions.ts';
 import type { Shard } from '#engine/shard/shard.ts';
 import { kind } from '#engine/threads/kinds.ts';
 import type { DescriptorHandler, Mesh } from '#engine/threads/mesh.ts';
 import { privateField } from './private-field.ts';
+import { TailCheck } from './tail-check.ts';
 
 const compared = [
   'errorCode',
@@ -28,10 +29,11 @@ const compared = [
 const words = new Int32Array(fetchEntryWords);
 const meshOf = (shard: Shard): Mesh => privateField(shard, 'mesh');
 
-/** Checks the shards of one node. */
+/** Checks the shards of one node, including their reads from memory. */
 export class FullScan {
   /** The number of partitions checked that a response had treated as idle. */
   comparedCount = 0;
+  readonly tails: TailCheck;
   private readonly failed: (error: Error) => void;
   /** A restarted shard replaces its predecessor. */
   private readonly shards: Shard[] = [];
@@ -40,12 +42,14 @@ export class FullScan {
 
   constructor(failed: (error: Error) => void) {
     this.failed = failed;
+    this.tails = new TailCheck(failed);
   }
 
   add(shard: Shard): Shard {
     const mesh = meshOf(shard);
     const fetch = privateField<FetchPort>(shard, 'fetch');
     this.shards[mesh.self] = shard;
+    this.tails.add(shard);
     const sendSmall = mesh.sendSmall.bind(mesh);
     mesh.sendSmall = (link, what, first, second, third) => {
       if (what === kind.fetchReady) this.countInFlight(`${link.thread}/${link.epoch}/${first}/${second}`, 1);
@@ -101,7 +105,7 @@ export class FullScan {
     if (!partition.isQuiescent || !partition.log.isExportable || !partition.disk!.isOnline()) return undefined;
     this.comparedCount += 1;
     const fresh = {} as FetchPartition;
-    writeEntries({ targets: [cached], words, base: 0 });
+    writeEntry(words, 0, cached);
     evaluateEntry(words, 0, partition, reader);
     readEntry(words, 0, fresh);
     if (words[fetchEntry.readable] > 0) return 'has records';

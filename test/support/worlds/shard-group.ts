@@ -3,6 +3,7 @@ import type { Disk } from '#engine/base/disk.ts';
 import { arenaLimitsFor, ringLimitsFor, tableLimits } from '#engine/base/limits.ts';
 import type { Transport, TransportEvents } from '#engine/base/transport.ts';
 import type { LeavingConnection } from '#engine/connections/moved-connection.ts';
+import type { LogState } from '#engine/log/log-state.ts';
 import { SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import { builtInProperties } from '#engine/metadata/config/broker-config.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
@@ -15,6 +16,7 @@ import { BackgroundPool } from '#workers/background.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { MemoryLogger } from './memory-logger.ts';
 import { firstDirectory, partitionState } from './partition-state.ts';
+import { privateField } from './private-field.ts';
 import { codecsOfShard, sharedByShards } from './shard-surroundings.ts';
 import { SimulatedDisk } from './simulated-disk.ts';
 import { SteppedClock } from './stepped-clock.ts';
@@ -103,6 +105,12 @@ export class ShardGroup {
       client.events = this.shards[to]!.adopt(client, listener, moved)!;
       client.land();
     });
+  }
+
+  /** Makes the next reads go to the files, as if other logs had been written for a long time. */
+  evictTails(): void {
+    for (const { log } of this.shards.flatMap(({ replicas }) => [...replicas.live()]))
+      privateField<LogState>(log, 'state').tail.clear();
   }
 
   /** Runs a function in one of the next turns. */

@@ -336,6 +336,11 @@ export class SimulatedDisk implements Disk {
     return file;
   }
 
+  nodeAt(path: string): FileNode | undefined {
+    const node = this.#store.get(path);
+    return node?.isDirectory === false ? node : undefined;
+  }
+
   #writeNow(path: string, positionBytes: number, bytes: Uint8Array): void {
     const { capacityBytes } = this.#options;
     if (capacityBytes !== undefined) {
@@ -402,6 +407,11 @@ export class SimulatedDisk implements Disk {
     if (this.#options.defer === undefined) now();
     else this.#options.defer(operation, now);
   }
+}
+
+/** The current state of an open file, without a disk operation. The file may be one of a `ScopedDisk`. */
+export function fileNodeOf(file: DiskFile): FileNode | undefined {
+  return 'inner' in file ? fileNodeOf(file.inner as DiskFile) : (file as SimulatedFile).disk.nodeAt(file.path);
 }
 
 class SimulatedFile implements DiskFile {

@@ -23,6 +23,8 @@ export class FileNode {
   readonly durable: GrowingBytes;
   /** The modification time, if the disk has a clock. */
   modifiedMs = -1;
+  /** A write has replaced some of the content, instead of extending it. */
+  wasOverwritten = false;
   /** In the order of the calls. */
   changes: DataChange[] = [];
 
@@ -32,6 +34,7 @@ export class FileNode {
   }
 
   change(change: DataChange): void {
+    if (change.kind === 'write' && change.positionBytes < this.content.length) this.wasOverwritten = true;
     applyData(this.content, change);
     this.changes.push(change);
   }

@@ -4,39 +4,84 @@ import { constants } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { writeByNode } from '#engine/io/disk/transfer.ts';
-import { nativeWriteNow, openWriterThread, writeColumn } from '#native/writes.ts';
+import { nativeWriteNow, nativeWriteTable, openWriterThread, type WriteTable, writeColumn } from '#native/writes.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
 const forEver = 600_000;
 const writer = openWriterThread(1 << 20);
 const skip = writer === null && 'not built here';
 
-test('each write in a batch returns its own byte count or errno', { skip }, (t) => {
-  const path = join(tempDirFor(t), 'file');
-  const fd = openSync(path, 'w+');
-  const table = Float64Array.of(fd, 0, 2, 0, -1, 0, 3, 0, fd, 4, 4, 0);
-  const buffers = ['ab', 'cd', 'lost', 'ef'].map((text) => new TextEncoder().encode(text));
-  assert.ok(writer!.write(table, 3, buffers, forEver));
-  const results = [0, 4, 8].map((row) => table[row + writeColumn.result]);
-  assert.deepEqual(results, [4, -9, 2]);
-  assert.equal(readFileSync(path, 'utf8'), 'abcdef');
-  closeSync(fd);
+const buffers = ['-abcd-', 'lost', 'ef'].map((text) => new TextEncoder().encode(text));
+
+/** Three writes, of which the second has an invalid descriptor. */
+function threeWrites(fd: number): WriteTable {
+  const rows = Float64Array.of(fd, 0, 2, 0, -1, 0, 3, 0, fd, 4, 4, 0);
+  return { rows, count: 3, ranges: Float64Array.of(0, 1, 2, 0, 3, 2, 1, 0, 4, 2, 0, 2), buffers };
+}
+
+const resultsOf = ({ rows }: WriteTable) => [0, 4, 8].map((row) => rows[row + writeColumn.result]);
+
+for (const [where, write] of Object.entries({
+  'on the writer thread': (table: WriteTable) => assert.ok(writer!.write(table, 0, forEver)),
+  'on the calling thread': (table: WriteTable) => assert.equal(nativeWriteTable!(table, 1 << 20, forEver), 3),
+  'that the calling thread leaves after a slow write': (table: WriteTable) => {
+    assert.equal(nativeWriteTable!(table, 1 << 20, -1), 1);
+    assert.deepEqual(resultsOf(table), [4, 0, 0]);
+    assert.ok(writer!.write(table, 1, forEver));
+  },
+})) {
+  test(`each write in a table ${where} returns its own byte count or errno`, { skip }, (t) => {
+    const path = join(tempDirFor(t), 'file');
+    const fd = openSync(path, 'w+');
+    const table = threeWrites(fd);
+    write(table);
+    assert.deepEqual(resultsOf(table), [4, -9, 2]);
+    assert.equal(readFileSync(path, 'utf8'), 'abcdef');
+    closeSync(fd);
+  });
+}
+
+test('a table that refers to memory outside its arrays is refused', { skip }, () => {
+  const changes: Partial<WriteTable>[] = [
+    { count: 4 },
+    { rows: Float64Array.of(-1, 0, 5, 0), count: 1 },
+    { rows: Float64Array.of(-1, 0, 2, 0, -1, 0, 1, 0), count: 2 },
+    ...[
+      [0, 5, 2],
+      [0, -1, 2],
+      [0, 1, Number.NaN],
+      [3, 0, 0],
+      [-1, 0, 0],
+    ].map((range) => {
+      return { rows: Float64Array.of(-1, 0, 1, 0), count: 1, ranges: Float64Array.from(range) };
+    }),
+  ];
+  for (const change of changes) {
+    const table = { ...threeWrites(-1), ...change };
+    assert.throws(() => nativeWriteTable!(table, 1 << 20, forEver), TypeError);
+    assert.throws(() => writer!.write(table, 0, forEver), TypeError);
+  }
 });
 
 test('the caller stops waiting for a slow write, and is notified when it completes', { skip }, async (t) => {
   const path = join(tempDirFor(t), 'file');
   const fd = openSync(path, 'w+');
   const bytes = new Uint8Array(16 << 20).fill(7);
-  const table = Float64Array.of(fd, 0, 1, 0);
+  const table = {
+    rows: Float64Array.of(fd, 0, 1, 0),
+    count: 1,
+    ranges: Float64Array.of(0, 0, bytes.length),
+    buffers: [bytes],
+  };
   // A caller that was preempted at the wrong moment finds everything done, and may write again.
   const writeOnAndOn = (): void => {
-    for (;;) writer!.write(table, 1, [bytes], 0);
+    for (;;) writer!.write(table, 0, 0);
   };
   assert.throws(writeOnAndOn, TypeError);
   await new Promise<void>((resolve) => writer!.finish(resolve));
-  assert.equal(table[writeColumn.result], bytes.length);
+  assert.equal(table.rows[writeColumn.result], bytes.length);
   assert.equal(Buffer.compare(bytes, readFileSync(path)), 0);
-  assert.ok(writer!.write(table, 1, [bytes], forEver), 'and it writes again');
+  assert.ok(writer!.write(table, 0, forEver), 'and it writes again');
   closeSync(fd);
 });
 

@@ -87,7 +87,7 @@ test('removing a session frees its slot', () => {
 test('a partition that got records moves to the end', () => {
   const session = create(cache(1), 0);
   const partitions = [0, 1, 2].map((index) => add(session, 'a', index));
-  partitions[0].records = { lengthBytes: 1, where: new Uint8Array(1), release: () => {} };
+  partitions[0].records = { lengthBytes: 1, bytes: new Uint8Array(1), start: 0, release: () => {} };
   session.markSent();
   assert.deepEqual(
     [...session.partitions.values()].map(({ partition }) => partition),
@@ -95,7 +95,7 @@ test('a partition that got records moves to the end', () => {
   );
   for (const partition of partitions) session.forget(partition);
   session.markSent();
-  assert.deepEqual([session.size, session.bytes, session.ready()], [0, 0, []]);
+  assert.deepEqual([session.size, session.bytes, [...session.ready()]], [0, 0, []]);
 });
 
 test('cached partitions stay within the memory limit, even with long topic names', () => {

@@ -11,7 +11,7 @@ import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 const leftOutOfLog = {
   'given by the new thread': ['disk', 'environment', 'topic', 'partition', 'topicId', 'directory', 'config'],
-  caches: ['positions', 'loadedIndexes'],
+  caches: ['positions', 'tail', 'loadedIndexes'],
   'unused while the log is idle': [
     'cleaning',
     'cleaningPauseCount',

@@ -12,7 +12,7 @@ import { Reader } from '#engine/protocol/reader.ts';
 import type { Init } from '#engine/protocol/types.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { Fetcher } from '#engine/replica/fetcher.ts';
-import type { FollowedLog, ReplicationOutcome, TierStart } from '#engine/replica/follower.ts';
+import type { FollowedLog, LeaderRecords, ReplicationOutcome, TierStart } from '#engine/replica/follower.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
@@ -27,6 +27,7 @@ class ScriptedLog implements FollowedLog {
   outcome: ReplicationOutcome = 'ok';
   isThrottled = false;
   isOnline = true;
+  readonly logStartOffset = 0;
   skipsTieredRecords = false;
   /** Completes the pending start after the tiered segments. */
   endTierStart: (outcome: ReplicationOutcome) => void = () => {};
@@ -50,18 +51,12 @@ class ScriptedLog implements FollowedLog {
     this.onChanged();
   }
 
-  position() {
-    return { endOffset: this.endOffset, lastEpoch: this.lastEpoch, logStartOffset: 0 };
-  }
-
   append(
-    records: Uint8Array | null,
-    highWatermark: number,
-    _start: number,
+    { recordsStart, recordsEnd, highWatermark }: LeaderRecords,
     done: (outcome: ReplicationOutcome) => void,
   ): void {
-    this.done.push(`append ${records?.length ?? 0} hw ${highWatermark}`);
-    this.endOffset += records?.length ?? 0;
+    this.done.push(`append ${recordsEnd - recordsStart} hw ${highWatermark}`);
+    this.endOffset += recordsEnd - recordsStart;
     done(this.outcome);
   }
 

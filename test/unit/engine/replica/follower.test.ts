@@ -6,6 +6,7 @@ import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/checkpoi
 import { LogError } from '#engine/log/log-error.ts';
 import { FollowedPartition } from '#engine/replica/follower.ts';
 import { checksum } from '#native/checksum.ts';
+import { leaderRecords } from '../../../support/samples/leader-records.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
@@ -94,7 +95,7 @@ test('fetching from a new leader waits until the truncation for the previous lea
   const { log } = partition;
   const followed = new FollowedPartition(partition, 0, checksum);
   const batches = [0, 1, 2].map((baseOffset) => testBatch({ baseOffset, partitionLeaderEpoch: 0 }));
-  followed.append(Buffer.concat(batches), 0, 0, () => {});
+  followed.append(leaderRecords(Buffer.concat(batches)), () => {});
   await cluster.until(() => log.logEndOffset === 3, 'it has three records');
   followed.truncateTo(0, 1, () => {});
   partition.follow(1);
@@ -143,7 +144,7 @@ test('a follower stops before a batch with a flipped bit in its offset or its re
   const batchesAt = (...offsets: number[]) =>
     Buffer.concat(offsets.map((baseOffset) => testBatch({ baseOffset, partitionLeaderEpoch: 0 })));
   const append = async (records: Uint8Array) => [
-    await cluster.finish(new Promise((resolve) => followed.append(records, 0, 0, resolve))),
+    await cluster.finish(new Promise((resolve) => followed.append(leaderRecords(records), resolve))),
     partition.log.logEndOffset,
   ];
   assert.deepEqual(await append(batchesAt(0, 1, 65_538)), ['ok', 2], 'a gap waits for the batch that confirms it');

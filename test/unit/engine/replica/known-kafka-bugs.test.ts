@@ -1,8 +1,10 @@
 /** Regression tests for known follower bugs in Apache Kafka, named by issue number. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FollowedPartition, type ReplicationOutcome } from '#engine/replica/follower.ts';
 import { checksum } from '#native/checksum.ts';
+import { leaderRecords } from '../../../support/samples/leader-records.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
@@ -12,7 +14,7 @@ test('a follower stops appending at a batch that is corrupt or has an unknown ep
   const followed = new FollowedPartition(cluster.nodes.get(2)!.partition(clusterTopic, 0), 0, checksum);
   const copy = async (...batches: Uint8Array[]): Promise<ReplicationOutcome | undefined> => {
     let outcome: ReplicationOutcome | undefined;
-    followed.append(Buffer.concat(batches), 0, 0, (copied) => void (outcome = copied));
+    followed.append(leaderRecords(Buffer.concat(batches)), (copied) => void (outcome = copied));
     await cluster.settle();
     return outcome;
   };

@@ -81,11 +81,13 @@ test('consumers that do not read are disconnected under memory pressure, and fol
   await group.settle();
   assert.equal(follower.respondsTo().length, 1);
   let bytes: number | undefined;
-  for (let second = 0; second < 60 && bytes === undefined; second++) {
+  for (let second = 0; second < 60 && !bytes; second++) {
     group.clock.advance(1000);
     for (const shard of group.shards) shard.tick();
     await group.settle();
     [bytes] = recordsBytes(consumer);
+    // The response is empty when `max_wait_ms` is over, and a consumer then fetches again.
+    if (bytes === 0) consumer.send(fetchAll);
   }
   assert.ok(bytes !== undefined && bytes > 900_000, `${bytes} bytes`);
   assert.ok(deaf.some((client) => client.isDestroyed));

@@ -52,7 +52,7 @@ test('a duplicate partition is fetched once, using its last entry', async () => 
   await broker.call(apiKey.Fetch, 12, { maxWaitMs: 0, minBytes: 1, topics });
   const [call] = broker.fetchCalls;
   assert.deepEqual(
-    call!.session.ready().map(({ row, fetchOffset }) => [row, fetchOffset]),
+    [...call!.session.ready()].map(({ row, fetchOffset }) => [row, fetchOffset]),
     [
       [broker.rowOf('a', 0), 3],
       [broker.rowOf('a', 1), 2],
@@ -242,7 +242,13 @@ test('the connection is closed if the log is truncated while its records are bei
     truncate = run;
   };
   const region = { fd: 7, positionBytes: 0, lengthBytes: 5000, whenTruncated, release: () => {} };
-  call!.session.ready()[0]!.records = { lengthBytes: 5000, where: region, fileRegion: region, release: () => {} };
+  call!.session.ready().at(0).records = {
+    lengthBytes: 5000,
+    bytes: new Uint8Array(0),
+    start: 0,
+    fileRegion: region,
+    release: () => {},
+  };
   call!.done();
   assert.ok(exchange.reply!.length > 5000);
   assert.equal(exchange.abortReason, undefined);

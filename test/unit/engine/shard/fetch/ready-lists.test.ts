@@ -2,9 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { turnLimits } from '#engine/base/turn-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { FetchMemory } from '#engine/replica/fetch-memory.ts';
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
-import type { DelayedFetches } from '#engine/shard/fetch/delayed-fetches.ts';
+import type { DelayedFetchesOptions } from '#engine/shard/fetch/delayed-fetches.ts';
 import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
@@ -140,7 +139,7 @@ function changeConsumer(consumer: SessionConsumer, index: number, logStartOffset
 }
 
 test('sessions agree with the full scan in random histories, and no wake-up is lost', async () => {
-  let comparedCount = 0;
+  let [comparedCount, tailReadCount] = [0, 0];
   for (let seed = 1; seed <= byLength(3, 200); seed++) {
     const random = new SeededRandom(seed);
     const cluster = await ReplicaCluster.start({ seed, partitions, shards: 1 + (seed % 3), diskMs: seed % 2 });
@@ -177,9 +176,13 @@ test('sessions agree with the full scan in random histories, and no wake-up is l
       const hasAll = (consumer: SessionConsumer): boolean => consumer.offsets.get(index) === produced!.baseOffset + 1;
       await cluster.until(() => consumers.every(hasAll), `seed ${seed}: all replicas serve partition ${index}`, 3000);
     }
-    for (const node of cluster.nodes.values()) comparedCount += node.fullScan.comparedCount;
+    for (const { fullScan } of cluster.nodes.values()) {
+      comparedCount += fullScan.comparedCount;
+      tailReadCount += fullScan.tails.comparedCount;
+    }
   }
   assert.ok(comparedCount > 1000, `only ${comparedCount} idle partitions were compared`);
+  assert.ok(tailReadCount > 100, `only ${tailReadCount} reads from memory were compared`);
 });
 
 test('a large fetch yields between partitions, and still returns them all in one response', async (t) => {
@@ -187,8 +190,8 @@ test('a large fetch yields between partitions, and still returns them all in one
   t.mock.property(turnLimits, 'copiedBytes', 1);
   for (const index of all) await produce(cluster, index);
   const [shard] = cluster.nodes.get(1)!.shards;
-  const { router } = privateField<DelayedFetches>(shard, 'fetch').options;
-  const copyLater = t.mock.method(privateField<FetchMemory>(router, 'memory'), 'copyLater');
+  const { memory } = privateField<DelayedFetchesOptions>(privateField(shard, 'fetch'), 'options');
+  const copyLater = t.mock.method(memory, 'copyLater');
   const consumer = new SessionConsumer(cluster, 1, all.slice(0, 3));
   await cluster.until(() => consumer.responseCount === 1, 'a response');
   assert.deepEqual([consumer.served, copyLater.mock.callCount()], [[0, 1, 2], 2]);

@@ -56,7 +56,7 @@ function countVisits(cluster: ReplicaCluster, isChosen: (partition: number) => b
     followerSession: [inSessions(true), sessionFields],
     leaderReplica: [replicasOn(leader), ['openLog', 'identity']],
     followerReplica: [replicasOn(follower), ['openLog', 'identity']],
-    fetcher: [fetcherEntries, ['followed', 'state', 'sent', 'backoff', 'isChanged']],
+    fetcher: [fetcherEntries, ['followed', 'state', 'isInSession', 'sentEndOffset', 'backoff', 'isChanged']],
   } as const;
   const visits: Visits = {};
   for (const [place, [objects, fields]] of Object.entries(places)) {

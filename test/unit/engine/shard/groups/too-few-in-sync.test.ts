@@ -56,7 +56,13 @@ class Replicated {
 
   /** Lets the other replica catch up. */
   async copied(): Promise<void> {
-    this.partition.replication.followerFetched(2, this.partition.log.logEndOffset, 0, -1);
+    this.partition.replication.followerFetched(
+      2,
+      this.partition.log.logEndOffset,
+      0,
+      -1,
+      this.partition.host.clock.monotonicMs(),
+    );
     await this.group.settle();
   }
 

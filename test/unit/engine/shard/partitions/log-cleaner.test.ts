@@ -110,7 +110,7 @@ test('records are cleaned when the high watermark advances late, even without fu
   await runCleanerCheck(group);
   assert.equal(cleanings, 0);
   const [partition] = [...group.shards[0]!.replicas.live()];
-  partition!.replication.followerFetched(2, partition!.log.logEndOffset, 0, -1);
+  partition!.replication.followerFetched(2, partition!.log.logEndOffset, 0, -1, partition!.host.clock.monotonicMs());
   assert.equal(partition!.log.highWatermark, partition!.log.logEndOffset);
   await runCleanerCheck(group);
   assert.equal(cleanings, 1);

@@ -3,10 +3,10 @@ import type { Segment } from './segment.ts';
 const slots = 16;
 
 /**
- * Caches the file positions of a few offsets: recent log end offsets, and the offsets at which readers will resume.
- * Tailing and sequential readers therefore need no index lookup.
+ * The file positions of the offsets at which readers of a backlog will resume, so that a sequential reader needs no index
+ * lookup.
  */
-export class PositionCache {
+export class ResumePositions {
   /** Pairs of offset and position. Typed arrays would cost each open log two allocations outside the heap. */
   #pairs: number[] = [];
   #segments: Segment[] = [];

@@ -178,6 +178,7 @@ test('a shard failure or client disconnect during the batch size lookup does not
     const group = new ShardGroup(3, [topicOf(3)], disk);
     const client = group.connect(0);
     const [small] = await batchesOfThreeSizes(group, client);
+    group.evictTails();
     kinds.add('read');
     const offsets = new Map([0, 1, 2].map((partition) => [partition, 0]));
     client.send(fetchFrom(offsets, { partitionMaxBytes: small!, maxBytes: 2 * small! }));

@@ -1,0 +1,109 @@
+import type { ThreadIndex } from '../../base/brands.ts';
+import { fetchEntry, fetchEntryWords } from '../../base/fetch-entry.ts';
+import { ReusableList } from '../../base/reusable-list.ts';
+import { getWide, putWide } from '../../base/words.ts';
+import type { FetchPartition } from '../../broker/fetch-partition.ts';
+import type { FetchGroup } from '../../replica/fetch-group.ts';
+import type { ChunkRef } from '../../ring/arena.ts';
+import type { MeshLink } from '../../threads/mesh.ts';
+import type { SessionFetch } from './session-fetch.ts';
+
+export const noChunk = -1;
+/** Entries for more partitions than this are not kept for the next round. */
+const maxKeptEntries = 1024;
+const noWords = new Int32Array(0);
+
+/** The partitions of a round that one thread owns, or some of them if there are very many. Rounds reuse these objects. */
+export class FetchPart {
+  readonly api = 'fetch';
+  /** Set while the part belongs to a round. */
+  fetch: SessionFetch | undefined = undefined;
+  thread: ThreadIndex = 0;
+  readonly targets = new ReusableList<FetchPartition>();
+  /** The entries (engine/base/fetch-entry.ts) lie in `words` from `base` on. */
+  words: Int32Array = noWords;
+  base = 0;
+  /** Reads the partitions if this thread owns them. */
+  readonly group: FetchGroup;
+  /** Set if another thread owns them. */
+  link: MeshLink | undefined = undefined;
+  list: ChunkRef = noChunk;
+  readable = 0;
+  mustRespond = false;
+  /** The current step has to ask the owner, or waits for its response. */
+  isBusy = false;
+  /** The owner has been asked in an earlier step. */
+  wasRequested = false;
+  /** A copy of the batch that was too large for any of the owner's chunks. */
+  oversize: Uint8Array | undefined = undefined;
+  /** How many targets a walk in the session's order has passed. */
+  visitedCount = 0;
+  /** The callback for the steps of `group`. */
+  readonly responded: () => void;
+  private ownWords = noWords;
+
+  constructor(group: FetchGroup, onResponse: (part: FetchPart) => void) {
+    this.group = group;
+    this.responded = () => onResponse(this);
+  }
+
+  get isDead(): boolean {
+    return this.link?.isDead === true;
+  }
+
+  /** Places the entries in this thread's own memory. */
+  useOwnWords(): void {
+    const length = this.targets.length * fetchEntryWords;
+    if (this.ownWords.length < length) this.ownWords = new Int32Array(2 * length);
+    this.words = this.ownWords;
+    this.base = 0;
+  }
+
+  /** The position of a target's entry in `words`. */
+  at(index: number): number {
+    return this.base + index * fetchEntryWords;
+  }
+
+  clear(): void {
+    if (this.targets.length > maxKeptEntries) this.ownWords = noWords;
+    this.targets.clear();
+    this.group.close();
+    this.words = noWords;
+    this.fetch = this.link = this.oversize = undefined;
+    this.list = noChunk;
+    this.readable = 0;
+    this.mustRespond = this.isBusy = this.wasRequested = false;
+  }
+}
+
+/** Writes a partition's request into its entry. */
+export function writeEntry(words: Int32Array, at: number, target: FetchPartition): void {
+  words[at + fetchEntry.row] = target.row;
+  words[at + fetchEntry.topicGeneration] = target.topicGeneration;
+  words[at + fetchEntry.watchId] = target.watchId;
+  words[at + fetchEntry.currentLeaderEpoch] = target.currentLeaderEpoch;
+  words[at + fetchEntry.lastFetchedEpoch] = target.readOffset === target.fetchOffset ? target.lastFetchedEpoch : -1;
+  putWide(words, at + fetchEntry.fetchOffset, target.readOffset);
+  words[at + fetchEntry.maxBytes] = target.maxBytes;
+  putWide(words, at + fetchEntry.followerLogStartOffset, target.followerLogStartOffset);
+  words[at + fetchEntry.errorCode] = 0;
+  words[at + fetchEntry.readable] = 0;
+  words[at + fetchEntry.preferredReplica] = -1;
+  words[at + fetchEntry.chunk] = noChunk;
+  words[at + fetchEntry.abortedChunk] = noChunk;
+  words[at + fetchEntry.firstBatch] = 0;
+}
+
+/** Reads the owner's result from an entry, apart from the records. */
+export function readEntry(words: Int32Array, at: number, target: FetchPartition): void {
+  target.errorCode = words[at + fetchEntry.errorCode];
+  target.isIdle = words[at + fetchEntry.isIdle] === 1;
+  target.wasSkipped = words[at + fetchEntry.readable] > 0 && words[at + fetchEntry.chunk] === noChunk;
+  target.readOffset = getWide(words, at + fetchEntry.fetchOffset);
+  target.highWatermark = getWide(words, at + fetchEntry.highWatermark);
+  target.lastStableOffset = getWide(words, at + fetchEntry.lastStableOffset);
+  target.logStartOffset = getWide(words, at + fetchEntry.logStartOffset);
+  target.divergingEpoch = words[at + fetchEntry.divergingEpoch];
+  if (target.divergingEpoch !== -1) target.divergingEndOffset = getWide(words, at + fetchEntry.divergingEndOffset);
+  target.preferredReplica = words[at + fetchEntry.preferredReplica];
+}

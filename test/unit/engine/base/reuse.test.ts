@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { copyBytes } from '#engine/base/copy-bytes.ts';
+import { Pool } from '#engine/base/pool.ts';
+import { ReusableList } from '#engine/base/reusable-list.ts';
+import fc from '../../../support/samples/fast-check.ts';
+
+test('a pool hands out the last object that it got back, and keeps a limited number', () => {
+  let created = 0;
+  const pool = new Pool(() => ++created, 2);
+  for (const object of [pool.take(), pool.take(), pool.take()]) pool.give(object);
+  assert.deepEqual([pool.take(), pool.take(), pool.take()], [2, 1, 4]);
+});
+
+test('a reused list sorts and truncates like an array', () => {
+  const list = new ReusableList<number>();
+  fc.assert(
+    fc.property(fc.array(fc.integer()), fc.nat(12), (items, length) => {
+      list.clear();
+      for (const item of items) list.push(item);
+      list.sort((a, b) => a - b);
+      list.truncate(length);
+      assert.deepEqual([...list], items.toSorted((a, b) => a - b).slice(0, length));
+    }),
+  );
+});
+
+test('copies between overlapping ranges of shared memory are exact, and never silently short', () => {
+  fc.assert(
+    fc.property(fc.nat(100), fc.nat(100), fc.nat(100), (start, at, length) => {
+      const expected = Uint8Array.from({ length: 200 }, (_, index) => index);
+      const bytes = new Uint8Array(new SharedArrayBuffer(203), 3);
+      bytes.set(expected);
+      copyBytes(bytes, start, bytes, at, length);
+      assert.deepEqual([...bytes], [...expected.copyWithin(at, start, start + length)]);
+    }),
+  );
+  assert.throws(() => copyBytes(new Uint8Array(8), 0, new Uint8Array(8), 4, 8), RangeError);
+});

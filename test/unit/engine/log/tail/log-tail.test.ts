@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { joinedBytes } from '#engine/base/joined-bytes.ts';
+import { completed, promised } from '#engine/base/promised.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { TailCache, type TailLimits, tailExpiryMs } from '#engine/log/tail/tail-cache.ts';
+import type { TailLoan } from '#engine/log/tail/tail-pages.ts';
+import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
+import { walkStored } from '#engine/protocol/records/split-batches.ts';
+import { byLength } from '../../../../support/nodes/run-length.ts';
+import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { appendTo, logFixture, openTestLog, readFrom } from '../../../../support/worlds/log-fixture.ts';
+import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
+
+async function logsWithTail(count: number, limits: TailLimits, segmentBytes = 1 << 30) {
+  const { clock, logger, environment } = logFixture();
+  const tailCache = new TailCache(limits, clock);
+  const fixture = { clock, logger, environment: { ...environment, tailCache } };
+  const disk = new SimulatedDisk();
+  const logs: PartitionLog[] = [];
+  for (let partition = 0; partition < count; partition++)
+    logs.push(await openTestLog(disk, fixture, { partition, config: { segmentBytes, indexIntervalBytes: 500 } }));
+  return { clock, tailCache, disk, logs };
+}
+
+interface StoredBatch {
+  readonly path: string;
+  readonly baseOffset: number;
+  readonly nextOffset: number;
+  readonly bytes: Uint8Array;
+}
+
+/** The reference model: the batches that the files hold from `offset` on. */
+function batchesInFiles(disk: SimulatedDisk, partition: number, offset: number): StoredBatch[] {
+  const batches: StoredBatch[] = [];
+  for (const [path, file] of Object.entries(disk.contents())) {
+    if (!path.startsWith(`topic-${partition}/`) || !path.endsWith('.log')) continue;
+    for (const walk = walkStored(file); walk.next(); ) {
+      const [baseOffset, nextOffset] = [batchBaseOffset(file, walk.at), batchLastOffset(file, walk.at) + 1];
+      const bytes = file.subarray(walk.at, walk.at + walk.sizeBytes);
+      if (nextOffset > offset) batches.push({ path, baseOffset, nextOffset, bytes });
+    }
+  }
+  return batches.sort((a, b) => a.baseOffset - b.baseOffset);
+}
+
+/** What one read returns: whole batches of one segment, within the limits. */
+function withinLimits(batches: readonly StoredBatch[], maxBytes: number, bound: number, minOneBatch: boolean): Buffer {
+  let totalBytes = 0;
+  const end = batches.findIndex(({ path, nextOffset, bytes }, at) => {
+    totalBytes += bytes.length;
+    return path !== batches[0].path || nextOffset > bound || (totalBytes > maxBytes && !(minOneBatch && at === 0));
+  });
+  return Buffer.concat(batches.slice(0, end < 0 ? undefined : end).map(({ bytes }) => bytes));
+}
+
+test('the tail agrees with the files through truncation, retention, eviction and expiry', async () => {
+  const counts = { copied: 0, lent: 0, missed: 0 };
+  for (let seed = 1; seed <= byLength(8, 300); seed++) {
+    const random = new SeededRandom(seed);
+    const limits = { entries: 16 + random.below(60), pageBytes: 3000 + random.below(6000), pages: 8 };
+    const { clock, tailCache, disk, logs } = await logsWithTail(3, limits, 40_000);
+    const loans: { loan: TailLoan; expected: Buffer }[] = [];
+    for (let step = 0; step < 400; step++) {
+      const [partition, choice] = [random.below(logs.length), random.below(100)];
+      const log = logs[partition];
+      const offset = Math.max(log.logStartOffset, log.logEndOffset - random.below(8));
+      if (choice < 45) {
+        const valueBytes = random.below(random.oneIn(5) ? 9000 : 200);
+        await appendTo(log, { count: 1 + random.below(2), valueBytes, timestampMs: 1_000_000 + step });
+      } else if (choice < 49) await completed((done) => log.truncateTo(offset, done));
+      else if (choice < 51) {
+        log.setHighWatermark(offset);
+        log.deleteRecordsBefore(log.highWatermark);
+        await promised((done) => log.applyRetention(clock.wallMs(), done));
+      } else if (choice < 53) clock.advance(tailExpiryMs);
+      else if (choice < 58) loans.splice(random.below(loans.length + 1), 1)[0]?.loan.release();
+      else if (offset < log.logEndOffset) {
+        const [maxBytes, bound, minOneBatch] = [random.below(30_000), offset + 1 + random.below(8), random.oneIn(2)];
+        const stored = batchesInFiles(disk, partition, offset);
+        const expected = withinLimits(stored, maxBytes, bound, minOneBatch);
+        const range = log.selectTail(offset, maxBytes, bound, minOneBatch);
+        if (range !== null) {
+          assert.equal(range.lengthBytes, expected.length, `seed ${seed}, step ${step}`);
+          const below = stored.filter(({ nextOffset }) => nextOffset <= bound).map(({ bytes }) => bytes.length);
+          assert.equal(log.bytesBetween(offset, bound), below.reduce((sum, bytes) => sum + bytes, 0) || 1);
+        }
+        if (range?.isKept === true && range.lengthBytes > 0) {
+          const [copy, loan] = [Buffer.alloc(range.lengthBytes), range.lend()];
+          range.copyTo(copy, 0);
+          assert.ok(copy.equals(expected), `seed ${seed}, step ${step}`);
+          if (loan !== null) loans.push({ loan, expected });
+          counts[loan === null ? 'copied' : 'lent'] += 1;
+        } else {
+          await readFrom(log, offset);
+          counts.missed += 1;
+        }
+      }
+      for (const { loan, expected } of loans) assert.ok(expected.equals(joinedBytes(loan.parts)), 'a loan changed');
+      assert.ok(tailCache.pages.allocatedBytes <= limits.pages * limits.pageBytes);
+    }
+  }
+  for (const [what, count] of Object.entries(counts)) assert.ok(count >= 10, `only ${count} reads were ${what}`);
+});
+
+test('a thousand readers that never release their bytes neither exceed the budget nor stop the others', async () => {
+  const limits = { entries: 256, pageBytes: 16_384, pages: 32 };
+  const { tailCache, logs } = await logsWithTail(1, limits);
+  const [log] = logs;
+  await readFrom(log, await appendTo(log, { valueBytes: 10_000 }));
+  let lentCount = 0;
+  for (let reader = 0; reader < 1000; reader++) {
+    const offset = await appendTo(log, { valueBytes: 10_000 });
+    const range = log.selectTail(offset, 1 << 20, offset + 1, true);
+    assert.equal(range?.isKept, true);
+    range!.copyTo(new Uint8Array(range!.lengthBytes), 0);
+    if (range!.lend() !== null) lentCount += 1;
+  }
+  assert.ok(lentCount > 10 && lentCount < 100, `${lentCount} loans`);
+  assert.equal(tailCache.pages.allocatedBytes, limits.pages * limits.pageBytes);
+});
+
+test('a log keeps bytes only after a reader has missed them, and only until they expire', async () => {
+  const { clock, tailCache, logs } = await logsWithTail(1, { entries: 16, pageBytes: 4096, pages: 8 });
+  const [log] = logs;
+  const isKept = (offset: number) => log.selectTail(offset, 1 << 20, offset + 1, true)!.isKept;
+  assert.equal(isKept(await appendTo(log)), false);
+  assert.equal(tailCache.pages.allocatedBytes, 0);
+  await readFrom(log, 0);
+  assert.equal(isKept(await appendTo(log)), true);
+  clock.advance(tailExpiryMs);
+  clock.advance(tailExpiryMs);
+  assert.equal(isKept(1), false);
+});

@@ -1,5 +1,6 @@
 /** Generates requests from the schemas, with valid values (inferred from field names), boundary values and nonsense. */
-import type { Field, Message } from '#tools/generate/schema.ts';
+import type { Extension, ExtensionField } from '#tools/generate/extension.ts';
+import type { Field, Message, Struct } from '#tools/generate/schema.ts';
 import { contains } from '#tools/generate/version-range.ts';
 import type { Sample, SampleValue } from '../../golden/message-samples.ts';
 import { integerRanges } from '../../support/samples/integer-ranges.ts';
@@ -43,7 +44,7 @@ const words = [
 ];
 const zeroUuid = 'AAAAAAAAAAAAAAAAAAAAAA';
 /** A placeholder that is later replaced by invalid UTF-8. Each such byte decodes to a three-byte character. */
-const toBeBroken = 'A'.repeat(12_000);
+export const toBeBroken = 'A'.repeat(12_000);
 const longest = { few: 4, many: 300 } as const;
 const groupIds = ['readers', 'g0', 'g1'];
 const maxMembers = 12;
@@ -79,6 +80,7 @@ export class RequestGenerator {
   #elementsLeft = 600;
   /** Whether one of the strings should become invalid UTF-8. */
   #breaksText = false;
+  #apiName = '';
 
   constructor(
     known: KnownResources,
@@ -101,19 +103,54 @@ export class RequestGenerator {
     this.#member = isNew ? newcomer : pick(random, members);
   }
 
-  /** See `brokenTexts`. */
-  make(breaksText = false): Sample {
+  /** The request for a private API usually has that API's extension. For `breaksText`, see `brokenTexts`. */
+  make(apiName: string, breaksText = false): Sample {
+    this.#apiName = apiName;
     this.#breaksText = breaksText;
-    return this.#struct(this.#message.fields);
+    return this.#struct(this.#message);
   }
 
-  #struct(fields: readonly Field[]): Sample {
+  #struct({ name, fields }: Struct): Sample {
     const sample: Sample = {};
     for (const field of fields) {
       if (contains(field.versions, this.#version)) sample[field.name] = this.#value(field);
     }
-    if (contains(this.#message.flexible, this.#version)) sample.unknownTaggedFields = this.#tags(fields);
+    if (!contains(this.#message.flexible, this.#version)) return sample;
+    sample.unknownTaggedFields = this.#tags(fields);
+    for (const extension of this.#message.extensions.filter(({ owner }) => owner === name)) {
+      // Most extensions are absent, because the first one that selects a private API hides the others.
+      const isUsual = extension.privateApi === this.#apiName;
+      if (this.#random.oneIn(6) !== isUsual) sample[extension.field.name] = this.#extension(extension);
+    }
     return sample;
+  }
+
+  #extension({ field, json }: Extension): SampleValue {
+    if (json === null) return field.type === 'flag' ? true : this.#extensionValue(field);
+    const random = this.#random;
+    const count = (): number => (this.#picksExtreme() ? 600_000 : random.below(4));
+    const topics = Array.from({ length: random.below(longest.few) }, () => this.#text('topic'));
+    if (json.type === 'PromotionRequest') {
+      return { mirror: this.#text('mirror'), fencesProducers: random.oneIn(2), quietMs: count(), topics };
+    }
+    if (json.type !== 'AlterScrubRequest') throw new Error(`there is no generator for ${json.type}`);
+    if (random.oneIn(2)) return { start: { topics: random.oneIn(2) ? null : topics, bytesPerSecond: count() } };
+    return {
+      acceptLoss: { topic: this.#text('topic'), partition: count(), firstOffset: count(), lastOffset: count() },
+    };
+  }
+
+  #extensionValue(field: ExtensionField): SampleValue {
+    const { name, type, array, nullable, fields } = field;
+    if (nullable && this.#random.oneIn(2)) return null;
+    if (array) {
+      const length = this.#random.below(longest.few);
+      return Array.from({ length }, () => this.#extensionValue({ ...field, array: false }));
+    }
+    if (fields.length > 0) return Object.fromEntries(fields.map((each) => [each.name, this.#extensionValue(each)]));
+    if (type !== 'int64Number') return this.#primitive(field);
+    const value = Number(this.#integer({ name, type: 'int64' }));
+    return Math.max(Number.MIN_SAFE_INTEGER, Math.min(value, Number.MAX_SAFE_INTEGER));
   }
 
   #picksExtreme(): boolean {
@@ -137,7 +174,10 @@ export class RequestGenerator {
   }
 
   #one(field: Field): SampleValue {
-    if (field.struct) return this.#struct(this.#message.structs.get(field.type)!.fields);
+    return field.struct ? this.#struct(this.#message.structs.get(field.type)!) : this.#primitive(field);
+  }
+
+  #primitive(field: Pick<Field, 'name' | 'type'>): SampleValue {
     const random = this.#random;
     switch (field.type) {
       case 'bool':
@@ -213,7 +253,7 @@ export class RequestGenerator {
     }
   }
 
-  #integer(field: Field): number | bigint {
+  #integer(field: Pick<Field, 'name' | 'type'>): number | bigint {
     const value = this.#picksExtreme()
       ? this.#extremeInteger(field.type)
       : this.#likelyInteger(field.name.toLowerCase());

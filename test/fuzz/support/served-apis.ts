@@ -1,9 +1,10 @@
 /** The APIs that a listener advertises, with their codecs. */
 import { type ApiRow, apiRow } from '#engine/protocol/api-table.ts';
 import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
+import { carrierOf } from '#engine/protocol/private-api-keys.ts';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import { Reader } from '#engine/protocol/reader.ts';
-import type { MessageCodec } from '#engine/protocol/types.ts';
+import type { MessageCodec, UnknownTaggedField } from '#engine/protocol/types.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { readSchema } from '#tools/generate/output.ts';
 import type { Message } from '#tools/generate/schema.ts';
@@ -26,7 +27,7 @@ export async function servedApis({ apiKeys }: ApiVersionsResponse): Promise<Map<
   for (const { apiKey, minVersion, maxVersion } of apiKeys) {
     const row = apiRow(apiKey)!;
     const [request, response] = await Promise.all([row.loadRequest(), row.loadResponse()]);
-    const requestSchema = messages.find(({ kind, key }) => kind === 'request' && key === apiKey)!;
+    const requestSchema = messages.find(({ kind, key }) => kind === 'request' && key === carrierOf(apiKey))!;
     served.set(apiKey, { row, minVersion, maxVersion, requestSchema, request, response });
   }
   return served;
@@ -63,7 +64,10 @@ export type Origin = 'made' | 'response' | 'foreign';
 
 export interface DecodedMessage {
   readonly message: object;
-  /** Whether the message can be re-encoded. Invalid UTF-8 may outgrow its field, and tags may be out of order. */
+  /**
+   * Whether the message can be re-encoded. Invalid UTF-8 may outgrow its field, tags may be out of order, and a
+   * malformed lenient extension is decoded as null.
+   */
   readonly canBeWritten: boolean;
 }
 
@@ -90,8 +94,7 @@ export function readAndCompare(
   try {
     again = encodeBody(codec, message, version);
   } catch (error) {
-    const isKnown = error instanceof ProtocolError && (error.reason === 'bad-tag' || error.reason === 'bad-length');
-    if (isKnown && origin !== 'made') return { message, canBeWritten: false };
+    if (isUnwritable(error) && origin !== 'made') return { message, canBeWritten: false };
     throw new FuzzFailure(`encoding what ${hex(bytes)} means in version ${version}`, { cause: error });
   }
   if (Buffer.compare(again, bytes.subarray(0, reader.position)) === 0) return { message, canBeWritten: true };
@@ -103,6 +106,15 @@ export function readAndCompare(
   return { message, canBeWritten: true };
 }
 
-function asText(_name: string, value: unknown): unknown {
+function isUnwritable(error: unknown): boolean {
+  if (!(error instanceof ProtocolError)) return false;
+  return (
+    error.reason === 'bad-tag' || error.reason === 'bad-length' || /^the extension \w+ is null$/.test(error.message)
+  );
+}
+
+function asText(name: string, value: unknown): unknown {
+  // The encoder sorts the tagged fields of a struct that has extensions.
+  if (name === 'unknownTaggedFields') return (value as UnknownTaggedField[]).toSorted((a, b) => a.tag - b.tag);
   return typeof value === 'bigint' ? `${value}n` : value;
 }

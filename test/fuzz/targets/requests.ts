@@ -4,7 +4,8 @@
  * arrive whole or in fragments, and singly or pipelined.
  */
 import assert from 'node:assert/strict';
-import { apiKey } from '#engine/protocol/api-table.ts';
+import { privateApis } from '#engine/broker/private-apis/table.ts';
+import { apiKey, apiRow } from '#engine/protocol/api-table.ts';
 import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
 import type { JoinGroupRequest } from '#engine/protocol/generated/join-group-request.js';
 import type { JoinGroupResponse } from '#engine/protocol/generated/join-group-response.js';
@@ -143,7 +144,7 @@ class RequestRound implements FuzzRound {
       api.row,
       version,
       this.correlationId,
-      encodeBody(api.request, maker.make(random.oneIn(8)), version),
+      encodeBody(api.request, maker.make(api.row.name, random.oneIn(8)), version),
     );
   }
 
@@ -310,13 +311,9 @@ class RequestRound implements FuzzRound {
 
   private async fetchApiVersions(): Promise<Map<number, ServedApi>> {
     const client = this.listenerName === 'broker' ? this.node.connect(0) : this.node.connectToController();
-    const body = Buffer.from('\u0005fuzz\u00021\u0000', 'latin1');
-    client.send(
-      Buffer.concat([
-        Buffer.from('0000001a0012000300000007000466757a7a00'.replace(/^0000001a/, sizeOf(11 + 4 + body.length)), 'hex'),
-        body,
-      ]),
-    );
+    const row = apiRow(apiKey.ApiVersions)!;
+    const request = { clientSoftwareName: 'fuzz', clientSoftwareVersion: '1', includePrivateApis: true };
+    client.send(withSize(requestOf(row, 3, 7, encodeBody(await row.loadRequest(), request, 3))));
     const responses: Uint8Array[] = [];
     await this.node.settle(() => responses.push(...client.respondsTo()) > 0, 100);
     client.close();
@@ -324,10 +321,6 @@ class RequestRound implements FuzzRound {
     const { decodeApiVersionsResponse } = await import('#engine/protocol/generated/api-versions-response.js');
     return servedApis(decodeApiVersionsResponse(new Reader(responses[0]!, 4), 3) as ApiVersionsResponse);
   }
-}
-
-function sizeOf(bytes: number): string {
-  return bytes.toString(16).padStart(8, '0');
 }
 
 /** Returns -1 if the rest of the header is malformed. */
@@ -349,7 +342,13 @@ function expectsNoResponse({ api, read }: SentRequest): boolean {
 
 /** A malformed request or an error with acks=0 closes the connection, which also drops the requests after it. */
 function mayBeRefused(sent: readonly SentRequest[]): boolean {
-  return sent.some((one) => one.read?.canBeWritten !== true || expectsNoResponse(one));
+  return sent.some((one) => one.read?.canBeWritten !== true || expectsNoResponse(one) || hasWrongExtensions(one));
+}
+
+/** A forwarded address needs a broker's signature, and the key of a private API needs that API's extension. */
+function hasWrongExtensions({ api, read, version }: SentRequest): boolean {
+  if ('forwardedAddress' in read!.message) return true;
+  return privateApis.some(({ name, matches }) => name === api!.row.name && !matches(read!.message as never, version));
 }
 
 /** Whether the request may block for its own timeout or on other group members. Its client then disconnects early. */

@@ -3,6 +3,7 @@ import type { DirectoryId, NodeId, TopicId } from '../base/brands.ts';
 import { containsAll, type PartitionState } from '../metadata/image/partition-state.ts';
 import type { PartitionChangeMessage } from '../metadata/image/replay.ts';
 import { recordKey } from '../metadata/metadata-record.ts';
+import type { BrokerRegistrationRequest } from '../protocol/generated/broker-registration-request.js';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { emptyList } from '../protocol/types.ts';
 
@@ -10,6 +11,14 @@ import { emptyList } from '../protocol/types.ts';
 
 export function topicRecord(name: string, topicId: TopicId): MetadataRecord {
   return { apiKey: recordKey.topic, version: 0, message: { name, topicId } };
+}
+
+/** The listeners and features of a node's registration. Its unknown tagged fields have no meaning in a record. */
+export function registeredFields({ listeners, features }: Pick<BrokerRegistrationRequest, 'listeners' | 'features'>) {
+  return {
+    endPoints: listeners.map((listener) => ({ ...listener, unknownTaggedFields: emptyList })),
+    features: features.map((feature) => ({ ...feature, unknownTaggedFields: emptyList })),
+  };
 }
 
 export function configRecord(

@@ -26,6 +26,7 @@ import type { AuthenticationServices } from '../../broker/sasl-authentication.ts
 import { decidedApis } from '../../controller/api-calls.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import { type ApiRow, apiKey, apiRow } from '../../protocol/api-table.ts';
+import { isTooLong } from '../../protocol/encode-response.ts';
 import { describeQuorumApi } from '../../quorum/describe-quorum.ts';
 import { serveFetch, serveFetchSnapshot } from '../../quorum/network/raft-fetch-server.ts';
 import {
@@ -148,6 +149,7 @@ export function controllerHandlers(services: ControllerServices, metrics: Metric
     services,
     {
       fail(request, error) {
+        if (isTooLong(error)) return request.exchange.abort(`the response cannot be encoded: ${error.message}`);
         services.logger.error({ err: error, api: request.api.name }, 'a request to the controller failed unexpectedly');
         request.exchange.abort('a request failed unexpectedly');
       },

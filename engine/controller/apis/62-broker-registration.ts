@@ -16,6 +16,7 @@ import { isReservedDirectoryId } from '../../protocol/uuid.ts';
 import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { handleBrokerUnavailable, handleUncleanShutdown } from '../leadership.ts';
 import { PartitionChanger } from '../partition-changer.ts';
+import { registeredFields } from '../records.ts';
 
 type Response = Init<BrokerRegistrationResponse>;
 
@@ -105,8 +106,7 @@ function registerRecord(
     isMigratingZkBroker: false,
     incarnationId: request.incarnationId,
     brokerEpoch: BigInt(epoch),
-    endPoints: request.listeners,
-    features: request.features,
+    ...registeredFields(request),
     rack: request.rack,
     fenced: existing?.fenced ?? true,
     inControlledShutdown: existing?.inControlledShutdown ?? false,

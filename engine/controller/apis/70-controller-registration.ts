@@ -7,6 +7,7 @@ import type { ControllerRegistrationResponse } from '../../protocol/generated/co
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import type { Init } from '../../protocol/types.ts';
 import { type Decision, type DecisionContext, decide, respond } from '../decision.ts';
+import { registeredFields } from '../records.ts';
 
 type Response = Init<ControllerRegistrationResponse>;
 
@@ -26,8 +27,7 @@ export function registerController(
       controllerId: request.controllerId,
       incarnationId: request.incarnationId,
       zkMigrationReady: request.zkMigrationReady,
-      endPoints: request.listeners,
-      features: request.features,
+      ...registeredFields(request),
       ...(request.expiries && { expiries: request.expiries }),
     },
   };

@@ -50,6 +50,8 @@ export class BenchCluster {
       'log.segment.delete.delay.ms': '100',
       'log.initial.task.delay.ms': '100',
       'millrace.metrics.listener': '',
+      // The usual HTTP ports lie outside the reserved range, where another cluster may need them.
+      'millrace.http.listeners': '',
       ...propertiesOf(name, options),
     };
     const { nodes } = await prepareCluster({

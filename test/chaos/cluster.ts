@@ -41,6 +41,8 @@ const quick: Readonly<Record<string, string>> = {
   'group.initial.rebalance.delay.ms': '0',
   'log.cleaner.dedupe.buffer.size': '2097152',
   'millrace.metrics.listener': '',
+  // The usual HTTP ports lie outside the reserved range, where another cluster may need them.
+  'millrace.http.listeners': '',
 };
 
 export class ChaosCluster {

@@ -94,7 +94,7 @@ export function readAndCompare(
   try {
     again = encodeBody(codec, message, version);
   } catch (error) {
-    if (isUnwritable(error) && origin !== 'made') return { message, canBeWritten: false };
+    if (isUnwritable(error, origin)) return { message, canBeWritten: false };
     throw new FuzzFailure(`encoding what ${hex(bytes)} means in version ${version}`, { cause: error });
   }
   if (Buffer.compare(again, bytes.subarray(0, reader.position)) === 0) return { message, canBeWritten: true };
@@ -106,11 +106,11 @@ export function readAndCompare(
   return { message, canBeWritten: true };
 }
 
-function isUnwritable(error: unknown): boolean {
-  if (!(error instanceof ProtocolError)) return false;
-  return (
-    error.reason === 'bad-tag' || error.reason === 'bad-length' || /^the extension \w+ is null$/.test(error.message)
-  );
+function isUnwritable(error: unknown, origin: Origin): boolean {
+  if (!(error instanceof ProtocolError) || origin === 'made') return false;
+  if (error.reason === 'bad-tag' || error.reason === 'bad-length') return true;
+  // A node must never write a malformed extension itself.
+  return origin === 'foreign' && /^the extension \w+ is null$/.test(error.message);
 }
 
 function asText(name: string, value: unknown): unknown {

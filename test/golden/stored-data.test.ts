@@ -14,7 +14,7 @@ const stored = join(import.meta.dirname, 'stored-data');
 const page = readFileSync(join(import.meta.dirname, '../../docs/reference/compatibility.md'), 'utf8');
 /** The commits in the table of format versions, and the releases that changed no format. */
 const versions = [...page.matchAll(/^\| \d+ \| `([0-9a-f]{7})` \|/gm)].map(([, commit]) => commit!);
-const commits = [...versions, 'f2bcebd', '05d2930', 'a2cd035'];
+const commits = [...versions, 'f2bcebd', '05d2930', 'a2cd035', '48777d5'];
 const withDelays = commits.slice(2);
 
 test('every format version in the docs has its commit and its stored examples', () => {

@@ -6,13 +6,14 @@ import manifest from '#package.json' with { type: 'json' };
 
 export const repositoryRoot = fileURLToPath(new URL('..', import.meta.url));
 
+/** Returns the output of a git command in this repository, and throws if it fails. */
+export function git(...parameters: string[]): string {
+  return execFileSync('git', parameters, { cwd: repositoryRoot, encoding: 'utf8', maxBuffer: 64 << 20 });
+}
+
 /** Lists all tracked files, and untracked files that are not ignored, relative to the root. */
 export function listFiles(): string[] {
-  const output = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {
-    cwd: repositoryRoot,
-    encoding: 'utf8',
-    maxBuffer: 64 << 20,
-  });
+  const output = git('ls-files', '--cached', '--others', '--exclude-standard');
   return output.split('\n').filter((path) => path !== '' && !path.startsWith('node_modules'));
 }
 

@@ -23,7 +23,6 @@ import { runOurs } from '../support/apache/same-command.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { type Millrace, propertiesText, startMillrace } from '../support/nodes/millrace.ts';
 import { killOnExit } from '../support/nodes/run-command.ts';
-import { byLength, longTest } from '../support/nodes/run-length.ts';
 import { jaas, saslClient } from '../support/nodes/sasl-properties.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { TestCertificates } from '../support/nodes/test-certificates.ts';
@@ -106,7 +105,7 @@ test('the default run compares two clusters, one over TLS and SASL, and its file
 });
 
 test('the bench reads back all records with different codecs, acks and batch sizes', async () => {
-  const codecs = byLength(['lz4'], ['gzip', 'snappy', 'lz4', 'zstd']);
+  const codecs = ['gzip', 'snappy', 'lz4', 'zstd'];
   for (const words of [
     ...codecs.map((codec) => `produce --keys --topics 2 --compression ${codec} --threads 2 --acks 1`),
     'consume --acks 0 --batch-size 0 --record-size 10 --payload random',
@@ -140,12 +139,12 @@ test('an SLO that cannot be met fails the run', async () => {
   assert.match(stdout, /^Failed: .* did not meet p50 ≤ 0 ms/m);
 });
 
-longTest('the search reports a rate that meets the SLO', async () => {
+test('the search reports a rate that meets the SLO', async () => {
   const { measurements } = await reportOf(`latency --slo p99=10s -s ${server} ${brief} --seconds 1 --max-disk 2GB`);
   assert.equal(measurements.at(-1)!.name, 'Highest rate with p99 ≤ 10,000 ms');
 });
 
-longTest('two load generators with the same --start-at run concurrently, and their results merge', async (t) => {
+test('two load generators with the same --start-at run concurrently, and their results merge', async (t) => {
   const files = ['a', 'b'].map((name) => join(tempDirFor(t), name));
   const start = new Date(Date.now() + 20_000).toISOString();
   const words = `latency --rate 500 -s ${server} ${brief} --seconds 3 --rounds 2 --start-at ${start}`;
@@ -297,8 +296,7 @@ test('a node with 20,000 partitions accepts records after a restart and after ki
 });
 
 test('the partition benchmark times broker failure, recovery and shutdown on three nodes', async () => {
-  const [counts, more] = byLength(['30', ''], ['30 3000', ' --reassign 10']);
-  const { measurements } = await reportOf(`partitions ${counts} --nodes 3 --steps 1 --in-use 9${more}`);
+  const { measurements } = await reportOf('partitions 30 3000 --nodes 3 --steps 1 --in-use 9 --reassign 10');
   const figures = summaryOf(measurements.at(-1)!);
   const [inIsr, leading] = ['is in every ISR', 'leads and serves again'].map(
     (end) => figures[`its restart, until it ${end} s`],

@@ -2,7 +2,6 @@
 
 import { test } from 'node:test';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
-import { byLength, longTest } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { assertNoFindings, short } from './assert-no-findings.ts';
 import { runChaos } from './chaos.ts';
@@ -12,11 +11,11 @@ test('a quorum of two Apache Kafka nodes and one Millrace node loses no records 
 }, async (t) => {
   if (!requireApacheKafka(t)) return;
   const programs = ['millrace', 'apache', 'apache'] as const;
-  const only = byLength(['pause', 'isolate'], ['kill-leader', 'kill-controller', 'pause', 'isolate']);
+  const only = ['kill-leader', 'kill-controller', 'pause', 'isolate'];
   assertNoFindings(await runChaos({ ...short, programs, seed: 2, directory: tempDirFor(t), only }));
 });
 
-longTest('the checkers report no violations on a three-node Apache Kafka cluster', async (t) => {
+test('the checkers report no violations on a three-node Apache Kafka cluster', async (t) => {
   if (process.platform !== 'linux') return t.skip();
   if (!requireApacheKafka(t)) return;
   const only = ['kill-leader', 'isolate-controller', 'pause', 'resets'];

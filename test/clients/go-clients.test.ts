@@ -7,7 +7,6 @@ import { connect } from '#client/client.ts';
 import { type Broker, startBroker } from '#features/embed/index.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
-import { longTest } from '../support/nodes/run-length.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
@@ -48,7 +47,7 @@ test('franz-go copies records in transactions, and aborts some of them', async (
   assert.deepEqual(await committed(broker, 'target'), numbers);
 });
 
-longTest('read_committed consumers see no records of transactions that sarama aborts', async (t) => {
+test('read_committed consumers see no records of transactions that sarama aborts', async (t) => {
   if (findProgram('go') === null) return void skipForWant(t, 'Go');
   await using broker = await startBroker({ topics: ['target'] });
   await run(t, 'sarama', [broker.address, 'target', String(numbers.length)]);

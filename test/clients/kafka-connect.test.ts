@@ -16,7 +16,6 @@ import { type ClusterNode, startQuorum } from '../support/nodes/cluster.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { propertiesText } from '../support/nodes/millrace.ts';
 import { type Postgres, startPostgres } from '../support/nodes/postgres.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
 
@@ -192,7 +191,7 @@ test('Debezium, a sink and MirrorMaker 2 deliver every row of PostgreSQL while b
   await keepInserting('rows flow');
 
   // Each broker leads a partition of the data topic, the offsets topic and the transaction state topic.
-  for (let round = 0; round < byLength(1, 3); round++) {
+  for (let round = 0; round < 3; round++) {
     const node = nodes[round % 3]!;
     await Promise.all([insert(2000), node.kill()]);
     await keepInserting(`rows flow without broker ${node.place.id}`);

@@ -13,7 +13,6 @@ import { javaFlags } from '../support/apache/apache-kafka.ts';
 import { javaProgram } from '../support/apache/java-program.ts';
 import { requireJars } from '../support/apache/maven-jars.ts';
 import { killOnExit } from '../support/nodes/run-command.ts';
-import { byLength, isLongRun } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -133,23 +132,21 @@ test('with the streams protocol, tasks warm up on a new instance and counts stay
   assert.ok(reasons.includes('task 1_1 has warmed up'), reasons.join('\n'));
   const { topologyDescription } = await describeStreamsGroup(client, 'word-count', { withDescription: true });
   assert.equal(topologyDescription?.subtopologies.length, 2);
-  for (let round = 0; round < byLength(1, 4); round++) {
+  for (let round = 0; round < 4; round++) {
     const index = round % 2;
     await write();
     running[index]!.kill('SIGKILL');
     await once(running[index]!, 'exit');
     await write();
-    if (isLongRun) running[index] = instances[index]!.start();
+    running[index] = instances[index]!.start();
     await counted();
-    if (isLongRun) await shared();
-  }
-  if (isLongRun) {
-    // An instance restarts with an up-to-date store, and no new changelog record arrives to confirm that.
-    running[1]!.kill('SIGKILL');
-    await until(async () => (await describeStreamsGroup(client, 'word-count')).members.length === 1);
-    running[1] = instances[1]!.start();
     await shared();
   }
+  // An instance restarts with an up-to-date store, and no new changelog record arrives to confirm that.
+  running[1]!.kill('SIGKILL');
+  await until(async () => (await describeStreamsGroup(client, 'word-count')).members.length === 1);
+  running[1] = instances[1]!.start();
+  await shared();
   for (const child of running) child.kill('SIGKILL');
 });
 

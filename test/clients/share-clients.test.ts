@@ -11,7 +11,6 @@ import { startCluster } from '#features/embed/index.ts';
 import { requireConfluentKafka } from '../support/clients/confluent-kafka.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { type CommandResult, runCommand } from '../support/nodes/run-command.ts';
-import { longTest } from '../support/nodes/run-length.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
@@ -58,7 +57,7 @@ test('librdkafka accepts, releases and rejects records of a queue', async (t) =>
     await drainQueue((args) => runCommand('python3', [join(clients, 'python/share.py'), ...args], { env }));
 });
 
-longTest('franz-go accepts, releases, rejects and renews records of a queue', async (t) => {
+test('franz-go accepts, releases, rejects and renews records of a queue', async (t) => {
   if (findProgram('go') === null) return void skipForWant(t, 'Go');
   const program = join(tempDirFor(t, 'millrace-go-'), 'franz-share');
   const options = { cwd: join(clients, 'go'), timeoutMs: 600_000 };

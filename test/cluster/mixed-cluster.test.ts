@@ -6,7 +6,6 @@ import { createTopic, metadata, requestTopic, tryCreateTopic } from '../support/
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { leaderOfQuorum } from '../support/clients/quorum-calls.ts';
 import { type Member, TestCluster } from '../support/nodes/cluster.ts';
-import { longTest } from '../support/nodes/run-length.ts';
 import { eventually } from '../support/nodes/until.ts';
 
 function requirePeers(t: TestContext, release: KafkaRelease): boolean {
@@ -67,29 +66,26 @@ for (const [controller, broker, release] of pairs) {
   });
 }
 
-/** ./mixed-nodes.test.ts covers the newest release, also in the short form. */
-longTest(
-  'in a quorum with two nodes of the previous release, every broker serves before and after a controller failover',
-  async (t) => {
-    const release = 'previous';
-    if (!requirePeers(t, release)) return;
-    const properties = { 'min.insync.replicas': '2' };
-    const programs = ['millrace', 'apache', 'apache'] as const;
-    const members = programs.map((of, index): Member => ({ id: index + 1, of, release, properties }));
-    const cluster = await TestCluster.start(members, t, formatFlags[release]);
-    await everyBrokerServes(cluster, [1, 2, 3], 3);
-    const dead = await leaderOfQuorum(cluster.portOf(1));
-    await cluster.node(dead).kill();
-    const left = [1, 2, 3].filter((id) => id !== dead);
-    for (const id of left) {
-      const name = `without-${dead}-by-${id}`;
-      await eventually(() => tryCreateTopic(cluster.portOf(id), name, 3, { replicas: 2 }), `a topic is made by ${id}`);
-    }
-    assert.ok(left.includes(await leaderOfQuorum(cluster.portOf(left[0]))));
-    for (const id of left) await produce(cluster.bootstrap(left[0]), `made-by-${id}`, 'three\n');
-    for (const id of left) {
-      const lines = (await consume(cluster.bootstrap(left[1]), `made-by-${id}`)).split('\n').sort();
-      assert.deepEqual(lines, ['', 'one', 'three', `two of ${id}`]);
-    }
-  },
-);
+/** ./mixed-nodes.test.ts covers the newest release. */
+test('in a quorum with two nodes of the previous release, every broker serves before and after a controller failover', async (t) => {
+  const release = 'previous';
+  if (!requirePeers(t, release)) return;
+  const properties = { 'min.insync.replicas': '2' };
+  const programs = ['millrace', 'apache', 'apache'] as const;
+  const members = programs.map((of, index): Member => ({ id: index + 1, of, release, properties }));
+  const cluster = await TestCluster.start(members, t, formatFlags[release]);
+  await everyBrokerServes(cluster, [1, 2, 3], 3);
+  const dead = await leaderOfQuorum(cluster.portOf(1));
+  await cluster.node(dead).kill();
+  const left = [1, 2, 3].filter((id) => id !== dead);
+  for (const id of left) {
+    const name = `without-${dead}-by-${id}`;
+    await eventually(() => tryCreateTopic(cluster.portOf(id), name, 3, { replicas: 2 }), `a topic is made by ${id}`);
+  }
+  assert.ok(left.includes(await leaderOfQuorum(cluster.portOf(left[0]))));
+  for (const id of left) await produce(cluster.bootstrap(left[0]), `made-by-${id}`, 'three\n');
+  for (const id of left) {
+    const lines = (await consume(cluster.bootstrap(left[1]), `made-by-${id}`)).split('\n').sort();
+    assert.deepEqual(lines, ['', 'one', 'three', `two of ${id}`]);
+  }
+});

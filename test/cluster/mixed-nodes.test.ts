@@ -14,7 +14,6 @@ import { requireKcat, runKcat } from '../support/clients/kcat.ts';
 import { leaderOf } from '../support/clients/quorum-calls.ts';
 import { callOnce, TestConnection } from '../support/clients/test-connection.ts';
 import { ClusterNode, freeNodePorts } from '../support/nodes/cluster.ts';
-import { longTest } from '../support/nodes/run-length.ts';
 import { eventually } from '../support/nodes/until.ts';
 
 const topic = 'shared';
@@ -201,7 +200,7 @@ test('one Millrace and two Apache Kafka nodes each lead, follow, stop and return
   ]);
 });
 
-longTest('one Apache Kafka and two Millrace nodes each lead, follow, stop and return with the same logs', async (t) => {
+test('one Apache Kafka and two Millrace nodes each lead, follow, stop and return with the same logs', async (t) => {
   if (!requireApacheKafka(t) || !requireKcat(t)) return;
   const places = await freeNodePorts(3);
   await scenario(t, [

@@ -10,7 +10,6 @@ import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { listTopics, tryCreateTopic } from '../support/clients/calls.ts';
 import { ClusterClient } from '../support/clients/cluster-client.ts';
 import { ClusterNode, freeNodePorts } from '../support/nodes/cluster.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually, waitTimeoutMs } from '../support/nodes/until.ts';
 
@@ -36,7 +35,7 @@ test('three nodes of Apache Kafka are replaced by ours one by one, and back agai
   const ports = new Map(places.map(({ id, port }) => [id, port]));
   const client = new ClusterClient(ports);
   t.after(() => client.close());
-  const load = new Load({ ports, topic, partitions, intervalMs: byLength(25, 10) });
+  const load = new Load({ ports, topic, partitions, intervalMs: 10 });
   load.begin();
   t.after(() => load.abandon());
   assert.deepEqual(await load.progressed(waitTimeoutMs), []);

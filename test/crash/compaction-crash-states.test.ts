@@ -4,8 +4,8 @@ import { completed } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { compression } from '#native/compression.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { freshSeed } from '../support/samples/seeds.ts';
 import { cleanTestLog, jobsOver } from '../support/worlds/cleaning-jobs.ts';
 import { batchesOf, CompactionModel, type ModelRecord, recordsIn } from '../support/worlds/compaction-model.ts';
 import { type LogFixture, logFixture, openTestLog, readFrom } from '../support/worlds/log-fixture.ts';
@@ -16,9 +16,9 @@ import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
  * Tests compaction against power failures. The cleaner's writes, renames and deletions are recorded, and the log is
  * recovered from every possible crash state. It must match the log either before or after a segment replacement.
  */
-const seed = Number(process.env.MILLRACE_SEED ?? 1);
-/** Every step is checked in both forms, with this many random sets of lost writes. */
-const dropsPerStep = byLength(1, 5);
+const seed = freshSeed;
+/** Every step is checked with this many random sets of lost writes. */
+const dropsPerStep = 5;
 const deleteRetentionMs = 1000;
 const config = {
   cleanupCompact: true,

@@ -10,9 +10,9 @@ import { checksum } from '#native/checksum.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { type KeyedRecord, readKeyed } from '../support/clients/read-partition.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { compacted, quickCleaner } from '../support/samples/quick-compaction.ts';
+import { scaled } from '../support/samples/seeds.ts';
 
 class KeyedLoad {
   readonly newest = new Map<string, string | null>();
@@ -104,7 +104,7 @@ test('a kill in the middle of cleaning loses no key', async (t) => {
   let client = await NodeClient.connect(node.port, t);
   await client.createTopic('killed', 1, { configs: { ...compacted, 'flush.messages': '1' } });
   const newest = new Map<string, string | null>();
-  for (let round = 0; round < byLength(2, 8); round++) {
+  for (let round = 0; round < scaled(4); round++) {
     const load = new KeyedLoad(client, 'killed');
     for (let batch = 0; batch < 40 + round; batch++) await load.produce();
     for (const [key, value] of load.newest) newest.set(key, value);

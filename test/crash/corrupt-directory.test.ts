@@ -6,11 +6,9 @@ import { test } from 'node:test';
 import { listTopics, NodeClient, readAll, tryCreateTopic } from '../support/clients/calls.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { MillraceDidNotServe, startMillrace } from '../support/nodes/millrace.ts';
-import { byLength, longTest } from '../support/nodes/run-length.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
-
-const flipped = byLength(/(meta\.properties|\.log|quorum-state|partition\.metadata)$/, /./);
+import { freshSeeds } from '../support/samples/seeds.ts';
 
 test('after a bit flip, the node serves all records or reports the corrupt file without changing it', async (t) => {
   const node = await startMillrace({ properties: { 'millrace.shards.min': '1', 'num.io.threads': '1' } }, t);
@@ -23,14 +21,19 @@ test('after a bit flip, the node serves all records or reports the corrupt file 
   cpSync(node.directory, intact, { recursive: true });
   const names = readdirSync(intact, { recursive: true, encoding: 'utf8' }).filter((name) => {
     const stats = statSync(join(intact, name));
-    return stats.isFile() && stats.size > 0 && !name.startsWith('orders-0') && flipped.test(name);
+    return stats.isFile() && stats.size > 0 && !name.startsWith('orders-0');
   });
-  for (let seed = 1; seed <= byLength(1, 6); seed++) {
+  for (const ending of ['meta.properties', '.log', 'quorum-state', 'partition.metadata']) {
+    assert.ok(
+      names.some((name) => name.endsWith(ending)),
+      `no ${ending} among ${names}`,
+    );
+  }
+  for (const seed of freshSeeds(2)) {
     for (const name of names) {
       const random = new SeededRandom(seed * 1000 + name.length);
       const bytes = readFileSync(join(intact, name));
-      // The length of the metadata log depends on timing, so short runs only corrupt its first batches.
-      const [at, bit] = [random.below(byLength(Math.min(bytes.length, 900), bytes.length)), random.below(8)];
+      const [at, bit] = [random.below(bytes.length), random.below(8)];
       await t.test(`bit ${bit} of byte ${at} is flipped in ${name}`, async () => {
         rmSync(node.directory, { recursive: true });
         cpSync(intact, node.directory, { recursive: true });
@@ -51,7 +54,7 @@ test('after a bit flip, the node serves all records or reports the corrupt file 
   }
 });
 
-longTest('the documented recovery steps for uncorrectable metadata files work', async (t) => {
+test('the documented recovery steps for uncorrectable metadata files work', async (t) => {
   const properties = { 'metadata.log.max.snapshot.interval.ms': '1000' };
   for (const ids of [[1], [1, 2, 3]]) {
     const cluster = await TestCluster.start(

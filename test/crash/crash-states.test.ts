@@ -4,15 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byLength } from '../support/nodes/run-length.ts';
+import { freshSeed } from '../support/samples/seeds.ts';
 import { explore, sampled } from './states/crash-life.ts';
 import { lives } from './states/lives.ts';
 
-const seed = Number(process.env.MILLRACE_SEED ?? 1);
+const seed = freshSeed;
 
-for (const { name, life, everyNthStep } of lives) {
+for (const { name, life } of lives) {
   test(`recovery succeeds from every crash state: ${name}`, async (t) => {
-    const { states, killed, steps } = await explore(name, life, seed, byLength({ ...sampled, everyNthStep }, sampled));
+    const { states, killed, steps } = await explore(name, life, seed, sampled);
     t.diagnostic(`${states} states of ${steps} steps, ${killed} more after a kill`);
     assert.ok(states > 100 && killed > 50, `${states} states, ${killed} kills`);
   });

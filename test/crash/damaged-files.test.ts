@@ -1,8 +1,7 @@
 /**
  * Each kind of file suffers each kind of damage on real disks. A round damages every cell of ./damage-table/cells.ts
  * on one node, the checkpoints on the second and a metadata file on the third. Rounds differ in how the nodes stop, in
- * the last two damages, and in the pages that are hit. The short form runs a part of one round. The commit chooses it,
- * and `MILLRACE_SEED` with the number of the round overrides that.
+ * the last two damages, and in the pages that are hit.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
@@ -17,21 +16,18 @@ import { isUnresolved } from '#engine/protocol/scrub-report.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { metadata, NodeClient, tryCreateTopic } from '../support/clients/calls.ts';
 import { type ClusterNode, TestCluster } from '../support/nodes/cluster.ts';
-import { describeCommit } from '../support/nodes/commit.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 import { type DamageKind, damageKinds } from '../support/samples/file-damage.ts';
 import { quickCleaner } from '../support/samples/quick-compaction.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { freshSeed, isInSlice } from '../support/samples/seeds.ts';
 import * as table from './damage-table/cells.ts';
 import * as records from './damage-table/table-records.ts';
 
 const { topics, titleOf, directoryOf } = table;
 const endings = ['a clean stop', 'kill -9', 'a power failure'] as const;
 const roundCount = table.metadataFiles.length * damageKinds.length;
-const chosen = Number(process.env.MILLRACE_SEED ?? Number.parseInt(`0${describeCommit().commit.slice(0, 7)}`, 16));
-const damages = byLength<readonly DamageKind[]>([kindOf(chosen + 1)], damageKinds);
-const cells = table.cellsOf(damages);
+const cells = table.cellsOf(damageKinds);
 const [checkpointVictim, partitionVictim, metadataVictim] = [1, 2, 3];
 /** A scrub is repeated only if the one before has reported that something is left to do. */
 const maxScrubs = 3;
@@ -206,9 +202,9 @@ async function assertLeadsWell(t: TestContext, cluster: TestCluster): Promise<vo
 function declareRound(round: number): void {
   const ending = endings[round % endings.length]!;
   const metadataFile = table.metadataFiles[Math.floor(round / damageKinds.length)]!;
-  const title = `round ${round} of ${roundCount}: after ${ending}, partition files are ${damages.join(', ')}; ${metadataFile.title} is ${kindOf(round)}`;
+  const title = `round ${round} of ${roundCount}: after ${ending}, every partition file is damaged, and ${metadataFile.title} is ${kindOf(round)}`;
   test(title, async (t) => {
-    const random = new SeededRandom(round);
+    const random = new SeededRandom(freshSeed * roundCount + round);
     const cluster = await TestCluster.start(
       [1, 2, 3].map((id) => ({ id, properties })),
       t,
@@ -225,7 +221,7 @@ function declareRound(round: number): void {
         join(cluster.node(partitionVictim).directory, directoryOf(cell)),
         cell.file,
         cell.damage,
-        new SeededRandom(table.numberOf(cell) + round),
+        new SeededRandom(table.numberOf(cell) + freshSeed * roundCount + round),
       );
     for (const [at, file] of table.checkpointFiles.entries())
       table.damageFile(cluster.node(checkpointVictim).directory, file, kindOf(round + at), random);
@@ -249,5 +245,4 @@ function declareRound(round: number): void {
   });
 }
 
-const allRounds = Array.from({ length: roundCount }, (_, round) => round);
-for (const round of byLength([chosen % roundCount], allRounds)) declareRound(round);
+for (let round = 0; round < roundCount; round++) if (isInSlice(round)) declareRound(round);

@@ -11,8 +11,8 @@ import { createTopic } from '../support/clients/calls.ts';
 import { TestConnection, wasClosed } from '../support/clients/test-connection.ts';
 import { EmbeddedNode } from '../support/nodes/embedded-node.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { until } from '../support/nodes/until.ts';
+import { scaled } from '../support/samples/seeds.ts';
 
 const groups = ['one', 'two', 'three', 'four', 'five', 'six'];
 const properties = { 'offsets.topic.num.partitions': '4', 'offsets.topic.replication.factor': '1' };
@@ -78,7 +78,7 @@ test('kill -9 during offset commits loses no acknowledged commit', async (t) => 
   const node = await startMillrace({ properties }, t);
   await prepare(node);
   const acknowledged = new Map<string, bigint>();
-  for (let round = 0; round < byLength(2, 6); round++) {
+  for (let round = 0; round < scaled(4); round++) {
     const load = groups.map((groupId) => commit(node.port, groupId, acknowledged));
     const before = new Map(acknowledged);
     await until(() => groups.every((groupId) => (acknowledged.get(groupId) ?? 0n) > (before.get(groupId) ?? 0n) + 5n));
@@ -106,7 +106,7 @@ test('shard crashes during offset commits affect no other shard, and lose no ack
     await until(() => sum() > before + 200n);
   };
   try {
-    for (let death = 0; death < byLength(2, 12); death++) {
+    for (let death = 0; death < scaled(4); death++) {
       await untilMoreAcknowledged();
       await node.inflict({ shard: death % 2, kind: 'throw' });
       await until(() => node.deaths() > death);

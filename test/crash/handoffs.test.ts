@@ -17,11 +17,11 @@ import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import { createTopic, readAll } from '../support/clients/calls.ts';
 import { batchOf, produceMessage, versions } from '../support/clients/messages.ts';
 import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { freshSeed, scaled } from '../support/samples/seeds.ts';
 import { type BundledNode, bundleEmbeddedNode } from './bundled.ts';
 
 const { EmbeddedNode, resourcesInUse } = await bundleEmbeddedNode();
@@ -87,14 +87,14 @@ async function assertHasRecords({ port }: BundledNode, topic: string, count: num
 
 test('partitions are handed off between threads', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'num.io.threads': `${shards}` }, shardDeathsAllowed: 100 });
-  const random = new SeededRandom(1);
+  const random = new SeededRandom(freshSeed);
   let produced = 0;
 
   await t.test('no request fails, and no record is lost or reordered', async () => {
     await createTopic(node.port, 'moved', partitions.length, smallSegments);
     const before = resourcesInUse(await node.quietStats());
     produced = await underLoad(node, 'moved', async () => {
-      for (let moved = 0; moved < byLength(50, 2000); await sleep(random.below(4))) {
+      for (let moved = 0; moved < scaled(200); await sleep(random.below(4))) {
         moved += await handOff(node, slotOf(node, 'moved', random.below(partitions.length)), random);
       }
     });
@@ -103,7 +103,7 @@ test('partitions are handed off between threads', async (t) => {
   });
 
   await t.test('a shard that dies during a handoff loses nothing that was acknowledged', async () => {
-    for (let round = 0; round < byLength(3, 30); round++) {
+    for (let round = 0; round < scaled(6); round++) {
       const deaths = node.deaths();
       await node.inflict({ shard: random.below(shards), kind: 'throw' });
       while (node.deaths() === deaths)
@@ -196,7 +196,7 @@ test('a node with tiered storage scales by load, and uploads and reads follow ha
     if (!handoffs.isInProgress) handoffs.begin(from, 1 - from, [slot], () => {});
   }, 30);
   try {
-    for (let round = 0; round < byLength(3, 20) || placement.handoffs < 10; round++) {
+    for (let round = 0; round < scaled(4) || placement.handoffs < 10; round++) {
       await topic.write(100);
       await topic.untilOnlyRemote();
     }

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runKillRounds } from '../support/nodes/kill-rounds.ts';
-import { byLength } from '../support/nodes/run-length.ts';
+import { freshSeed, scaled } from '../support/samples/seeds.ts';
 
-const rounds = Number(process.env.MILLRACE_KILL_ROUNDS ?? byLength(6, 40));
-const seed = Number(process.env.MILLRACE_SEED ?? 9);
+const rounds = scaled(6);
+const seed = freshSeed;
 
 test(`kill -9 under load, ${rounds} rounds: no acknowledged record is lost or duplicated`, async (t) => {
   t.diagnostic(`MILLRACE_SEED=${seed}`);

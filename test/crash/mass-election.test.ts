@@ -6,10 +6,9 @@ import { electLeaders } from '#client/elect-leaders.ts';
 import { createTopic } from '../support/clients/calls.ts';
 import { viewTopic } from '../support/clients/persistent-producer.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { until } from '../support/nodes/until.ts';
 
-const topics = byLength(['a', 'b'], ['a', 'b', 'c', 'd']);
+const topics = ['a', 'b', 'c', 'd'];
 const partitionsEach = 6000;
 
 test('status suggests a remedy when the last in-sync broker of many partitions returns with an empty disk', async (t) => {

@@ -19,7 +19,6 @@ import { setFault } from '../support/nodes/fault-files.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { MillraceDidNotServe, startMillrace } from '../support/nodes/millrace.ts';
 import { getPage, type Scrape, scrape } from '../support/nodes/read-metrics.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
@@ -231,7 +230,7 @@ test('counters never decrease across shard crashes, and each crash is reported',
       highest.set(key, value);
     }
   };
-  const deaths = byLength(2, 4);
+  const deaths = 4;
   for (let death = 0; death < deaths; death++) {
     const { count } = load;
     await eventually(async () => {

@@ -6,10 +6,10 @@ import { connect } from '#client/client.ts';
 import { type Cluster, startCluster } from '#features/embed/index.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { untilFailed, untilMirrored } from '../support/clients/mirrored-logs.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { freshSeed, scaled } from '../support/samples/seeds.ts';
 
 const properties = {
   'auto.create.topics.enable': false,
@@ -44,8 +44,8 @@ test('a mirror', async (t) => {
         );
       }
     })();
-    const random = new SeededRandom(54);
-    for (let round = 0; round < byLength(3, 40); round++) {
+    const random = new SeededRandom(freshSeed);
+    for (let round = 0; round < scaled(6); round++) {
       const cluster = round % 2 === 0 ? west : east;
       const node = cluster.nodes[random.below(3)];
       const isCut = round % 3 === 2;

@@ -12,15 +12,15 @@ import { createTopic } from '../support/clients/calls.ts';
 import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { admin, jaas, ownAuthentication } from '../support/nodes/sasl-properties.ts';
 import { TestCertificates } from '../support/nodes/test-certificates.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { scaled } from '../support/samples/seeds.ts';
 
 const shards = 3;
 const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
-const rounds = byLength(20, 200);
+const rounds = scaled(40);
 /** Long enough for a client to re-authenticate at 85 % of the session lifetime, even on a busy machine. */
 const sessionMs = 20_000;
 const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false : 'this system has no native code';

@@ -8,9 +8,10 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { setFault } from '../support/nodes/fault-files.ts';
 import { type Millrace, type MillraceOptions, startMillrace } from '../support/nodes/millrace.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
+import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { freshSeed, scaled } from '../support/samples/seeds.ts';
 import { bundleFaultyDiskNode } from './bundled.ts';
 
 const faultyNode = await bundleFaultyDiskNode();
@@ -191,7 +192,9 @@ test('kill -9 at any point of a move under load loses no acknowledged record, an
   // A move takes a second or two.
   assert.equal(await client.setBrokerConfig(throttle, '3000000'), 0);
   let acknowledgedEnd = 300;
-  for (let round = 0; round < byLength(2, 10); round++) {
+  const random = new SeededRandom(freshSeed);
+  t.diagnostic(`MILLRACE_SEED=${freshSeed}`);
+  for (let round = 0; round < scaled(4); round++) {
     const [mover, producer] = [await NodeClient.connect(node.port, t), await NodeClient.connect(node.port, t)];
     const { current, future } = await mover.placeOf('t', 0);
     // A move from the previous round resumes automatically.
@@ -206,7 +209,7 @@ test('kill -9 at any point of a move under load loses no acknowledged record, an
         await setTimeout(10);
       }
     })();
-    await setTimeout(Math.random() * 2500);
+    await setTimeout(random.below(2500));
     await node.kill();
     isOver = true;
     await load;

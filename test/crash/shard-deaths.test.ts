@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { createTopic, readAll } from '../support/clients/calls.ts';
 import { IdempotentLoad, WatermarkMonitor } from '../support/clients/idempotent-load.ts';
 import { TestConnection, wasClosed } from '../support/clients/test-connection.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { until } from '../support/nodes/until.ts';
+import { scaled } from '../support/samples/seeds.ts';
 import { bundleEmbeddedNode } from './bundled.ts';
 
 const { EmbeddedNode, resourcesInUse } = await bundleEmbeddedNode();
@@ -17,7 +17,7 @@ function openDescriptors(): number {
 }
 
 /** Four deaths cover both shards and both kinds of fault. */
-const times = byLength(4, 20);
+const times = scaled(4);
 
 test(`killing a shard ${times} times under idempotent load neither loses nor duplicates acknowledged records`, async (t) => {
   const node = await EmbeddedNode.start(t, { shardDeathsAllowed: 100, shardHeapMb: 96 });

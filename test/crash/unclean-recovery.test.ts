@@ -18,7 +18,6 @@ import { batchOf, fetchMessage, produceMessage, recordsIn, versions } from '../s
 import { callOnce } from '../support/clients/test-connection.ts';
 import { ClusterNode, freeNodePorts, reached, startAll } from '../support/nodes/cluster.ts';
 import { readMetadataRecords } from '../support/nodes/metadata-records.ts';
-import { longTest } from '../support/nodes/run-length.ts';
 import { eventually } from '../support/nodes/until.ts';
 
 const topic = 'kept';
@@ -136,7 +135,7 @@ test('after kill -9 of every replica in turn, only the last leader is re-elected
   );
 });
 
-longTest('a leader copies its lost records from Apache Kafka, also those above its high watermark', async (t) => {
+test('a leader copies its lost records from Apache Kafka, also those above its high watermark', async (t) => {
   if (!requireApacheKafka(t)) return;
   const places = await freeNodePorts(3);
   const voters = [places[0]];

@@ -20,7 +20,6 @@ import { eagerTier } from '../support/clients/tier-calls.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { scrape } from '../support/nodes/read-metrics.ts';
-import { longTest } from '../support/nodes/run-length.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 import { delayedBatch, type SampleRecord } from '../support/samples/delayed-batches.ts';
@@ -209,4 +208,4 @@ test('apply leaves a topic unchanged during its restore, and export fails', asyn
   assert.match(await millrace.run('export', 1), /shop.delayed-compacted are temporary/);
 });
 
-longTest('a mirror and a job queue survive apply, repair, a drain, tiering and a restore', runFeaturePairs);
+test('a mirror and a job queue survive apply, repair, a drain, tiering and a restore', runFeaturePairs);

@@ -1,12 +1,12 @@
 /** Runs a fixed set of a few thousand cases per target. Use `node test/fuzz/run.ts` to run more. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byLength } from '../support/nodes/run-length.ts';
+import { freshSeed, scaled } from '../support/samples/seeds.ts';
 import { distributeCases, runTarget } from './support/runner.ts';
 import { fuzzTargets } from './targets/all.ts';
 
-const seed = Number(process.env.MILLRACE_SEED ?? 7);
-const cases = Number(process.env.MILLRACE_FUZZ_CASES ?? byLength(6000, 100_000));
+const seed = freshSeed;
+const cases = scaled(10_000);
 
 for (const [target, wanted] of distributeCases(fuzzTargets, cases)) {
   test(`fuzzed ${target.name} produce responses or typed errors, and leak nothing`, async () => {

@@ -6,12 +6,12 @@ import { assignRanges } from '#engine/groups/consumer/assign/range.ts';
 import type { AssignmentTask, Assignor } from '#engine/groups/consumer/assign/types.ts';
 import { assignUniformly } from '#engine/groups/consumer/assign/uniform.ts';
 import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { changingGroup } from '../support/samples/assignment-tasks.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { freshSeed, scaled } from '../support/samples/seeds.ts';
 
 const assignors: Readonly<Record<string, Assignor>> = { uniform: assignUniformly, range: assignRanges };
-const groups = byLength(120, 4000);
+const groups = scaled(400);
 const tasksOfGroup = 8;
 
 interface Case {
@@ -48,7 +48,7 @@ function resultText(assignor: Assignor, task: AssignmentTask): string {
 }
 
 function casesOf(name: string, assignor: Assignor, isAlike: boolean): Case[] {
-  const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
+  const random = new SeededRandom(freshSeed);
   return Array.from({ length: groups }, (_, group) =>
     Array.from(changingGroup(random, assignor, isAlike).take(tasksOfGroup), (task, step) => ({
       name: `${name}, ${isAlike ? 'alike' : 'varied'}, group ${group}, step ${step}`,

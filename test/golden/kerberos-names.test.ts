@@ -7,10 +7,10 @@ import { damageText } from '../fuzz/support/damage.ts';
 import { apacheKafkaClasspath, javaFlags, requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { javaProgram } from '../support/apache/java-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
-import { byLength } from '../support/nodes/run-length.ts';
 import { pick, SeededRandom } from '../support/samples/seeded-random.ts';
+import { freshSeed, scaled } from '../support/samples/seeds.ts';
 
-const seed = Number(process.env.MILLRACE_SEED ?? 1);
+const seed = freshSeed;
 const random = new SeededRandom(seed);
 const defaultRealm = 'EXAMPLE.COM';
 const oneOf = (...choices: string[]): string => pick(random, choices);
@@ -47,7 +47,7 @@ function mapHere(name: string, rules: readonly string[]): string {
 
 test(`principals map to the same short names as in Apache Kafka (seed ${seed})`, async (t) => {
   if (!requireApacheKafka(t)) return;
-  const cases = Array.from({ length: byLength(5000, 200_000) }, () => ({
+  const cases = Array.from({ length: scaled(20_000) }, () => ({
     name: randomName(),
     rules: Array.from({ length: 1 + random.below(3) }, randomRule),
   }));

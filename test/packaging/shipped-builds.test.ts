@@ -9,7 +9,6 @@ import { makeInstallation, nodeInInstallation } from '#tools/release/installatio
 import { runProgram } from '#tools/release/run-program.ts';
 import { makeSingleFile } from '#tools/release/single-file.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
-import { longTest } from '../support/nodes/run-length.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { buildAndUnpack, importRoot, requireImage, runImage } from './shipped/built-image.ts';
@@ -36,7 +35,7 @@ function nodeImage(storage: string): string {
   return importRoot(storage, root, 'local-node', variables);
 }
 
-longTest('the Dockerfile builds a working image from the sources alone', async (t) => {
+test('the Dockerfile builds a working image from the sources alone', async (t) => {
   if (!requireImage(t)) return;
   const storage = tempDirFor(t);
   const base = nodeImage(storage);
@@ -61,7 +60,7 @@ test('the installation for arm64 has Node and all native code for that architect
   }
 });
 
-longTest('the arm64 single executable runs with its native code under an emulator', async (t) => {
+test('the arm64 single executable runs with its native code under an emulator', async (t) => {
   const libraries = '/usr/aarch64-linux-gnu';
   if (findProgram('qemu-aarch64') === null || !existsSync(join(libraries, 'lib/libatomic.so.1'))) {
     skipForWant(t, 'qemu-user with libstdc++6-arm64-cross and libatomic1-arm64-cross');

@@ -77,7 +77,8 @@ export async function runSeeds(
   return { runs, failures, coverage, events, missing };
 }
 
-function namesToBeSeen({
+/** The faults and rare paths that enough seeds of this kind reach. */
+export function namesToBeSeen({
   withData,
   withTransactions,
   withDelays,

@@ -1,11 +1,12 @@
 /**
- * The cost of each test file, as measured by `npm run test:all -- --record`. The longest files start first, and `npm
- * test -- quick` omits the slow unit tests.
+ * The cost of each test file, as measured by `npm run test:all -- --record`. It orders the files, sets their
+ * deadlines, and balances the slices of the rotation.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryRoot } from '../source-files.ts';
 import type { Outcome } from './outcome.ts';
+import { isUnitTest } from './rotation.ts';
 
 export interface FileCost {
   readonly wallSeconds: number;
@@ -32,8 +33,13 @@ export function costOf(file: string, costs: FileCosts): FileCost {
   return costs.get(file) ?? (isUnitTest(file) ? quickCost : newCost);
 }
 
-export function isUnitTest(file: string): boolean {
-  return file.startsWith('test/unit/');
+/**
+ * The time after which a file counts as hung. It outlasts a wait in `until`, which names what it waited for, and the
+ * first download of a peer. CI has the machine to itself, but elsewhere a file may get a fraction of a core.
+ */
+export function deadlineMsOf(file: string, costs: FileCosts, isCi = process.env.CI !== undefined): number {
+  const seconds = (isUnitTest(file) ? 150 : 300) + 3 * costOf(file, costs).wallSeconds;
+  return 1000 * Math.ceil(seconds) * (isCi ? 1 : 3);
 }
 
 /** Records the costs from a run. Files that did not run keep their entries, unless they were deleted. */

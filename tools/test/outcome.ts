@@ -46,3 +46,15 @@ export function unfinishedTests(events: readonly TestMessage[]): string[] {
   }
   return [...running];
 }
+
+/** Formats the totals as node:test does. */
+export function totals(outcomes: readonly Outcome[]): string {
+  const sum = (key: keyof Counts): number => outcomes.reduce((total, { counts }) => total + counts[key], 0);
+  const [tests, pass, cancelled, skipped, todo] = (['tests', 'passed', 'cancelled', 'skipped', 'todo'] as const).map(
+    sum,
+  );
+  const fail = tests! - pass! - cancelled! - skipped! - todo!;
+  return Object.entries({ tests, suites: sum('suites'), pass, fail, cancelled, skipped, todo })
+    .map(([name, total]) => `ℹ ${name} ${total}\n`)
+    .join('');
+}

@@ -1,7 +1,6 @@
 /** Runs test files in parallel processes, and prints their output one file at a time. */
 import { cpus } from 'node:os';
 import { join } from 'node:path';
-import type { Writable } from 'node:stream';
 import { spec } from 'node:test/reporters';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { repositoryRoot } from '../source-files.ts';
@@ -10,38 +9,116 @@ import { type Outcome, readOutcome, unfinishedTests } from './outcome.ts';
 import type { Schedule } from './schedule.ts';
 import { TestProcess } from './test-process.ts';
 
-/**
- * The timeout for a hung file. The longest files need minutes of CPU time, and may get only a tenth of a core on a busy
- * machine. CI has the machine to itself, and must finish in time.
- */
-const defaultDeadlineMs = process.env.CI === undefined ? 3_600_000 : 900_000;
+export interface RunOptions {
+  /** A file that runs longer than this is killed with its descendants, and fails. */
+  readonly deadlineMsOf: (file: string) => number;
+  /** The variables that a process gets, by its first file. */
+  readonly environmentOf?: (file: string) => NodeJS.ProcessEnv;
+  /** Otherwise, the first failure ends the run. */
+  readonly keepsGoing: boolean;
+  /** After the first failure, the running files have this long to finish. */
+  readonly graceMs?: number;
+  readonly progressIntervalMs?: number;
+  readonly onOutcome?: (outcome: Outcome) => void;
+}
+
 /** Another file only starts if the running files have been idle over this long a window. */
 const idleWindowMs = 1000;
 
-/** A file that runs longer than `deadlineMs` is killed with its descendants, and fails. */
-export async function runFiles(schedule: Schedule, deadlineMs = defaultDeadlineMs): Promise<readonly Outcome[]> {
-  const outcomes: Outcome[] = [];
-  const report = new spec();
-  report.pipe(process.stdout, { end: false });
-  const lanes = new Set<Promise<void>>();
-  const idleCores = idleMeter();
-  for (;;) {
-    for (const file of schedule.take(idleCores())) {
-      const lane = runProcess(file, schedule, deadlineMs, report).then((ofProcess) => {
-        outcomes.push(...ofProcess);
-        schedule.ended();
-        lanes.delete(lane);
-      });
-      lanes.add(lane);
-    }
-    if (lanes.size === 0) break;
-    await Promise.race([...lanes, sleep(idleWindowMs, undefined, { ref: false })]);
+/** Returns the outcomes of the files that ran to their end or failed. */
+export function runFiles(schedule: Schedule, options: RunOptions): Promise<readonly Outcome[]> {
+  return new Run(schedule, options).toEnd();
+}
+
+class Run {
+  private readonly schedule: Schedule;
+  private readonly options: RunOptions;
+  private readonly outcomes: Outcome[] = [];
+  private readonly report = new spec();
+  private readonly processes = new Map<TestProcess, Promise<void>>();
+  private readonly startedAtMs = performance.now();
+  /** Set by the first failure, unless the run keeps going. */
+  private grace: NodeJS.Timeout | undefined;
+
+  constructor(schedule: Schedule, options: RunOptions) {
+    this.schedule = schedule;
+    this.options = options;
   }
-  // The reporter repeats the failures at its end.
-  const printed = new Promise((resolve) => report.once('end', resolve));
-  report.end();
-  await printed;
-  return outcomes;
+
+  async toEnd(): Promise<readonly Outcome[]> {
+    this.report.pipe(process.stdout, { end: false });
+    const progress = setInterval(() => this.printProgress(), this.options.progressIntervalMs ?? 10_000);
+    const idleCores = idleMeter();
+    for (;;) {
+      if (this.grace === undefined) for (const file of this.schedule.take(idleCores())) this.start(file);
+      if (this.processes.size === 0) break;
+      await Promise.race([...this.processes.values(), sleep(idleWindowMs, undefined, { ref: false })]);
+    }
+    clearInterval(progress);
+    clearTimeout(this.grace);
+    // The reporter repeats the failures at its end.
+    const printed = new Promise((resolve) => this.report.once('end', resolve));
+    this.report.end();
+    await printed;
+    return this.outcomes;
+  }
+
+  private start(file: string): void {
+    const host = new TestProcess(file, this.options.environmentOf?.(file) ?? {}, () => this.failed());
+    const ended = this.runProcess(host, file).then(() => {
+      this.schedule.ended();
+      this.processes.delete(host);
+    });
+    this.processes.set(host, ended);
+  }
+
+  /** Runs a file, and then the files that may share its process, until one of them fails. */
+  private async runProcess(host: TestProcess, first: string): Promise<void> {
+    for (let next: string | undefined = first; next !== undefined; ) {
+      const file: string = next;
+      const [startedAtMs, deadlineMs] = [performance.now(), this.options.deadlineMsOf(file)];
+      // The `timeout` of node:test limits each test, but not a process that is blocked or stays alive after its tests.
+      const deadline = setTimeout(() => {
+        host.kill(`did not end within ${deadlineMs / 1000} s and was killed`);
+        this.failed();
+      }, deadlineMs);
+      const end = await host.run(file);
+      const mayShare = end.isReusable && host.killedBecause === undefined && this.grace === undefined;
+      next = mayShare ? this.schedule.takeAfter(file) : undefined;
+      const exitProblem = next === undefined ? await host.end() : null;
+      clearTimeout(deadline);
+      // A file that was stopped for another one's failure has no outcome.
+      if (host.killedBecause === null) return;
+      const problem = host.killedBecause ?? end.problem ?? exitProblem;
+      const events = problem === null ? host.events : [...host.events, ...fileFailure(host, problem)];
+      for (const event of events) this.report.write(event);
+      const wallSeconds = (performance.now() - startedAtMs) / 1000;
+      const outcome = { file, ...readOutcome(events), wallSeconds, cpuSeconds: end.cpuSeconds };
+      this.outcomes.push(outcome);
+      this.options.onOutcome?.(outcome);
+      if (outcome.failures.length > 0) this.failed();
+    }
+  }
+
+  private failed(): void {
+    if (this.options.keepsGoing) return;
+    this.grace ??= setTimeout(() => {
+      for (const host of this.processes.keys()) {
+        const hasFailed = readOutcome(host.events).failures.length > 0;
+        host.kill(hasFailed ? 'had a failure and was stopped' : null);
+      }
+    }, this.options.graceMs ?? 15_000);
+  }
+
+  private printProgress(): void {
+    const seconds = Math.round((performance.now() - this.startedAtMs) / 1000);
+    const elapsed = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
+    const failedCount = this.outcomes.filter(({ failures }) => failures.length > 0).length;
+    const done = `${this.outcomes.length} of ${this.schedule.fileCount} files done`;
+    const running = Array.from(this.processes.keys(), ({ files }) => files.at(-1)).join(' ');
+    const message = `[${elapsed}] ${done}${failedCount > 0 ? `, ${failedCount} failed` : ''}; running ${running}\n`;
+    this.report.write({ type: 'test:stdout', data: { message } });
+  }
 }
 
 /** Returns a function that says how many cores were idle since its last call, or 0 if that was too recent. */
@@ -54,32 +131,6 @@ function idleMeter(): () => number {
     last = read();
     return (last.idleMs - before.idleMs) / (last.atMs - before.atMs);
   };
-}
-
-/** Runs a file in a new process, and then the files that may share that process, until one of them fails. */
-async function runProcess(first: string, schedule: Schedule, deadlineMs: number, report: Writable): Promise<Outcome[]> {
-  const outcomes: Outcome[] = [];
-  const host = new TestProcess(first);
-  for (let next: string | undefined = first; next !== undefined; ) {
-    const file: string = next;
-    const startedAtMs = performance.now();
-    let problem = null as string | null;
-    // The `timeout` of node:test limits each test, but not a process that is blocked or stays alive after its tests.
-    const deadline = setTimeout(() => {
-      problem = `did not end within ${deadlineMs / 1000} s and was killed`;
-      host.kill();
-    }, deadlineMs);
-    const end = await host.run(file);
-    next = end.isReusable && problem === null ? schedule.takeAfter(file) : undefined;
-    const exitProblem = next === undefined ? await host.end() : null;
-    clearTimeout(deadline);
-    problem ??= end.problem ?? exitProblem;
-    const events = problem === null ? host.events : [...host.events, ...fileFailure(host, problem)];
-    for (const event of events) report.write(event);
-    const wallSeconds = (performance.now() - startedAtMs) / 1000;
-    outcomes.push({ file, ...readOutcome(events), wallSeconds, cpuSeconds: end.cpuSeconds });
-  }
-  return outcomes;
 }
 
 /** Returns the events of a failed test that is named after the process's latest file. */

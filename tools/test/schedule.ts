@@ -5,6 +5,7 @@ import type { FileCosts } from './file-costs.ts';
 const minIdleCores = 0.25;
 
 export class Schedule {
+  readonly fileCount: number;
   private readonly cores: number;
   private readonly maxConcurrent: number;
   private readonly sharing: ReadonlySet<string>;
@@ -23,6 +24,7 @@ export class Schedule {
     cores: number,
     maxConcurrent = 2 * cores,
   ) {
+    this.fileCount = files.length;
     this.cores = cores;
     this.maxConcurrent = maxConcurrent;
     this.sharing = sharing;

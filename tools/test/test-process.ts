@@ -17,18 +17,21 @@ export class TestProcess {
   readonly files: string[] = [];
   /** The events and output of the latest file. */
   events: TestMessage[] = [];
+  /** The failure for which the process was killed, null if it was not at fault, and undefined if it was not killed. */
+  killedBecause: string | null | undefined;
   private readonly child: ChildProcess;
   private readonly channel: Duplex;
   /** Resolves to the exit status or the signal. */
   private readonly closed: Promise<number | string | null>;
   private onFileEnd: (end: FileEnd) => void = () => {};
 
-  /** `firstFile` determines the flags of V8. */
-  constructor(firstFile: string) {
+  /** `firstFile` determines the flags of V8. `onFailure` is called as soon as a test fails. */
+  constructor(firstFile: string, variables: NodeJS.ProcessEnv, onFailure: () => void) {
     const flags = runsInMemory.test(firstFile) ? throughputFlags : [];
     const parameters = [...flags, '--disable-warning=ExperimentalWarning', join(import.meta.dirname, 'host.ts')];
     this.child = spawn(process.execPath, parameters, {
       cwd: repositoryRoot,
+      env: { ...process.env, ...variables },
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
     });
     this.channel = this.child.stdio[channelFd] as Duplex;
@@ -43,10 +46,11 @@ export class TestProcess {
     this.channel.once('end', () => (isCutOff = true));
     createInterface({ input: this.channel })
       .on('line', (line) => {
-        if (isCutOff) return;
+        if (isCutOff || this.killedBecause !== undefined) return;
         const message = decodeMessage(line);
         if (message.type === 'end') this.onFileEnd(message);
         else this.events.push(message);
+        if (message.type === 'test:fail') onFailure();
       })
       .on('error', (error: NodeJS.ErrnoException) => {
         // The process has died, which `closed` reports.
@@ -75,8 +79,10 @@ export class TestProcess {
     return status === 0 ? null : `finished, but its process then ended with ${status}`;
   }
 
-  /** Kills the process and its descendants. */
-  kill(): void {
+  /** Kills the process and its descendants. The test events that this causes are ignored. */
+  kill(reason: string | null): void {
+    if (this.killedBecause !== undefined) return;
+    this.killedBecause = reason;
     killProcessTree(this.child);
     // An orphaned process may still hold the pipes.
     for (const stream of this.child.stdio) stream?.destroy();

@@ -11,12 +11,11 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { tool } from '../../support/apache/apache-tools.ts';
 import { compareCommands, type Line } from '../../support/apache/same-command.ts';
 import { joinAsStreams } from '../../support/clients/streams-member.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';
 
-const brokers = () => byLength([nodes.ours], [nodes.theirs, nodes.ours]);
+const brokers = () => [nodes.theirs, nodes.ours];
 
 function compare(bootstrap: string, lines: readonly Line[]): Promise<void> {
   return compareCommands(nodes.tools, lines, {

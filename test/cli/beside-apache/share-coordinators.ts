@@ -6,11 +6,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ShareGroupHeartbeatResponse } from '#engine/protocol/generated/share-group-heartbeat-response.js';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { ShareRecorder, unknownTopicId } from '../../support/apache/share-recorder.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../support/samples/seeds.ts';
 import { nodes } from './pair.ts';
-
-const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
 
 async function compare(
   t: TestContext,
@@ -135,9 +133,9 @@ function randomWrite(random: SeededRandom, from: number): object {
   return { startOffset, stateBatches, deliveryCompleteCount: random.below(9) - 1 };
 }
 
-test(`random share coordinator requests match Apache Kafka, MILLRACE_SEED=${firstSeed}`, async (t) => {
+test('random share coordinator requests match Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
-  for (let seed = firstSeed; seed < firstSeed + byLength(1, 20); seed++) {
+  for (const seed of freshSeeds(3)) {
     await compare(t, `state-${seed}`, async (witness) => {
       const { groupId } = witness;
       const random = new SeededRandom(seed);
@@ -229,9 +227,9 @@ async function groupScenario(witness: ShareRecorder, random: SeededRandom, membe
   for (let step = 0; step < 70; step++) await steps[random.below(steps.length)]!();
 }
 
-test(`random share group scenarios match Apache Kafka, MILLRACE_SEED=${firstSeed}`, async (t) => {
+test('random share group scenarios match Apache Kafka', async (t) => {
   if (!requireApacheKafka(t)) return;
-  for (let seed = firstSeed; seed < firstSeed + byLength(2, 40); seed++) {
+  for (const seed of freshSeeds(6)) {
     await compare(t, `scenario-${seed}`, (witness) =>
       groupScenario(witness, new SeededRandom(seed), seed % 2 === 0 ? 4 : 1),
     );

@@ -13,9 +13,9 @@ import { NodeClient } from '../../support/clients/calls.ts';
 import { informed } from '../../support/clients/quorum-calls.ts';
 import { RawProducer } from '../../support/clients/raw-producer.ts';
 import { type Batch, rangesOf, ShareMember } from '../../support/clients/share-member.ts';
-import { byLength, isLongRun } from '../../support/nodes/run-length.ts';
 import { until, waitTimeoutMs } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../support/samples/seeds.ts';
 import { nodes } from './pair.ts';
 
 const { gap, accept, release, reject, renew } = acknowledgeType;
@@ -151,13 +151,13 @@ test('a read_committed share group gets no records of an open or aborted transac
 
 test('three share consumers acquire the same records as on Apache Kafka in random scenarios', async (t) => {
   if (!requireApacheKafka(t)) return;
-  for (let seed = 1; seed <= byLength(2, 40); seed++) {
+  for (const seed of freshSeeds(3)) {
     const random = new SeededRandom(seed);
     const name = `steps-${seed}`;
     const sides = await prepare(t, name, { 'share.delivery.count.limit': String(2 + random.below(6)) });
     const held: number[][] = [[0], [], []];
     const steps: string[] = [];
-    for (let step = 0; step < byLength(60, 200); step++) {
+    for (let step = 0; step < 200; step++) {
       const index = random.below(3);
       const what = random.below(20);
       if (what < 3) {
@@ -166,7 +166,7 @@ test('three share consumers acquire the same records as on Apache Kafka in rando
         await Promise.all(sides.map(({ node }) => node.produce(name, 0, { count })));
       } else if (what < 10) held[index]!.push(...(await fetchOnBoth(sides, index, random, steps)));
       else if (what < 19) await acknowledgeOnBoth(sides, index, held, random, steps);
-      else if (isLongRun) {
+      else {
         steps.push(`${index} closes`);
         for (const { members } of sides)
           await members[index]!.close().then(() => members[index]!.fetch({ maxRecords: 0 }));

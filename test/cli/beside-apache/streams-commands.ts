@@ -10,7 +10,6 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { compareCommands } from '../../support/apache/same-command.ts';
 import { reading, StreamsThread } from '../../support/clients/streams-threads.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 import { nodes } from './pair.ts';
@@ -96,7 +95,7 @@ test("kafka-streams-groups lists, describes, resets and deletes groups as Apache
   const file = join(makeTempDir('millrace-streams-commands-'), 'offsets.csv');
   writeFileSync(file, 'clicks,0,1\nclicks,1,99\n');
   const reset = (words: string): string => `--reset-offsets --group app@ ${words}`;
-  for (const { bootstrap } of byLength<readonly { bootstrap: string }[]>([nodes.ours], [nodes.theirs, nodes.ours])) {
+  for (const { bootstrap } of [nodes.theirs, nodes.ours]) {
     await using client = await connect({ bootstrap });
     await client.admin.createTopic({ name: 'clicks', partitions: 2 });
     await using producer = client.producer();

@@ -61,7 +61,7 @@ export function cellsOf(damages: readonly DamageKind[]): Cell[] {
   );
 }
 
-/** A number that is the same for a cell in every part of the table, so that the short form repeats the long one. */
+/** A number for a cell that does not change when other cells are added. */
 export function numberOf({ topic, file, damage }: Cell): number {
   return textHash(`${topic} ${file.title} ${damage}`);
 }

@@ -35,7 +35,7 @@ export interface ExplorationResult {
   readonly maxPending: number;
 }
 
-/** A sample of states spread over the steps, used in the long form of the tests. */
+/** A sample of states spread over the steps. */
 export const sampled = { maxDropped: 3, dropsPerStep: 2, everyNthStep: 4 } as const;
 /** Covers every step and every subset of up to three changes, sampling randomly where there are too many. */
 export const exhaustive = { maxDropped: 3, dropsPerStep: 60, allSubsetsUpTo: 12 } as const;

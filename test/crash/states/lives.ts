@@ -8,27 +8,21 @@ import { topicsWorkload } from './topics-workload.ts';
 export const lives: readonly {
   readonly name: string;
   readonly life: CrashWorkload<never>;
-  /** The interval at which the short form samples steps. Scenarios with more steps have longer intervals. */
-  readonly everyNthStep: number;
 }[] = [
   {
     name: "a partition's log from appends to retention and clean stops",
     life: logWorkload as CrashWorkload<never>,
-    everyNthStep: 9,
   },
   {
     name: 'a controller from formatting to snapshots that go',
     life: metadataWorkload as CrashWorkload<never>,
-    everyNthStep: 5,
   },
   {
     name: 'logs that are moved between two directories',
     life: movesWorkload as CrashWorkload<never>,
-    everyNthStep: 25,
   },
   {
     name: 'topics that are made, deleted and made again',
     life: topicsWorkload as CrashWorkload<never>,
-    everyNthStep: 9,
   },
 ];

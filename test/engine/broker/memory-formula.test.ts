@@ -11,21 +11,20 @@ import { produceMessage, versions } from '../../support/clients/messages.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { scrape } from '../../support/nodes/read-metrics.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { until, waitTimeoutMs } from '../../support/nodes/until.ts';
 import { testBatch } from '../../support/worlds/log-fixture.ts';
 
 const skip = process.platform === 'linux' ? false : 'resident memory is read from /proc';
 const manual = readFileSync(new URL('../../../docs/operations/tuning.md', import.meta.url), 'utf8');
 const producers = 300;
-const batchesEach = byLength(2, 5);
+const batchesEach = 5;
 
 function bytesFor(term: string): number {
   const [, amount, unit] = new RegExp(`^\\| ${term}[^|]*\\| (\\d+) (MB|KB|bytes)`, 'm').exec(manual)!;
   return Number(amount) * 1024 ** ['bytes', 'KB', 'MB'].indexOf(unit);
 }
 
-for (const scale of byLength([1], [1, 10])) {
+for (const scale of [1, 10]) {
   const [partitions, connections] = [300 * scale, 200 * scale];
   test(`${partitions} partitions and ${connections} connections fit the memory formula`, { skip }, async (t) => {
     const [metricsPort] = await freePorts(1);

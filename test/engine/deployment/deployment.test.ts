@@ -1,10 +1,9 @@
-/** Certificates, tokens, sizes, quotas and addresses. The long form checks the same tables against Apache Kafka. */
+/** Certificates, tokens, sizes, quotas and addresses. The same tables are checked against Apache Kafka. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startApacheKafka } from '../../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
-import { byLength, longTest } from '../../support/nodes/run-length.ts';
 import { until } from '../../support/nodes/until.ts';
 import { addressCases } from './addresses.ts';
 import { certificateCases } from './certificates.ts';
@@ -12,12 +11,7 @@ import { hugeSizeCases, quotaCases, sizeCases } from './limits.ts';
 import { type DeploymentSite, deploymentSite } from './site.ts';
 import { tokenCases } from './tokens.ts';
 
-const cases = [
-  ...certificateCases,
-  ...tokenCases,
-  ...sizeCases,
-  ...byLength([], [...quotaCases, ...addressCases, ...hugeSizeCases]),
-];
+const cases = [...certificateCases, ...tokenCases, ...sizeCases, ...quotaCases, ...addressCases, ...hugeSizeCases];
 
 async function check(site: DeploymentSite, column: 0 | 1): Promise<void> {
   const [seen, expected]: string[][] = [[], []];
@@ -35,7 +29,7 @@ test('Millrace has the outcomes of Apache Kafka, apart from the documented diffe
   await check(site, 0);
 });
 
-longTest('Apache Kafka has the outcomes that the tables attribute to it', async (t) => {
+test('Apache Kafka has the outcomes that the tables attribute to it', async (t) => {
   if (!requireApacheKafka(t)) return;
   const site = await deploymentSite();
   const { properties, ports, jvmFlag } = site;

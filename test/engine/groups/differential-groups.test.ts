@@ -17,7 +17,7 @@ import { useBothBrokers } from '../../support/apache/both-brokers.ts';
 import { awaitCoordinator, RecordingClient, type TranscriptEntry } from '../../support/apache/group-listener.ts';
 import { comesBefore } from '../../support/apache/java-order.ts';
 import { TestConnection } from '../../support/clients/test-connection.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
+import { freshSeeds } from '../../support/samples/seeds.ts';
 import { consumerGroupScenarios } from './consumer-group-scenarios.ts';
 import { consumerScenarioScenarios } from './consumer-protocol-scenarios.ts';
 import { groupScenarios } from './group-scenarios.ts';
@@ -118,11 +118,10 @@ for (const [name, scenario] of Object.entries(scenarios)) {
   });
 }
 
-const randomSeed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`random consumer scenarios, MILLRACE_SEED=${randomSeed}: every response matches Apache Kafka's`, async (t) => {
+test("random consumer scenarios: every response matches Apache Kafka's", async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
-  for (let seed = randomSeed; seed < randomSeed + byLength(4, 100); seed++) {
+  for (const seed of freshSeeds(10)) {
     const scenario = (node: RecordingClient): Promise<void> => new RandomScenario(node, seed).run(60);
     const theirs = await runScenario(scenario, both.theirs.port, both.theirs.topicIds);
     const told = await runScenario(scenario, both.ours.port, both.ours.topicIds);
@@ -194,7 +193,7 @@ test('the offsets topic holds the records that Apache Kafka writes for the same 
 });
 
 // These come last, because they create further topics.
-test(`streams groups, MILLRACE_SEED=${randomSeed}: responses and records match Apache Kafka's`, async (t) => {
+test("streams groups: responses and records match Apache Kafka's", async (t) => {
   const both = brokersFor(t);
   if (both === null) return;
   const twins = new BrokerPair(
@@ -202,7 +201,8 @@ test(`streams groups, MILLRACE_SEED=${randomSeed}: responses and records match A
     await TestConnection.connect(both.ours.port),
   );
   t.after(() => twins.connections.map((connection) => connection.close()));
-  const seeds = Array.from({ length: byLength(4, 150) }, (_, index) => randomSeed + index);
+  const seeds = freshSeeds(15);
+  t.diagnostic(`MILLRACE_SEED=${seeds[0]}`);
   await twins.prepare(seeds);
   await errors(twins);
   for (const seed of seeds) await new StreamsScenario(twins, seed).run(120);

@@ -14,7 +14,6 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { tryCreateTopic } from '../../support/clients/calls.ts';
 import { callOnce } from '../../support/clients/test-connection.ts';
 import { type Member, TestCluster } from '../../support/nodes/cluster.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { eventually } from '../../support/nodes/until.ts';
 
 const coordinator = 2;
@@ -56,8 +55,8 @@ async function committed(port: number, groupId: string): Promise<bigint | undefi
   return (await fetched(port, groupId, false))?.topics[0]?.partitions[0]?.committedOffset;
 }
 
-/** The round with Apache Kafka's brokers only confirms the expectations, so it belongs to the long form. */
-const programs = byLength<readonly ('millrace' | 'apache')[]>(['millrace'], ['millrace', 'apache']);
+/** The round with Apache Kafka's brokers confirms the expectations. */
+const programs = ['millrace', 'apache'] as const;
 
 for (const program of programs) {
   test(`a commit blocked by a follower times out, and takes effect once it is replicated (${program})`, async (t) => {

@@ -12,7 +12,6 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { bytes, joining } from '../../support/apache/group-listener.ts';
 import { callOnce } from '../../support/clients/test-connection.ts';
 import { type Member, TestCluster } from '../../support/nodes/cluster.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { eventually } from '../../support/nodes/until.ts';
 
 const properties = {
@@ -58,8 +57,8 @@ async function sync(port: number, { memberId, generationId }: JoinGroupResponse)
   assert.equal((await responseOf(port, apiKey.SyncGroup, 3, { memberId, generationId, assignments })).errorCode, 0);
 }
 
-/** The round with Apache Kafka's brokers only confirms the expectations, so it belongs to the long form. */
-const programs = byLength<readonly ('millrace' | 'apache')[]>(['millrace'], ['millrace', 'apache']);
+/** The round with Apache Kafka's brokers confirms the expectations. */
+const programs = ['millrace', 'apache'] as const;
 
 for (const program of programs) {
   test(`static members that no other process has replaced (${program})`, async (t) => {

@@ -16,7 +16,6 @@ import { bytes, joining } from '../../support/apache/group-listener.ts';
 import { tryCreateTopic } from '../../support/clients/calls.ts';
 import { callOnce } from '../../support/clients/test-connection.ts';
 import { type Member, TestCluster } from '../../support/nodes/cluster.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { eventually } from '../../support/nodes/until.ts';
 
 const [coordinator, follower, survivor] = [2, 3, 4];
@@ -125,8 +124,8 @@ const expected = {
   apache: ['COORDINATOR_NOT_AVAILABLE', 'NONE', 'NONE'],
 };
 
-/** The round with Apache Kafka's brokers only confirms the expectations, so it belongs to the long form. */
-const programs = byLength<readonly ('millrace' | 'apache')[]>(['millrace'], ['millrace', 'apache']);
+/** The round with Apache Kafka's brokers confirms the expectations. */
+const programs = ['millrace', 'apache'] as const;
 
 for (const program of programs) {
   test(`a new coordinator responds correctly while its records are uncommitted (${program})`, async (t) => {

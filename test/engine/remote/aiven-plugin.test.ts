@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
 import { compareBothWays, type Keys } from '../../support/apache/storage-manager.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { startS3Server } from '../../support/nodes/s3-server.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { aivenDirectoryKeys, aivenVariants } from '../../support/samples/aiven-keys.ts';
@@ -49,7 +48,7 @@ test("Aiven's layout round-trips in S3", async (t) => {
     'rsm.config.storage.s3.path.style.access.enabled': 'true',
     'rsm.config.storage.s3.legacy.md5.plugin.enabled': 'true',
   };
-  const sample = sampleSegment('a', byLength(6_000_000, 22_000_000));
+  const sample = sampleSegment('a', 22_000_000);
   const cases: [Keys, Sample][] = [];
   for (const keys of Object.values(aivenVariants)) {
     cases.push([{ ...server.brokerProperties(await server.newBucket()), ...keys, ...own }, sample]);

@@ -13,7 +13,6 @@ import * as records from '#engine/remote/metadata-records.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { requireJars } from '../../support/apache/maven-jars.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
-import { byLength, isLongRun } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { TieredTopic, tieredAtOnce, tieringProperties } from '../../support/nodes/tiered-topic.ts';
 import { until } from '../../support/nodes/until.ts';
@@ -95,7 +94,7 @@ test("Apache Kafka and Millrace read, extend and delete each other's remote segm
   const topic = new TieredTopic(client, 'shared', store);
   // A broker that regains the partition must start from the segments that the other broker tiered.
   const turns = [[apache, ours], [ours, apache], [ours], [apache, ours], [apache], [ours, apache], [apache, ours]];
-  for (const replicas of turns.slice(0, byLength(3, turns.length))) {
+  for (const replicas of turns) {
     await reassignTo(client, 'shared', replicas);
     await topic.write(500);
     await topic.untilOnlyRemote();
@@ -107,8 +106,8 @@ test("Apache Kafka and Millrace read, extend and delete each other's remote segm
   // If Millrace had not rolled its segment as a follower, it tiers offsets 0 to 999 as one and deletes the segment that
   // this covers. Apache Kafka is therefore only sure to have a segment to delete once the log starts after 999.
   for (const [leader, offset] of [
-    [byLength(ours, apache), byLength(700, 1200)],
-    [byLength(apache, ours), byLength(1200, 2200)],
+    [apache, 1200],
+    [ours, 2200],
   ]) {
     await reassignTo(client, 'shared', [leader, 3 - leader]);
     await client.admin.deleteRecords([{ topic: 'shared', partition: 0, offset }]);
@@ -117,7 +116,6 @@ test("Apache Kafka and Millrace read, extend and delete each other's remote segm
   }
   const all = [ours, apache].flatMap((id) => [0, 1, 2, 3].map((state) => `${id}:${state}`));
   assert.deepEqual([...(await compareRecords(client))].sort(), all);
-  if (!isLongRun) return;
 
   // Mimic Millrace's cleanup of __remote_log_metadata: rewrite the segments' records, and delete the older records.
   const segments = await topic.segments();

@@ -9,7 +9,6 @@ import { requireJars } from '../../support/apache/maven-jars.ts';
 import { NodeClient } from '../../support/clients/calls.ts';
 import { batchesBetween, eagerTier, lookUp, untilOnlyTiered } from '../../support/clients/tier-calls.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
-import { isLongRun } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 import { testBatch } from '../../support/worlds/log-fixture.ts';
@@ -92,7 +91,6 @@ test('a new follower starts after the last tiered offset in a cluster with Apach
   await until(async () => (await lookUp(admin.wire, topic, 0, -1)).errorCode === 0);
   await handOver(1, 2, true);
   await handOver(2, 1, false);
-  if (!isLongRun) return;
   await handOver(1, 2, true);
   await handOver(2, 3, true);
 });

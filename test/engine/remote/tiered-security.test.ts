@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import { connect } from '#client/client.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { Millrace } from '../../support/nodes/millrace.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { jaas } from '../../support/nodes/sasl-properties.ts';
 import { makeTempDir, tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { TestCertificates } from '../../support/nodes/test-certificates.ts';
@@ -21,7 +20,7 @@ const withPassword = {
   [`${clientPrefix}sasl.jaas.config`]: jaas('PLAIN', { username: 'tier', password: 'tier-secret' }),
 };
 
-for (const keys of byLength([withPassword], [withPassword, withCertificate])) {
+for (const keys of [withPassword, withCertificate]) {
   test(`a single node tiers over TLS with a ${keys === withPassword ? 'password' : 'certificate'}`, async (t) => {
     const [port, controllerPort, closedPort, loginPort] = await freePorts(4);
     const store = tempDirFor(t);

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getHeapStatistics } from 'node:v8';
-import { longTest } from '../../support/nodes/run-length.ts';
 import { RoundTrips } from './round-trips.ts';
 
 /** The bytes that one more batch in a request may allocate on the leader and on each follower. */
@@ -29,18 +28,17 @@ async function minimumOf(
 
 /**
  * Four shards may allocate twice as much. A request that reaches further shards also causes their own requests and
- * fetches, which is a fixed cost that the larger number of partitions spreads. Twelve shards take minutes to compile
- * their code, so only the long form waits for them.
+ * fetches, which is a fixed cost that the larger number of partitions spreads.
  */
 const layouts = [
-  { shards: 1, factor: 1, partitionCount: 48, fullTrips: 100, run: test },
-  { shards: 4, factor: 2, partitionCount: 600, fullTrips: 40, run: longTest },
+  { shards: 1, factor: 1, partitionCount: 48, fullTrips: 100 },
+  { shards: 4, factor: 2, partitionCount: 600, fullTrips: 40 },
 ];
 
-for (const { shards, factor, partitionCount, fullTrips, run } of layouts) {
+for (const { shards, factor, partitionCount, fullTrips } of layouts) {
   for (const usesTls of [false, true]) {
     const title = `a replicated batch allocates little ${usesTls ? 'over TLS' : 'in plaintext'} on ${shards} shards`;
-    run(title, async (t) => {
+    test(title, async (t) => {
       if (skip !== false) return t.skip(skip);
       const trips = await RoundTrips.start(t, { shards, usesTls, partitionCount });
       const bytesOf = async (count: number, batchCount: number) =>

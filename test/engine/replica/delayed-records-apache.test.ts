@@ -9,7 +9,6 @@ import { readStored } from '#client/read-stored.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
-import { isLongRun } from '../../support/nodes/run-length.ts';
 import { until } from '../../support/nodes/until.ts';
 
 const [ours, apache] = [1, 2];
@@ -45,7 +44,6 @@ test('an Apache Kafka follower replicates delayed records byte for byte', async 
     assert.ok(file(apache).equals(file(ours)));
   };
   await sendAndCompare();
-  if (!isLongRun) return;
   // Apache Kafka's log recovery validates every batch.
   await cluster.node(apache).kill();
   await cluster.node(apache).start();

@@ -6,7 +6,6 @@ import { limits } from '#engine/base/limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import { TestCluster } from '../../support/nodes/cluster.ts';
-import { longTest } from '../../support/nodes/run-length.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { testBatch } from '../../support/worlds/log-fixture.ts';
 
@@ -29,11 +28,8 @@ function batchOf(bytes: number): Uint8Array {
   }
 }
 
-for (const [factor, run] of [
-  [10, test],
-  [200, longTest],
-] as const) {
-  run(`with ${factor} times the default sizes, a follower catches up on the largest batches`, async (t) => {
+for (const factor of [10, 200]) {
+  test(`with ${factor} times the default sizes, a follower catches up on the largest batches`, async (t) => {
     const sizes = Object.entries(defaults).map(([key, value]) => [key, String(Math.min(factor * value, maxInt))]);
     const properties = Object.fromEntries(sizes);
     const cluster = await TestCluster.start(

@@ -12,7 +12,6 @@ import { freePorts } from '../../support/nodes/free-port.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { startOauthProvider } from '../../support/nodes/oauth-provider.ts';
 import { getPage, scrape } from '../../support/nodes/read-metrics.ts';
-import { longTest } from '../../support/nodes/run-length.ts';
 import { TestCertificates } from '../../support/nodes/test-certificates.ts';
 import { until } from '../../support/nodes/until.ts';
 import { bareCertificate } from '../../support/samples/bare-certificates.ts';
@@ -74,7 +73,7 @@ test('only a certificate that is still valid is an advance notice', () => {
   );
 });
 
-longTest('a follower that does not trust its leader logs why, counts it, and does not look healthy', async (t) => {
+test('a follower that does not trust its leader logs why, counts it, and does not look healthy', async (t) => {
   const certificates = new TestCertificates();
   const store = certificates.keyStore('node', ['another.example.test']);
   const ports = await freePorts(8);
@@ -109,40 +108,37 @@ longTest('a follower that does not trust its leader logs why, counts it, and doe
   await until(async () => /Broker 2 cannot replicate 1 partition/.test(await cli.run('status', 0)));
 });
 
-longTest(
-  'status, doctor and the console name the expiring certificate of a controller-only node until it is replaced',
-  async (t) => {
-    const certificates = new TestCertificates();
-    const store = join(certificates.directory, 'soon.pem');
-    const ports = await freePorts(2);
-    const listeners = `CONTROLLER://127.0.0.1:${ports[0]},SECURE://127.0.0.1:${ports[1]}`;
-    const common = { 'controller.quorum.voters': `1@127.0.0.1:${ports[0]}` };
-    const properties = {
-      ...common,
-      ...certificates.properties(store),
-      listeners,
-      'advertised.listeners': listeners,
-      'controller.listener.names': 'CONTROLLER,SECURE',
-      'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,SECURE:SSL',
-    };
-    const { key, certificate } = bareCertificate('soon', { days: 10 });
-    writeFileSync(store, key + certificate);
-    const cluster = await TestCluster.start(
-      [
-        { id: 1, roles: 'controller', properties },
-        { id: 2, roles: 'broker', properties: common },
-      ],
-      t,
-    );
-    const cli = new InProcessCli(cluster.bootstrap());
-    const warning = /On controller 1, the certificate of CN=soon in the keystore of SECURE expires at/;
-    await until(async () => warning.test(await cli.run('status', 0)));
-    assert.doesNotMatch(await cli.run('status --check', 0), /On broker/);
-    assert.match(await cli.run('doctor', 0), warning);
-    await using client = await connect({ bootstrap: cluster.bootstrap() });
-    assert.match(JSON.stringify((await surveyHealth(client, '_schemas')).problems), warning);
-    const renewed = bareCertificate('soon');
-    writeFileSync(store, renewed.key + renewed.certificate);
-    await until(async () => !warning.test(await cli.run('status', 0)));
-  },
-);
+test('status, doctor and the console name the expiring certificate of a controller-only node until it is replaced', async (t) => {
+  const certificates = new TestCertificates();
+  const store = join(certificates.directory, 'soon.pem');
+  const ports = await freePorts(2);
+  const listeners = `CONTROLLER://127.0.0.1:${ports[0]},SECURE://127.0.0.1:${ports[1]}`;
+  const common = { 'controller.quorum.voters': `1@127.0.0.1:${ports[0]}` };
+  const properties = {
+    ...common,
+    ...certificates.properties(store),
+    listeners,
+    'advertised.listeners': listeners,
+    'controller.listener.names': 'CONTROLLER,SECURE',
+    'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,SECURE:SSL',
+  };
+  const { key, certificate } = bareCertificate('soon', { days: 10 });
+  writeFileSync(store, key + certificate);
+  const cluster = await TestCluster.start(
+    [
+      { id: 1, roles: 'controller', properties },
+      { id: 2, roles: 'broker', properties: common },
+    ],
+    t,
+  );
+  const cli = new InProcessCli(cluster.bootstrap());
+  const warning = /On controller 1, the certificate of CN=soon in the keystore of SECURE expires at/;
+  await until(async () => warning.test(await cli.run('status', 0)));
+  assert.doesNotMatch(await cli.run('status --check', 0), /On broker/);
+  assert.match(await cli.run('doctor', 0), warning);
+  await using client = await connect({ bootstrap: cluster.bootstrap() });
+  assert.match(JSON.stringify((await surveyHealth(client, '_schemas')).problems), warning);
+  const renewed = bareCertificate('soon');
+  writeFileSync(store, renewed.key + renewed.certificate);
+  await until(async () => !warning.test(await cli.run('status', 0)));
+});

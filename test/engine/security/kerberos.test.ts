@@ -27,10 +27,10 @@ import { freePort, freePorts } from '../../support/nodes/free-port.ts';
 import { hasKdc, Kdc, kerberosClient, krb5Module, realm, requireKdc } from '../../support/nodes/kdc.ts';
 import { Millrace, plainProperties, propertiesText, runRefusedMillrace } from '../../support/nodes/millrace.ts';
 import { killOnExit, runCommand } from '../../support/nodes/run-command.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { until, untilResponds } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { freshSeed, scaled } from '../../support/samples/seeds.ts';
 
 const broker = 'kafka/localhost';
 const tools = new ApacheTools();
@@ -277,8 +277,8 @@ suite('the server', () => {
   });
 
   withKdc('corrupt messages never authenticate another principal', async () => {
-    const random = new SeededRandom(Number(process.env.MILLRACE_SEED ?? 1));
-    const rounds = byLength(100, 20_000);
+    const random = new SeededRandom(freshSeed);
+    const rounds = scaled(200);
     let rejectedCount = 0;
     for (let round = 0; round < rounds; round++) {
       const client = await settingsOf(kdc.jaas('alice')).authenticate!('localhost');

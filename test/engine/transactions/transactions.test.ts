@@ -13,9 +13,9 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../../support/apache/apache-tools.ts';
 import { RawProducer } from '../../support/clients/raw-producer.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
+import { freshSeed, scaled } from '../../support/samples/seeds.ts';
 import { storeEpochs } from '../../support/samples/stored-epochs.ts';
 import {
   errors,
@@ -36,7 +36,7 @@ const properties = {
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '10',
 };
 
-const randomScenarioCount = byLength(10, 100);
+const randomScenarioCount = scaled(20);
 
 /** Returns the transaction state records without timestamps, grouped by ID because the order across IDs varies. */
 async function recordsOf(client: Client): Promise<ReadonlyMap<string, readonly string[]>> {
@@ -73,7 +73,7 @@ test("the coordinator's responses and records match Apache Kafka's", async (t) =
   await ours.restart();
   const theirs = await starting;
   t.after(() => theirs.kill());
-  const seed = Number(process.env.MILLRACE_SEED ?? 2);
+  const seed = freshSeed;
   t.diagnostic(`seed ${seed}`);
   const [actual, expected] = await Promise.all(
     [ours, theirs].map(async ({ bootstrap }) => {

@@ -18,11 +18,11 @@ import { findProgram } from '../../support/nodes/find-program.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { propertiesText, startMillrace } from '../../support/nodes/millrace.ts';
 import { scrape } from '../../support/nodes/read-metrics.ts';
-import { byLength, longTest } from '../../support/nodes/run-length.ts';
 import { startS3Server } from '../../support/nodes/s3-server.ts';
 import { skipForWant } from '../../support/nodes/skip.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually } from '../../support/nodes/until.ts';
+import { scaled } from '../../support/samples/seeds.ts';
 import { Backups, fill, readPartitions, textOf } from './backups.ts';
 import { checkTransactionsAtomic } from './transactions.ts';
 
@@ -80,7 +80,7 @@ test('a backup continues when the leader dies, and drops records that an unclean
 
 test('transactions across three brokers are backed up atomically', async (t) => {
   const { cluster } = await threeNodes(t);
-  await checkTransactionsAtomic(() => connect({ bootstrap: cluster.bootstrap() }), byLength(3, 30));
+  await checkTransactionsAtomic(() => connect({ bootstrap: cluster.bootstrap() }), scaled(6));
 });
 
 test('the S3 server copies tiered segments, and the backup outlives their topic', async (t) => {
@@ -137,7 +137,7 @@ test('the S3 server copies tiered segments, and the backup outlives their topic'
   assert.equal(labelsIn((await readPartitions(place, await place.manifest(created.id), 'old'))[0]!), expected);
 });
 
-longTest("a backup of an Apache Kafka partition matches the broker's log and index files", async (t) => {
+test("a backup of an Apache Kafka partition matches the broker's log and index files", async (t) => {
   if (findProgram('java') === null) return void skipForWant(t, 'java');
   const properties = { 'offsets.topic.replication.factor': '1' };
   const cluster = await TestCluster.start([{ id: 1, of: 'apache', properties }], t);
@@ -165,7 +165,7 @@ longTest("a backup of an Apache Kafka partition matches the broker's log and ind
   }
 });
 
-longTest('a backup during a reassignment keeps the replication factor', async (t) => {
+test('a backup during a reassignment keeps the replication factor', async (t) => {
   const { cluster, client } = await threeNodes(t);
   const assignments = [{ partitionIndex: 0, brokerIds: [1, 2] }];
   const topics = [{ name: 'moving', numPartitions: -1, replicationFactor: -1, assignments }];
@@ -178,7 +178,7 @@ longTest('a backup during a reassignment keeps the replication factor', async (t
   assert.equal((await backups.create()).topics[0].replicationFactor, 2);
 });
 
-longTest('a broker counts the failed renewals of S3 credentials that still work', async (t) => {
+test('a broker counts the failed renewals of S3 credentials that still work', async (t) => {
   const s3 = await startS3Server(t);
   if (s3 === null) return;
   t.after(() => s3.stop());

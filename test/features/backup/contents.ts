@@ -19,7 +19,6 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
 import { offsetAt } from '#features/backup/format/manifest.ts';
-import { isLongRun } from '../../support/nodes/run-length.ts';
 import { ownAuthentication } from '../../support/nodes/sasl-properties.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { Backups, fill, textOf } from './backups.ts';
@@ -177,7 +176,7 @@ test('a missing topic in --topics does not stop the backup of the others', async
   );
 });
 
-test('many small segments are merged', { skip: !isLongRun }, async () => {
+test('many small segments are merged', async () => {
   await client.admin.createTopic({ name: 'trickle', partitions: 1 });
   const backups = new Backups(client, ['trickle']);
   const counts: number[] = [];

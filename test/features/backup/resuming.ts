@@ -10,10 +10,10 @@ import { folders } from '#features/backup/format/destination.ts';
 import { prune } from '#features/backup/prune.ts';
 import { openTransaction } from '../../support/clients/open-transactions.ts';
 import { killOnExit } from '../../support/nodes/run-command.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { freshSeed, scaled } from '../../support/samples/seeds.ts';
 import { Backups, fill } from './backups.ts';
 import { client, loginFile, millrace, node } from './node.ts';
 
@@ -53,13 +53,13 @@ test('an encrypted backup resumes after kill -9', async (t) => {
 });
 
 test('after random interruptions, losses and prunes, a backup equals an uninterrupted one', async (t) => {
-  const seed = Number(process.env.MILLRACE_SEED ?? 52);
+  const seed = freshSeed;
   t.diagnostic(`seed ${seed}`);
   const random = new SeededRandom(seed);
   await client.admin.createTopic({ name: 'bumpy', partitions: 1 });
   const backups = new Backups(client, ['bumpy']);
   const { contents } = backups.bucket;
-  for (let round = 0; round < byLength(5, 100); round++) {
+  for (let round = 0; round < scaled(10); round++) {
     const isFull = random.below(4) === 0;
     await fill(client, 'bumpy', 60, `round ${round}`);
     while (random.below(4) > 0 && (await interrupt(backups, 1 + random.below(2), isFull))) {

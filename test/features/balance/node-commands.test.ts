@@ -16,7 +16,6 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { SteadyWriter } from '../../support/clients/steady-writer.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
-import { isLongRun, longTest } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 
@@ -58,7 +57,7 @@ async function voterIds(client: Client): Promise<number[]> {
   return members.flatMap(({ id, role }) => (role === 'observer' ? [] : id)).sort();
 }
 
-longTest('the balance and node commands work against Apache Kafka brokers', async (t) => {
+test('the balance and node commands work against Apache Kafka brokers', async (t) => {
   if (!requireApacheKafka(t)) return;
   const properties = { 'replica.fetch.max.bytes': '20000', 'offsets.topic.replication.factor': '1' };
   const members = [
@@ -126,19 +125,16 @@ test('the node commands restart, replace and remove voters that run under a supe
   await using client = await connect({ bootstrap: cluster.bootstrap() });
   await client.admin.createTopic({ name: 'orders', partitions: 8, replicationFactor: 3 });
   const writer = new SteadyWriter(client, 'orders', 8);
-  // Short runs leave the rolling restart to tutorial.test.ts.
-  if (isLongRun) {
-    const active = (await describeMembers((key, request) => client.call(key, request))).find(
-      ({ role }) => role === 'active',
-    )!.id;
+  const active = (await describeMembers((key, request) => client.call(key, request))).find(
+    ({ role }) => role === 'active',
+  )!.id;
 
-    await millrace.run(`node restart --all ${stopWith} ${startWith}`);
-    const order = [...[1, 2, 3, 4, 5].filter((id) => id !== active), active];
-    assert.deepEqual(
-      done,
-      order.flatMap((id) => [`stop ${id}`, `start ${id}`]),
-    );
-  }
+  await millrace.run(`node restart --all ${stopWith} ${startWith}`);
+  const order = [...[1, 2, 3, 4, 5].filter((id) => id !== active), active];
+  assert.deepEqual(
+    done,
+    order.flatMap((id) => [`stop ${id}`, `start ${id}`]),
+  );
 
   await client.admin.createTopic({ name: 'single', partitions: 4, replicationFactor: 1 });
   await cluster.informed();

@@ -21,7 +21,6 @@ import { answerDialog } from '../../support/clients/browser.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { openTransaction, writeInTransaction } from '../../support/clients/open-transactions.ts';
 import { informed } from '../../support/clients/quorum-calls.ts';
-import { longTest } from '../../support/nodes/run-length.ts';
 import { tieredAtOnce } from '../../support/nodes/tiered-topic.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { withLease } from '../common/lease-checks.ts';
@@ -125,7 +124,6 @@ inBrowser(
       /no active reassignment of partition orders-0, but replica set is 1 /,
     );
   },
-  longTest,
 );
 
 inBrowser('preferred leaders are elected', 'admin', async (page) => {
@@ -445,38 +443,32 @@ inBrowser(
     await assertNoLeftovers();
     assert.equal((await ask('admin', 'POST balance/plan', { ...moving, tolerance: 10 })).body.count, 0);
   },
-  longTest,
 );
 
-inBrowser(
-  'brokers that are down are shown, and an unclean election warns of the loss',
-  'admin',
-  async (page) => {
-    await createOn('lossy', [2, 3]);
-    await nodes[2].stop();
-    await nodes[1].stop();
-    await page.goto('#/brokers');
-    await page.getByRole('row', { name: /^3 .*down/ }).waitFor();
-    await page.getByText('unknown while the broker does not respond').nth(1).waitFor();
-    await click(page, 'Drain broker 3');
-    await untilAlert(page, 'cannot leave broker 3');
-    await page.goto('#/elections');
-    const electUnclean = async (): Promise<void> => {
-      await page.getByRole('row', { name: 'lossy-0' }).getByRole('button', { name: 'Unclean election' }).click();
-      assert.match(await answerDialog(page, 'Elect and accept the loss'), /permanently lost/);
-    };
-    await electUnclean();
-    await untilAlert(page, /1 election failed. lossy-0: /);
-    await nodes[2].start();
-    await electUnclean();
-    await until(async () => (await partitionsOf('lossy'))[0].leader === 3);
-    await nodes[1].start();
-    await settled();
-  },
-  longTest,
-);
+inBrowser('brokers that are down are shown, and an unclean election warns of the loss', 'admin', async (page) => {
+  await createOn('lossy', [2, 3]);
+  await nodes[2].stop();
+  await nodes[1].stop();
+  await page.goto('#/brokers');
+  await page.getByRole('row', { name: /^3 .*down/ }).waitFor();
+  await page.getByText('unknown while the broker does not respond').nth(1).waitFor();
+  await click(page, 'Drain broker 3');
+  await untilAlert(page, 'cannot leave broker 3');
+  await page.goto('#/elections');
+  const electUnclean = async (): Promise<void> => {
+    await page.getByRole('row', { name: 'lossy-0' }).getByRole('button', { name: 'Unclean election' }).click();
+    assert.match(await answerDialog(page, 'Elect and accept the loss'), /permanently lost/);
+  };
+  await electUnclean();
+  await untilAlert(page, /1 election failed. lossy-0: /);
+  await nodes[2].start();
+  await electUnclean();
+  await until(async () => (await partitionsOf('lossy'))[0].leader === 3);
+  await nodes[1].start();
+  await settled();
+});
 
-longTest('`balance run` finishes a reassignment that the console started before its node restarted', async () => {
+test('`balance run` finishes a reassignment that the console started before its node restarted', async () => {
   const [{ replicas }] = await partitionsOf('orders');
   const partitions = [{ topic: 'orders', partition: 0, replicas: [replicas[0] === 2 ? 3 : 2] }];
   assert.equal((await ask('admin', 'POST reassignments', { throttle: 1000, sample: 0, partitions })).status, 200);

@@ -12,11 +12,10 @@ import { healthRoutes } from '#features/gateway/console/health/routes.ts';
 import type { Call } from '#features/gateway/http/route.ts';
 import { startBrowser } from '../../support/clients/browser.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
-import { byLength, longTest } from '../../support/nodes/run-length.ts';
 import { until, waitTimeoutMs } from '../../support/nodes/until.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 
-const [topicCount, groupCount] = [byLength(100, 10_000), byLength(20, 1000)];
+const [topicCount, groupCount] = [10_000, 1000];
 const names = (prefix: string, length: number) => Array.from({ length }, (_, index) => `${prefix}-${index}`);
 const broker = await startBroker();
 const client = await connect({ bootstrap: broker.address });
@@ -55,39 +54,36 @@ test('viewers of the overview share one survey, and each adds only three small r
   }
 });
 
-longTest(
-  'with 10,000 topics and 1,000 groups, the lists and the search box render a bounded number of rows',
-  async (t) => {
-    await using browser = await startBrowser(t);
-    if (browser === null) return;
-    await using gateway = await startGatewayBeside(broker.address, new MemoryLogger());
-    const page = await browser.newPage({ baseURL: `http://127.0.0.1:${gateway.ports[0]}` });
-    page.setDefaultTimeout(waitTimeoutMs);
-    const step = async (name: string, work: () => Promise<unknown>): Promise<void> => {
-      const startMs = performance.now();
-      await work();
-      t.diagnostic(`${name}: ${Math.round(performance.now() - startMs)} ms`);
-    };
-    await page.goto('/');
-    await step('overview', () => page.getByRole('link', { name: '10,000' }).waitFor());
-    for (const [kind, last] of [
-      ['topics', 'topic-9999'],
-      ['groups', 'group-999'],
-    ]) {
-      await page.goto(`/#/${kind}`);
-      await step(kind, () => page.getByRole('button', { name: 'Show more' }).waitFor());
-      await step(`${kind} with all columns`, () => page.getByText('…').first().waitFor({ state: 'detached' }));
-      assert.equal(await page.locator('tbody tr').count(), 100);
-      await page.getByLabel('Search').fill(last);
-      await step(`search of ${kind}`, () => page.getByRole('link', { name: last }).waitFor());
-    }
-    await page.keyboard.press('Control+k');
-    await step('search box', () => page.getByText(/^11,0\d\d more/).waitFor());
-    assert.equal(await page.getByRole('option').count(), 10);
-    await step('jump', async () => {
-      await page.keyboard.type('topic-9876');
-      await page.keyboard.press('Enter');
-      await page.getByRole('heading', { name: 'topic-9876' }).waitFor();
-    });
-  },
-);
+test('with 10,000 topics and 1,000 groups, the lists and the search box render a bounded number of rows', async (t) => {
+  await using browser = await startBrowser(t);
+  if (browser === null) return;
+  await using gateway = await startGatewayBeside(broker.address, new MemoryLogger());
+  const page = await browser.newPage({ baseURL: `http://127.0.0.1:${gateway.ports[0]}` });
+  page.setDefaultTimeout(waitTimeoutMs);
+  const step = async (name: string, work: () => Promise<unknown>): Promise<void> => {
+    const startMs = performance.now();
+    await work();
+    t.diagnostic(`${name}: ${Math.round(performance.now() - startMs)} ms`);
+  };
+  await page.goto('/');
+  await step('overview', () => page.getByRole('link', { name: '10,000' }).waitFor());
+  for (const [kind, last] of [
+    ['topics', 'topic-9999'],
+    ['groups', 'group-999'],
+  ]) {
+    await page.goto(`/#/${kind}`);
+    await step(kind, () => page.getByRole('button', { name: 'Show more' }).waitFor());
+    await step(`${kind} with all columns`, () => page.getByText('…').first().waitFor({ state: 'detached' }));
+    assert.equal(await page.locator('tbody tr').count(), 100);
+    await page.getByLabel('Search').fill(last);
+    await step(`search of ${kind}`, () => page.getByRole('link', { name: last }).waitFor());
+  }
+  await page.keyboard.press('Control+k');
+  await step('search box', () => page.getByText(/^11,0\d\d more/).waitFor());
+  assert.equal(await page.getByRole('option').count(), 10);
+  await step('jump', async () => {
+    await page.keyboard.type('topic-9876');
+    await page.keyboard.press('Enter');
+    await page.getByRole('heading', { name: 'topic-9876' }).waitFor();
+  });
+});

@@ -19,7 +19,6 @@ import { informed } from '../../support/clients/quorum-calls.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
-import { isLongRun, longTest } from '../../support/nodes/run-length.ts';
 import { TestCertificates } from '../../support/nodes/test-certificates.ts';
 import { until, waitTimeoutMs } from '../../support/nodes/until.ts';
 import { bareCertificate } from '../../support/samples/bare-certificates.ts';
@@ -109,7 +108,7 @@ inBrowser('the overview shows health, lag, dead letters and disks on one screen'
   await untilFact(page, 'Topics', /^3 and \d internal/);
   assert.equal(await page.getByRole('progressbar', { name: 'Disk usage' }).count(), 3);
   // The charts appear only when the broker has run for ten seconds.
-  if (isLongRun) await page.locator('canvas').nth(2).waitFor();
+  await page.locator('canvas').nth(2).waitFor();
   assert.ok((await page.locator('html').evaluate(({ scrollHeight }) => scrollHeight)) <= 800, 'it needs no scrolling');
   await assertAccessible(page);
   await page.getByRole('link', { name: 'dlq.mails' }).click();
@@ -117,41 +116,36 @@ inBrowser('the overview shows health, lag, dead letters and disks on one screen'
   await millrace.run('status --check');
 });
 
-inBrowser(
-  'the overview warns of a certificate that expires soon',
-  'admin',
-  async (page) => {
-    const certificates = new TestCertificates();
-    const store = certificates.keyStore('soon');
-    const { key, certificate } = bareCertificate('soon', { days: 10 });
-    writeFileSync(store, key + certificate);
-    const [port, secure, controller] = await freePorts(3);
-    const listeners = `PLAINTEXT://127.0.0.1:${port},SSL://127.0.0.1:${secure},CONTROLLER://127.0.0.1:${controller}`;
-    const properties = {
-      ...certificates.properties(store),
-      listeners,
-      'advertised.listeners': listeners,
-      'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT',
-      'controller.quorum.voters': `1@127.0.0.1:${controller}`,
-    };
-    await using stack = new AsyncDisposableStack();
-    const owner = { after: (stop: () => unknown) => stack.defer(async () => void (await stop())) };
-    await startMillrace({ properties, without: ['controller.quorum.bootstrap.servers'] }, owner);
-    await using gateway = await startGatewayBeside(`127.0.0.1:${port}`, new MemoryLogger());
-    await page.goto(`http://127.0.0.1:${gateway.ports[0]}`);
-    await page
-      .getByRole('listitem')
-      .filter({ hasText: /^CN=soon 9 days$/ })
-      .waitFor();
-    await healthOf(page).getByText('the certificate of CN=soon in the keystore of SSL expires').waitFor();
-    await saveScreenshot(page, 'certificate');
-    await healthOf(page).getByRole('link', { name: 'Settings of broker 1' }).click();
-    await page.getByRole('heading', { name: 'Settings of broker 1' }).waitFor();
-    await page.getByText('ssl.keystore.location', { exact: true }).waitFor();
-    await page.goto('about:blank');
-  },
-  longTest,
-);
+inBrowser('the overview warns of a certificate that expires soon', 'admin', async (page) => {
+  const certificates = new TestCertificates();
+  const store = certificates.keyStore('soon');
+  const { key, certificate } = bareCertificate('soon', { days: 10 });
+  writeFileSync(store, key + certificate);
+  const [port, secure, controller] = await freePorts(3);
+  const listeners = `PLAINTEXT://127.0.0.1:${port},SSL://127.0.0.1:${secure},CONTROLLER://127.0.0.1:${controller}`;
+  const properties = {
+    ...certificates.properties(store),
+    listeners,
+    'advertised.listeners': listeners,
+    'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT',
+    'controller.quorum.voters': `1@127.0.0.1:${controller}`,
+  };
+  await using stack = new AsyncDisposableStack();
+  const owner = { after: (stop: () => unknown) => stack.defer(async () => void (await stop())) };
+  await startMillrace({ properties, without: ['controller.quorum.bootstrap.servers'] }, owner);
+  await using gateway = await startGatewayBeside(`127.0.0.1:${port}`, new MemoryLogger());
+  await page.goto(`http://127.0.0.1:${gateway.ports[0]}`);
+  await page
+    .getByRole('listitem')
+    .filter({ hasText: /^CN=soon 9 days$/ })
+    .waitFor();
+  await healthOf(page).getByText('the certificate of CN=soon in the keystore of SSL expires').waitFor();
+  await saveScreenshot(page, 'certificate');
+  await healthOf(page).getByRole('link', { name: 'Settings of broker 1' }).click();
+  await page.getByRole('heading', { name: 'Settings of broker 1' }).waitFor();
+  await page.getByText('ssl.keystore.location', { exact: true }).waitFor();
+  await page.goto('about:blank');
+});
 
 inBrowser('a record is found from the keyboard, and its search is in the URL', 'admin', async (page) => {
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
@@ -160,7 +154,7 @@ inBrowser('a record is found from the keyboard, and its search is in the URL', '
   await page.keyboard.press('/');
   await page.keyboard.type('ORD');
   await page.getByRole('option', { name: 'orders topic', selected: true }).waitFor();
-  if (isLongRun) await assertAccessible(page);
+  await assertAccessible(page);
   await page.keyboard.press('Enter');
   const search = async (filter: string, result: string): Promise<void> => {
     await page.getByLabel('Filter').fill(filter);
@@ -191,57 +185,47 @@ inBrowser('a record is found from the keyboard, and its search is in the URL', '
   await page.getByRole('alert').getByText('Did you mean value.total?').waitFor();
 });
 
-inBrowser(
-  'a record opens with its schema, which the search box finds too',
-  'admin',
-  async (page) => {
-    await client.admin.createTopic({ name: 'shipments', partitions: 1, replicationFactor: 3 });
-    await settled();
-    const value = { type: 'AVRO', schema: '{"type":"array","items":"string"}', data: ['Oslo'] };
-    const { id } = (await ask('admin', 'GET cluster')).body;
-    await page.request.post(`v3/clusters/${id}/topics/shipments/records`, { data: { value } });
-    await page.goto('#/topics/shipments?filter=oslo');
-    await page.locator('.record summary').click();
-    await page.getByText('Schema 1 of the value').click();
-    await page.getByText('"items": "string"').waitFor();
-    await page.getByRole('button', { name: 'Go to a topic' }).click();
-    await page.keyboard.type('ship val');
-    await page.getByRole('option', { name: 'shipments-value schema' }).click();
-    await page.getByRole('heading', { name: 'shipments-value' }).waitFor();
-  },
-  longTest,
-);
+inBrowser('a record opens with its schema, which the search box finds too', 'admin', async (page) => {
+  await client.admin.createTopic({ name: 'shipments', partitions: 1, replicationFactor: 3 });
+  await settled();
+  const value = { type: 'AVRO', schema: '{"type":"array","items":"string"}', data: ['Oslo'] };
+  const { id } = (await ask('admin', 'GET cluster')).body;
+  await page.request.post(`v3/clusters/${id}/topics/shipments/records`, { data: { value } });
+  await page.goto('#/topics/shipments?filter=oslo');
+  await page.locator('.record summary').click();
+  await page.getByText('Schema 1 of the value').click();
+  await page.getByText('"items": "string"').waitFor();
+  await page.getByRole('button', { name: 'Go to a topic' }).click();
+  await page.keyboard.type('ship val');
+  await page.getByRole('option', { name: 'shipments-value schema' }).click();
+  await page.getByRole('heading', { name: 'shipments-value' }).waitFor();
+});
 
-inBrowser(
-  'a long search shows its progress, and can be stopped and continued',
-  'admin',
-  async (page) => {
-    // The first response is that of a scan that ran out of time, and the second never arrives.
-    const partial = {
-      records: [],
-      scanned: 1000,
-      remaining: 3000,
-      isWhole: true,
-      isFull: false,
-      next: {},
-      before: '0:2',
-    };
-    let requests = 0;
-    await page.route('**/messages?*', (route) => {
-      if (++requests === 1) return route.fulfill({ json: partial });
-      return requests === 2 ? undefined : route.continue();
-    });
-    await page.goto('#/topics/orders?filter=bob');
-    await page.getByText('0 found in 1,000 records, about 3,000 left.').waitFor();
-    assert.equal(await page.getByRole('progressbar').getAttribute('value'), '0.25');
-    await until(async () => requests === 2);
-    await Promise.all([page.waitForEvent('requestfailed'), page.getByRole('button', { name: 'Stop' }).click()]);
-    await page.getByText('The search is not finished.').waitFor();
-    await page.getByRole('button', { name: 'Continue' }).click();
-    await page.getByText('1 found in 1,002 records.').waitFor();
-  },
-  longTest,
-);
+inBrowser('a long search shows its progress, and can be stopped and continued', 'admin', async (page) => {
+  // The first response is that of a scan that ran out of time, and the second never arrives.
+  const partial = {
+    records: [],
+    scanned: 1000,
+    remaining: 3000,
+    isWhole: true,
+    isFull: false,
+    next: {},
+    before: '0:2',
+  };
+  let requests = 0;
+  await page.route('**/messages?*', (route) => {
+    if (++requests === 1) return route.fulfill({ json: partial });
+    return requests === 2 ? undefined : route.continue();
+  });
+  await page.goto('#/topics/orders?filter=bob');
+  await page.getByText('0 found in 1,000 records, about 3,000 left.').waitFor();
+  assert.equal(await page.getByRole('progressbar').getAttribute('value'), '0.25');
+  await until(async () => requests === 2);
+  await Promise.all([page.waitForEvent('requestfailed'), page.getByRole('button', { name: 'Stop' }).click()]);
+  await page.getByText('The search is not finished.').waitFor();
+  await page.getByRole('button', { name: 'Continue' }).click();
+  await page.getByText('1 found in 1,002 records.').waitFor();
+});
 
 inBrowser('a topic is created with configs, marked in the list and summarized on its page', 'admin', async (page) => {
   await page.goto('#/topics');
@@ -258,7 +242,7 @@ inBrowser('a topic is created with configs, marked in the list and summarized on
   await page.keyboard.press('Enter');
   await page.getByRole('row', { name: /^customers .* compacted/ }).waitFor();
   await page.getByRole('columnheader', { name: 'Records (estimate)' }).waitFor();
-  if (isLongRun) await assertAccessible(page);
+  await assertAccessible(page);
   await page.getByRole('link', { name: 'customers' }).click();
   const facts = {
     Partitions: /^2 all in sync/,
@@ -282,7 +266,7 @@ inBrowser('a group shows its lag in records and in time, and a queue its jobs', 
   await reader.read({ maxWaitMs: waitTimeoutMs });
   await page.reload();
   await page.getByRole('row', { name: `orders 0 2 1 3 2 days ${markup} on 127.0.0.1` }).waitFor();
-  if (isLongRun) await assertAccessible(page);
+  await assertAccessible(page);
   await page.keyboard.press('Control+k');
   await page.keyboard.type('mailers');
   await page.keyboard.press('Enter');
@@ -341,52 +325,42 @@ test('a gateway with fewer permissions than its viewer hides nothing from the vi
   }
 });
 
-inBrowser(
-  'no page has a serious accessibility violation in either theme',
-  'admin',
-  async (page) => {
-    for (const place of Object.values(everyPage)) {
-      await page.goto(`#/${place}`);
-      await page.locator('main .card').first().waitFor();
-      await page.locator('.loading').first().waitFor({ state: 'detached' });
-      for (const colorScheme of ['light', 'dark'] as const) {
-        await page.emulateMedia({ colorScheme });
-        await assertAccessible(page);
-      }
+inBrowser('no page has a serious accessibility violation in either theme', 'admin', async (page) => {
+  for (const place of Object.values(everyPage)) {
+    await page.goto(`#/${place}`);
+    await page.locator('main .card').first().waitFor();
+    await page.locator('.loading').first().waitFor({ state: 'detached' });
+    for (const colorScheme of ['light', 'dark'] as const) {
+      await page.emulateMedia({ colorScheme });
+      await assertAccessible(page);
     }
-  },
-  longTest,
-);
+  }
+});
 
-inBrowser(
-  'with a broker down, each problem links to its page, and the other tasks work',
-  'admin',
-  async (page) => {
-    // The coordinator must survive, and it may have only one replica.
-    const { leader } = (await client.admin.topic('__consumer_offsets')).partitions[0];
-    const down = leader === 3 ? 2 : 3;
-    await nodes[down - 1].stop();
-    await page.goto('');
-    await healthOf(page).getByText(`Broker ${down} is down.`).waitFor();
-    await untilFact(page, 'Brokers', /^2 of 3/);
-    await page.emulateMedia({ colorScheme: 'dark' });
-    await assertAccessible(page);
-    await saveScreenshot(page, 'broker-down');
-    await healthOf(page).getByRole('link', { name: 'Affected topics' }).click();
-    await page
-      .getByRole('row', { name: /^orders .*1 under-replicated/ })
-      .getByRole('link')
-      .click();
-    await untilFact(page, 'Partitions', /^1 1 not in sync/);
-    await page.goto('#/topics/orders?filter=Ada');
-    await page.getByText('1 found in 3 records.').waitFor();
-    await page.goto('#/groups/analytics');
-    await untilFact(page, 'Lag in time', /^2 days/);
-    await page.goto('');
-    await healthOf(page).getByRole('listitem').filter({ hasText: 'is down' }).getByRole('link').click();
-    await page.getByRole('row', { name: new RegExp(`^${down} .*down`) }).waitFor();
-    await millrace.run('status');
-    await millrace.run('status --check', 1);
-  },
-  longTest,
-);
+inBrowser('with a broker down, each problem links to its page, and the other tasks work', 'admin', async (page) => {
+  // The coordinator must survive, and it may have only one replica.
+  const { leader } = (await client.admin.topic('__consumer_offsets')).partitions[0];
+  const down = leader === 3 ? 2 : 3;
+  await nodes[down - 1].stop();
+  await page.goto('');
+  await healthOf(page).getByText(`Broker ${down} is down.`).waitFor();
+  await untilFact(page, 'Brokers', /^2 of 3/);
+  await page.emulateMedia({ colorScheme: 'dark' });
+  await assertAccessible(page);
+  await saveScreenshot(page, 'broker-down');
+  await healthOf(page).getByRole('link', { name: 'Affected topics' }).click();
+  await page
+    .getByRole('row', { name: /^orders .*1 under-replicated/ })
+    .getByRole('link')
+    .click();
+  await untilFact(page, 'Partitions', /^1 1 not in sync/);
+  await page.goto('#/topics/orders?filter=Ada');
+  await page.getByText('1 found in 3 records.').waitFor();
+  await page.goto('#/groups/analytics');
+  await untilFact(page, 'Lag in time', /^2 days/);
+  await page.goto('');
+  await healthOf(page).getByRole('listitem').filter({ hasText: 'is down' }).getByRole('link').click();
+  await page.getByRole('row', { name: new RegExp(`^${down} .*down`) }).waitFor();
+  await millrace.run('status');
+  await millrace.run('status --check', 1);
+});

@@ -4,7 +4,6 @@ import { after, before, test } from 'node:test';
 import { type Broker, startBroker } from '#features/embed/index.ts';
 import type { Gateway } from '#features/gateway/gateway.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import '../../support/nodes/no-cloud-credentials.ts';
 
@@ -83,7 +82,7 @@ test('a record of 20 MB is written', async () => {
     async () => (await sendRequest(`${cluster}/topics/large/records`, { value })).body,
     async () => (await sendRequest('/topics/large', { records: [{ value: data }] }, 'binary')).body.offsets[0],
   ];
-  for (const [offset, write] of writes.slice(0, byLength(2, 3)).entries()) assert.equal((await write()).offset, offset);
+  for (const [offset, write] of writes.entries()) assert.equal((await write()).offset, offset);
 });
 
 test('the v2 API reports a missing topic as 40403, and per record when producing', async () => {

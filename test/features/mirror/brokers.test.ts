@@ -10,7 +10,6 @@ import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { untilMirrored } from '../../support/clients/mirrored-logs.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
 import { Millrace } from '../../support/nodes/millrace.ts';
-import { longTest } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 
@@ -82,7 +81,7 @@ test('a mirrored partition moves to another log directory', async (t) => {
   await millrace.run('mirror promote disks --quiet-period 0s');
 });
 
-longTest('mirrored partitions are drained and balanced', async (t) => {
+test('mirrored partitions are drained and balanced', async (t) => {
   await using west = await startCluster({
     nodes: 3,
     properties: { ...properties, 'offsets.topic.replication.factor': 2 },
@@ -111,7 +110,7 @@ const outages: Record<string, (cluster: Cluster) => unknown> = {
 
 for (const [outage, begin] of Object.entries(outages)) {
   for (const command of ['promote', 'failover']) {
-    longTest(`${command} succeeds just after the coordinator is ${outage}`, async (t) => {
+    test(`${command} succeeds just after the coordinator is ${outage}`, async (t) => {
       const topic = `${command}-${outage}`;
       await using west = await startCluster({ nodes: 3, properties, logLevel: 'silent' });
       const { local, millrace, untilOffsets } = await mirrorTo(t, west.nodes[1].address, topic, 3);

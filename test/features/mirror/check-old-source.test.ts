@@ -1,5 +1,5 @@
 /**
- * Runs `millrace mirror check` against a scripted broker with old API versions, and in long runs against real brokers.
+ * Runs `millrace mirror check` against a scripted broker with old API versions, and against real brokers.
  */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
@@ -10,7 +10,6 @@ import { startBroker } from '#features/embed/index.ts';
 import { requireZooKeeperKafka, startZooKeeperKafka } from '../../support/apache/zookeeper-kafka.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { ScriptedBroker } from '../../support/clients/scripted-broker.ts';
-import { longTest } from '../../support/nodes/run-length.ts';
 
 const target = await startBroker();
 after(() => target.stop());
@@ -79,7 +78,7 @@ test('mirror create rejects a source older than Kafka 2.1, and a destination wit
 });
 
 for (const release of ['2.1', '3.9'] as const) {
-  longTest(`check recognizes Apache Kafka ${release}, and the other commands migrate from it`, async (t) => {
+  test(`check recognizes Apache Kafka ${release}, and the other commands migrate from it`, async (t) => {
     if (!requireZooKeeperKafka(t, release)) return;
     await using source = await startZooKeeperKafka({ release, hasAuthorizer: true });
     const [from, topic] = [`127.0.0.1:${source.port}`, `orders-${release}`];

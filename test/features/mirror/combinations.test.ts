@@ -16,7 +16,6 @@ import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { untilMirrored } from '../../support/clients/mirrored-logs.ts';
 import { openTransaction } from '../../support/clients/open-transactions.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
-import { longTest } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { tieringProperties } from '../../support/nodes/tiered-topic.ts';
 import { until } from '../../support/nodes/until.ts';
@@ -161,7 +160,7 @@ async function jobQueue(topic: string): Promise<void> {
 const startOffsetOf = async (client: typeof local, group: string) =>
   (await shareGroupOffsets(client, group))[0]?.startOffset;
 
-longTest('a job queue moves with its waiting jobs and its dead letters', async () => {
+test('a job queue moves with its waiting jobs and its dead letters', async () => {
   await jobQueue('mails');
   await east.produce('mails', ['"done"', '"bad"']);
   await work(east, 'mails', async () => (await startOffsetOf(source, 'mails')) === 2);
@@ -205,7 +204,7 @@ test('stored client properties must be given again for a new address', async () 
   await atWest.run(`mirror alter moved --from ${twice} --source-config ${file}`);
 });
 
-longTest('delayed jobs and pending retries come due after a promotion', async () => {
+test('delayed jobs and pending retries come due after a promotion', async () => {
   await jobQueue('later');
   const retries = { 'millrace.retry.pauses.ms': 600_000, 'errors.deadletterqueue.topic.name': 'dlq.later' };
   await east.createTopics({ 'later.retry': { partitions: 1, configs: retries } });
@@ -219,7 +218,7 @@ longTest('delayed jobs and pending retries come due after a promotion', async ()
   assert.deepEqual(await valuesIn(west, 'later.retry', { count: 1 }), ['again']);
 });
 
-longTest('dead letters for a mirrored dead-letter topic are held until that topic is promoted', async () => {
+test('dead letters for a mirrored dead-letter topic are held until that topic is promoted', async () => {
   await createWithRecords('dlq.held', { 'errors.deadletterqueue.group.enable': true });
   await atWest.run(`mirror create held ${often} --topics dlq.held`);
   const retries = { 'millrace.retry.pauses.ms': 1, 'errors.deadletterqueue.topic.name': 'dlq.held' };
@@ -236,7 +235,7 @@ longTest('dead letters for a mirrored dead-letter topic are held until that topi
   assert.equal((await west.read('dlq.held', { count: 6 })).length, 6);
 });
 
-longTest('validation, the registry and the REST proxy work before and after a promotion', async (t) => {
+test('validation, the registry and the REST proxy work before and after a promotion', async (t) => {
   const theirs = await gatewayOf(t, east);
   await post(`${theirs}/subjects/valid-value/versions`, { schema: '"string"' });
   await east.createTopics({ valid: { partitions: 1, configs: { 'confluent.value.schema.validation': true } } });
@@ -261,43 +260,40 @@ longTest('validation, the registry and the REST proxy work before and after a pr
   }
 });
 
-longTest(
-  'a full backup has no mirror secrets, and restoring it leaves no read-only topic or open transaction',
-  async (t) => {
-    await using site = await startBroker({ logLevel: 'error' });
-    await using restored = await startBroker({ logLevel: 'error' });
-    await using client = await connect({ bootstrap: site.address });
-    await east.createTopics({ saved: { partitions: 3 } });
-    await east.produce('saved', [{ value: 'a', partition: 0 }]);
-    await commit('savers', 'saved', 1);
-    await openTransaction(source, 'saved', 'saved');
-    const [file, place] = [join(home, 'saved.properties'), tempDirFor(t)];
-    writeFileSync(file, 'client.id=hidden-value');
-    const [millrace, atRestored] = [site, restored].map(({ address }) => new InProcessCli(address));
-    await millrace.run(`mirror create saved ${often} --topics saved --source-config ${file}`);
-    await untilMirrored(source, client, 'saved');
-    await until(async () => (await groupOffsets(client, 'savers'))[0]?.offset === 1);
-    await millrace.run(`backup create --to ${place}`);
-    for (const entry of readdirSync(place, { recursive: true, withFileTypes: true }).filter((each) => each.isFile())) {
-      assert.doesNotMatch(
-        readFileSync(join(entry.parentPath, entry.name), 'latin1'),
-        /hidden-value|millrace\.mirror\.client/,
-      );
-    }
-    assert.match(await atRestored.run(`backup restore --from ${place}`), /restored as a writable topic/);
-    assert.match(await atRestored.run('mirror status'), /has no mirror/);
-    await restored.produce('saved', [{ value: 'b', partition: 0 }]);
-    assert.deepEqual(await valuesIn(restored, 'saved', { committed: true }), ['a', 'b']);
-    // The restored topic lacks the source's later records, so a new mirror must not treat it as promoted.
-    await atRestored.run(`mirror create saved ${often} --topics saved`, 1);
-    assert.match(
-      await atRestored.run('mirror promote saved --quiet-period 0s', 1),
-      /this cluster has a topic of that name/,
+test('a full backup has no mirror secrets, and restoring it leaves no read-only topic or open transaction', async (t) => {
+  await using site = await startBroker({ logLevel: 'error' });
+  await using restored = await startBroker({ logLevel: 'error' });
+  await using client = await connect({ bootstrap: site.address });
+  await east.createTopics({ saved: { partitions: 3 } });
+  await east.produce('saved', [{ value: 'a', partition: 0 }]);
+  await commit('savers', 'saved', 1);
+  await openTransaction(source, 'saved', 'saved');
+  const [file, place] = [join(home, 'saved.properties'), tempDirFor(t)];
+  writeFileSync(file, 'client.id=hidden-value');
+  const [millrace, atRestored] = [site, restored].map(({ address }) => new InProcessCli(address));
+  await millrace.run(`mirror create saved ${often} --topics saved --source-config ${file}`);
+  await untilMirrored(source, client, 'saved');
+  await until(async () => (await groupOffsets(client, 'savers'))[0]?.offset === 1);
+  await millrace.run(`backup create --to ${place}`);
+  for (const entry of readdirSync(place, { recursive: true, withFileTypes: true }).filter((each) => each.isFile())) {
+    assert.doesNotMatch(
+      readFileSync(join(entry.parentPath, entry.name), 'latin1'),
+      /hidden-value|millrace\.mirror\.client/,
     );
-  },
-);
+  }
+  assert.match(await atRestored.run(`backup restore --from ${place}`), /restored as a writable topic/);
+  assert.match(await atRestored.run('mirror status'), /has no mirror/);
+  await restored.produce('saved', [{ value: 'b', partition: 0 }]);
+  assert.deepEqual(await valuesIn(restored, 'saved', { committed: true }), ['a', 'b']);
+  // The restored topic lacks the source's later records, so a new mirror must not treat it as promoted.
+  await atRestored.run(`mirror create saved ${often} --topics saved`, 1);
+  assert.match(
+    await atRestored.run('mirror promote saved --quiet-period 0s', 1),
+    /this cluster has a topic of that name/,
+  );
+});
 
-longTest('a chain of mirrors copies records and offsets, even after the middle cluster is promoted', async () => {
+test('a chain of mirrors copies records and offsets, even after the middle cluster is promoted', async () => {
   await using north = await startBroker({ logLevel: 'error' });
   await using client = await connect({ bootstrap: north.address });
   const atNorth = new InProcessCli(north.address);
@@ -314,7 +310,7 @@ longTest('a chain of mirrors copies records and offsets, even after the middle c
   assert.deepEqual(await valuesIn(north, 'chain'), ['a', 'b', 'c', 'd', 'e']);
 });
 
-longTest('two mirrors may select the same topic only if they have the same source', async () => {
+test('two mirrors may select the same topic only if they have the same source', async () => {
   await using north = await startBroker({ topics: ['lap-both'], logLevel: 'error' });
   for (const topic of ['lap-both', 'lap-one', 'lap-two']) await createWithRecords(topic);
   const names = ['one', 'two'];
@@ -328,7 +324,7 @@ longTest('two mirrors may select the same topic only if they have the same sourc
   }
 });
 
-longTest('a concurrent promotion and failover both succeed', async () => {
+test('a concurrent promotion and failover both succeed', async () => {
   for (let round = 0; round < 5; round++) {
     const name = `race${round}`;
     await createWithRecords(name);
@@ -340,7 +336,7 @@ longTest('a concurrent promotion and failover both succeed', async () => {
   }
 });
 
-longTest('mirroring at a quarter of the throttle rate takes more than twice as long', async (t) => {
+test('mirroring at a quarter of the throttle rate takes more than twice as long', async (t) => {
   const timeOf = async (name: string, throttle: string): Promise<number> => {
     await east.createTopics({ [name]: { partitions: 1 } });
     await atWest.run(`mirror create ${name} ${from} --topics ${name} --throttle ${throttle}`);

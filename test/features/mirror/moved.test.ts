@@ -13,7 +13,6 @@ import { readMirrorStatus } from '#features/mirror/admin/status.ts';
 import { MirrorSync } from '#features/mirror/sync/mirror-sync.ts';
 import { ConsumerMember } from '../../support/clients/consumer-members.ts';
 import { openTransaction } from '../../support/clients/open-transactions.ts';
-import { longTest } from '../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 import { acl } from '../../support/samples/acl-text.ts';
@@ -225,7 +224,7 @@ test('records that the source had deleted do not come back in a crash after the 
   assert.equal(await west.text('start2'), 'c');
 });
 
-longTest('--acls needs an authorizer here only if the source has ACLs to copy', async () => {
+test('--acls needs an authorizer here only if the source has ACLs to copy', async () => {
   await using source = await OperatedSite.start(secured);
   await using open = await OperatedSite.start();
   await source.fill('plain');

@@ -14,7 +14,6 @@ import { freePorts } from '../../support/nodes/free-port.ts';
 import { Kdc, kerberosClient, requireKdc } from '../../support/nodes/kdc.ts';
 import { Millrace, propertiesText } from '../../support/nodes/millrace.ts';
 import { startOauthProvider } from '../../support/nodes/oauth-provider.ts';
-import { longTest } from '../../support/nodes/run-length.ts';
 import { jaas, saslClient, saslNode } from '../../support/nodes/sasl-properties.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { TestCertificates } from '../../support/nodes/test-certificates.ts';
@@ -67,7 +66,7 @@ test('properties may have a BOM, CRLF and trailing blanks', async (t) => {
   await migrate(t, saslNode(), `\uFEFF${text}`);
 });
 
-longTest('brokers get OAUTHBEARER tokens from the provider', async (t) => {
+test('brokers get OAUTHBEARER tokens from the provider', async (t) => {
   const oauth = await startOauthProvider(t);
   const ofClient = {
     ...saslClient('OAUTHBEARER'),
@@ -78,7 +77,7 @@ longTest('brokers get OAUTHBEARER tokens from the provider', async (t) => {
   await migrate(t, saslNode(oauth), propertiesText(ofClient));
 });
 
-longTest('brokers get Kerberos tickets with a keytab', async (t) => {
+test('brokers get Kerberos tickets with a keytab', async (t) => {
   if (!requireKdc(t)) return;
   const kdc = await Kdc.start();
   t.after(() => kdc.stop());
@@ -86,7 +85,7 @@ longTest('brokers get Kerberos tickets with a keytab', async (t) => {
   await migrate(t, kdc.nodeProperties(), propertiesText(kerberosClient(kdc.jaas('mirror'))));
 });
 
-longTest('brokers need neither the PKCS12 keystore nor the JKS truststore as a file', async (t) => {
+test('brokers need neither the PKCS12 keystore nor the JKS truststore as a file', async (t) => {
   if (!requireApacheKafka(t)) return;
   const certificates = new TestCertificates();
   const [keystore, truststore] = ['client.p12', 'trusted.jks'].map((name) => join(certificates.directory, name));

@@ -6,12 +6,12 @@ import { contentOf, type StandardAcl } from '#engine/metadata/acls.ts';
 import { type AclOperation, type AclResource, aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import { Authorizer } from '#engine/security/authorizer.ts';
 import { requireApacheKafka, runTool } from '../../support/apache/apache-kafka.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { type AccessRequest, randomAcl, randomRequest, userAt } from '../../support/samples/random-acls.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { freshSeed, scaled } from '../../support/samples/seeds.ts';
 
-const sets = byLength(3000, 100_000);
-const seed = Number(process.env.MILLRACE_SEED ?? 18);
+const sets = scaled(10_000);
+const seed = freshSeed;
 
 interface Case {
   readonly everyone: boolean;

@@ -6,7 +6,6 @@ import { manifest } from '#tools/release/target-packages.ts';
 import { readSource } from '#tools/source-files.ts';
 import { requirePythonPackage } from '../../support/clients/python-package.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
-import { byLength, isLongRun } from '../../support/nodes/run-length.ts';
 import { requireImage, sharedImage } from './built-image.ts';
 import { namespace, Pods, type StatefulSet } from './pods.ts';
 import type { Sandbox } from './sandbox.ts';
@@ -44,17 +43,14 @@ function allInSync(pod: Sandbox): Promise<void> {
 }
 
 describe('the Kubernetes manifests', () => {
-  // Installing the schemas is slow.
-  if (isLongRun) {
-    test('pass schema validation, which a mistyped key would fail', async (t) => {
-      const env = requirePythonPackage(t, 'kubernetes-validate', '1.37.0');
-      if (env === null) return;
-      const validate = (input: string) => runCommand('python3', ['-c', validator], { env, input });
-      const { code, stderr } = await validate(text);
-      assert.equal(code, 0, stderr);
-      assert.match((await validate(text.replace('minReadySeconds', 'minReady'))).stderr, /'minReady' was unexpected/);
-    });
-  }
+  test('pass schema validation, which a mistyped key would fail', async (t) => {
+    const env = requirePythonPackage(t, 'kubernetes-validate', '1.37.0');
+    if (env === null) return;
+    const validate = (input: string) => runCommand('python3', ['-c', validator], { env, input });
+    const { code, stderr } = await validate(text);
+    assert.equal(code, 0, stderr);
+    assert.match((await validate(text.replace('minReadySeconds', 'minReady'))).stderr, /'minReady' was unexpected/);
+  });
 
   test('are consistent with each other, and use this version', () => {
     const { serviceName, template } = set.spec;
@@ -99,7 +95,7 @@ describe('the Kubernetes manifests', () => {
 
     // A rolling update starts with the last pod.
     const sent = ['first'];
-    for (const index of byLength([2], [2, 1, 0])) {
+    for (const index of [2, 1, 0]) {
       const other = pods.pod((index + 1) % 3);
       assert.equal(await pods.pod(index).stop(), 0);
       assert.match(pods.pod(index).printed, /"msg":"stopped"/);
@@ -113,12 +109,10 @@ describe('the Kubernetes manifests', () => {
 
     // After a machine is lost, the quorum and the records depend on the pod that has moved.
     await pods.pod(0).stop('SIGKILL');
-    if (isLongRun) {
-      await pods.start(3);
-      await ready(pods, 3);
-      await pods.pod(3).prints(/"controllers":""/);
-    }
-    const read = await pods.pod(byLength(2, 3)).sh('echo last | millrace produce a; millrace consume a');
+    await pods.start(3);
+    await ready(pods, 3);
+    await pods.pod(3).prints(/"controllers":""/);
+    const read = await pods.pod(3).sh('echo last | millrace produce a; millrace consume a');
     assert.deepEqual(read.trim().split('\n').sort(), [...sent, 'last'].sort());
   });
 });

@@ -3,10 +3,9 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { pick, SeededRandom } from '../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../support/samples/seeds.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
-import { range } from '../run-seeds.ts';
 import { ScrubbedCluster } from './scrubbed-cluster.ts';
 
 async function writeHistory(world: ScrubbedCluster, random: SeededRandom, isCompacted: boolean): Promise<void> {
@@ -155,8 +154,7 @@ async function runWithRestart(seed: number, notes: string[]): Promise<void> {
 }
 
 /** Seeds 44 and 98 corrupt partition.metadata; 77 and 118 corrupt transactions that only one replica has compacted. */
-const only = process.env.MILLRACE_SEED;
-const seeds = only === undefined ? byLength([...range(1, 8), 44, 77, 98, 118], [...range(1, 170)]) : [Number(only)];
+const seeds = [...freshSeeds(17), 44, 77, 98, 118];
 
 test(`a scrub leaves every replica intact: ${seeds.length} seeds`, () => assertSeeds(run));
 test(`a restart with a flipped bit loses no record: ${seeds.length} seeds`, () => assertSeeds(runWithRestart));

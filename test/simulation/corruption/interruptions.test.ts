@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskError } from '#engine/base/disk.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import type { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
 
@@ -73,7 +72,7 @@ async function startRepair() {
 
 test('a crash at any moment of a repair loses nothing, and the next scrub completes it', async () => {
   let interruptedRewrites = 0;
-  for (let delayMs = 0; ; delayMs += byLength(7, 1)) {
+  for (let delayMs = 0; ; delayMs++) {
     const { world, cluster, replica } = await startRepair();
     await cluster.run(delayMs);
     if (!replica.log.isUnderRepair) break;

@@ -8,9 +8,9 @@ import { staleNatives } from '#native/build.ts';
 import { compression, plainCompression } from '#native/compression.ts';
 import { xxhash32 } from '#native/xxhash32.ts';
 import { skipWithoutPrebuilt } from '../../support/nodes/prebuilt.ts';
-import { byLength } from '../../support/nodes/run-length.ts';
 import { bombs } from '../../support/samples/bombs.ts';
 import fc from '../../support/samples/fast-check.ts';
+import { freshRuns } from '../../support/samples/seeds.ts';
 
 const limitBytes = batchLimits.nativeInlineInflateBytes;
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
@@ -60,7 +60,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
           const deflated = await deflaters[kind]!.compress(codec, bytes, undefined);
           assert.equal(Buffer.compare(inflateInline(codec, deflated), bytes), 0);
         }),
-        { numRuns: byLength(60, 600) },
+        freshRuns(60),
       );
     });
 
@@ -94,7 +94,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
             assert.ok(typeof result === 'string' || result.length === 0, `${missing} bytes are missing`);
           }
         }),
-        { numRuns: byLength(30, 600) },
+        freshRuns(30),
       );
     });
 
@@ -127,7 +127,7 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
             else good++;
           },
         ),
-        { numRuns: byLength(250, 2400) },
+        freshRuns(250),
       );
       assert.ok(good > 20 && refused > 20, `${good} were good, ${refused} refused`);
     });

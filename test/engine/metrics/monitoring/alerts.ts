@@ -12,15 +12,11 @@ import { BackupMetrics } from '#features/backup/backup-metrics.ts';
 import { NodeClient } from '../../../support/clients/calls.ts';
 import { findProgram } from '../../../support/nodes/find-program.ts';
 import { type Scrape, scrape } from '../../../support/nodes/read-metrics.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { skipForWant } from '../../../support/nodes/skip.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { eventually } from '../../../support/nodes/until.ts';
 import { ballast, client, cluster, createTopic, maxOffsets, millrace, scrapeUntil, smallDirectory } from './cluster.ts';
 import { type Expectation, type Phase, phaseMinutes, promtool, replay } from './replay.ts';
-
-/** Killing a shard needs a node that runs from source. */
-const killsShard = byLength(false, true);
 
 async function written(t: TestContext): Promise<{ rules: string; queries: string[] }> {
   const out = join(tempDirFor(t), 'new/monitoring');
@@ -179,13 +175,11 @@ test('each alert fires on its fault, and resolves after the repair', async (t) =
   await two.start();
   add(await phase(onAll(isCaughtUp)), [], true);
 
-  if (killsShard) {
-    const [before, after] = await shardDies(t);
-    const well = phases.at(-1)!;
-    add({ ...well, 4: before }, [], true);
-    add({ ...well, 4: after }, ['ShardDied']);
-    add({ ...well, 4: after }, [], true);
-  }
+  const [before, after] = await shardDies(t);
+  const well = phases.at(-1)!;
+  add({ ...well, 4: before }, [], true);
+  add({ ...well, 4: after }, ['ShardDied']);
+  add({ ...well, 4: after }, [], true);
 
   const values = { $job: 'millrace', $instance: '.*', $__rate_interval: '5m' };
   for (const query of queries) {
@@ -198,7 +192,6 @@ test('each alert fires on its fault, and resolves after the repair', async (t) =
     ...(ballast === null
       ? ['MillraceDiskNearlyFull', 'MillraceLogDirectoryUnwritable', 'MillraceLogDirectoryOffline']
       : []),
-    ...(killsShard ? [] : ['MillraceShardDied']),
     // These alerts are tested in the other files of this folder.
     'MillraceDeadLettersDropped',
     'MillraceCertificateExpiring',

@@ -9,7 +9,6 @@ import { requireApacheKafka } from '../../../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../../../support/apache/apache-tools.ts';
 import { InProcessCli } from '../../../support/clients/in-process-cli.ts';
 import { TestCluster } from '../../../support/nodes/cluster.ts';
-import { byLength, isLongRun, longTest } from '../../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { until } from '../../../support/nodes/until.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
@@ -19,7 +18,7 @@ const tier = tempDirFor({ after });
 const place = join(tier, 'backups');
 const firstPartition = (topic: string) => ({ topic, partition: 0 });
 /** Scales the size of the source topic and of its backup. */
-const recordBytes = byLength(30_000, 300_000);
+const recordBytes = 300_000;
 const ends: (() => Promise<void>)[] = [];
 let cluster: TestCluster;
 let client: Client;
@@ -60,14 +59,13 @@ before(async () => {
     for (let count = 0; count < 30; count++)
       await scene.produce(client, firstPartition('source'), scene.batchOf([`${count}`.repeat(recordBytes)]));
     // The next records get another leader epoch.
-    if (!isLongRun && round > 0) continue;
     const leader = cluster.node(await leaderOf('source'));
     await leader.stop();
     await leader.start();
     await allInSync('source');
   }
   await client.admin.deleteRecords([{ ...firstPartition('source'), offset: 5 }]);
-  await millrace.run(`backup create --to ${place} --segment-size ${byLength('200kB', '2MB')}`);
+  await millrace.run(`backup create --to ${place} --segment-size 2MB`);
   stored = await scene.storedOf(client, firstPartition('source'));
   committed = await scene.committedOf(client, firstPartition('source'));
 });
@@ -77,13 +75,12 @@ after(async () => {
   for (const end of ends) await end();
 });
 
-/** Makes each node the leader in turn (two nodes in short runs), and checks that it serves the source's records. */
+/** Makes each node the leader in turn, and checks that it serves the source's records. */
 async function checkEachLeader(topic: string): Promise<void> {
   for (let round = 0; round < 3; round++) {
     await allInSync(topic);
     assert.deepEqual(await scene.storedOf(client, firstPartition(topic)), stored);
     assert.deepEqual(await scene.committedOf(client, firstPartition(topic)), committed);
-    if (!isLongRun && round === 1) return;
     const leader = cluster.node(await leaderOf(topic));
     await leader.kill();
     await leader.start();
@@ -135,43 +132,40 @@ test('a restore reports a replication factor below the default, and --replicatio
   assert.equal((await client.admin.topic('triple')).partitions[0]!.replicas.length, 3);
 });
 
-longTest(
-  "Apache Kafka's consumer resumes at its group's offsets, and reads the same records after both kinds of restore",
-  async (t) => {
-    if (!requireApacheKafka(t)) return;
-    const tools = new ApacheTools();
-    t.after(() => tools.close());
-    const count = committed.length + (await scene.committedOf(client, { topic: 'source', partition: 1 })).length;
-    const read = async (topic: string, max: number) => {
-      const shown = [
-        'print.partition=true',
-        'print.offset=true',
-        'print.timestamp=true',
-        'print.epoch=true',
-        'print.value=false',
-      ];
-      const printed = await tools.output(tool.consoleConsumer, [
-        ...['--bootstrap-server', cluster.bootstrap(), '--topic', topic, '--group', 'java', '--max-messages', `${max}`],
-        ...['--from-beginning', '--isolation-level', 'read_committed'],
-        ...shown.flatMap((each) => ['--formatter-property', each]),
-      ]);
-      return printed.trim().split('\n').sort();
-    };
-    await read('source', 40);
-    await millrace.run(`backup create --to ${place}`);
-    const rest = await read('source', count - 40);
-    assert.equal(rest.length, count - 40);
-    for (const [name, way] of [
-      ['java-copied', '--copy'],
-      ['java-borrowed', ''],
-    ]) {
-      await millrace.run(`backup restore --from ${place} --topics source --as ${name} ${way}`);
-      assert.deepEqual(await read(name!, count - 40), rest);
-    }
-  },
-);
+test("Apache Kafka's consumer resumes at its group's offsets, and reads the same records after both kinds of restore", async (t) => {
+  if (!requireApacheKafka(t)) return;
+  const tools = new ApacheTools();
+  t.after(() => tools.close());
+  const count = committed.length + (await scene.committedOf(client, { topic: 'source', partition: 1 })).length;
+  const read = async (topic: string, max: number) => {
+    const shown = [
+      'print.partition=true',
+      'print.offset=true',
+      'print.timestamp=true',
+      'print.epoch=true',
+      'print.value=false',
+    ];
+    const printed = await tools.output(tool.consoleConsumer, [
+      ...['--bootstrap-server', cluster.bootstrap(), '--topic', topic, '--group', 'java', '--max-messages', `${max}`],
+      ...['--from-beginning', '--isolation-level', 'read_committed'],
+      ...shown.flatMap((each) => ['--formatter-property', each]),
+    ]);
+    return printed.trim().split('\n').sort();
+  };
+  await read('source', 40);
+  await millrace.run(`backup create --to ${place}`);
+  const rest = await read('source', count - 40);
+  assert.equal(rest.length, count - 40);
+  for (const [name, way] of [
+    ['java-copied', '--copy'],
+    ['java-borrowed', ''],
+  ]) {
+    await millrace.run(`backup restore --from ${place} --topics source --as ${name} ${way}`);
+    assert.deepEqual(await read(name!, count - 40), rest);
+  }
+});
 
-longTest('Apache Kafka refuses a restore before anything is written', async (t) => {
+test('Apache Kafka refuses a restore before anything is written', async (t) => {
   if (!requireApacheKafka(t)) return;
   const apache = await TestCluster.start([{ id: 1, of: 'apache' }], t);
   const printed = await new InProcessCli(apache.bootstrap()).run(`backup restore --from ${place}`, 1);

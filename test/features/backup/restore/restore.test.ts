@@ -24,11 +24,11 @@ import { unfinishedRestores } from '#features/backup/restore/unfinished.ts';
 import { InProcessCli } from '../../../support/clients/in-process-cli.ts';
 import { freePorts } from '../../../support/nodes/free-port.ts';
 import { type Millrace, propertiesText, startMillrace } from '../../../support/nodes/millrace.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { admin, ownAuthentication, saslClient, saslNode } from '../../../support/nodes/sasl-properties.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { until } from '../../../support/nodes/until.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { testDamageAndNotes, testNeedOfFlag, testPointsInTime } from './differences.ts';
 import * as scene from './scene.ts';
 
@@ -221,7 +221,7 @@ test('an interrupted restore keeps clients out, rejects bad batches, and resumes
   assert.ok(Number((await ownConfigs('again'))['retention.ms']) > Date.now() - 1_000_000);
 });
 
-const seeds = Array.from({ length: byLength(1, 8) }, (_, index) => Number(process.env.MILLRACE_SEED ?? 1) + index);
+const seeds = freshSeeds(2);
 const checkpoints = new Map<string, scene.Checkpoint[]>();
 
 async function checkAt(topic: string, name: string, { time, committed }: scene.Checkpoint): Promise<string> {

@@ -7,10 +7,10 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { privateApiKey } from '#engine/protocol/private-api-keys.ts';
 import { type FaultRule, startCluster } from '#features/embed/index.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
+import { freshSeed, scaled } from '../../../support/samples/seeds.ts';
 
 const twoShards = { 'num.io.threads': 2, 'millrace.shards.min': 2, 'millrace.shards.max': 2 };
 const cluster = await startCluster({ nodes: 2, properties: twoShards, logLevel: 'error' });
@@ -49,11 +49,11 @@ test('random rules affect the requests and partitions that a model predicts, on 
   const clients = { ada, bob };
   const topicsOn = [[], ['a', 'b'], ['c']];
   for (const node of [1, 2]) for (const topic of topicsOn[node]!) await createTopic(ada, topic, node);
-  const random = new SeededRandom(7);
+  const random = new SeededRandom(freshSeed);
   const pick = <T>(...choices: T[]): T => choices[random.below(choices.length)]!;
   const stored = new Map<string, number>();
   let rules: { rule: FaultRule; fault: ReturnType<typeof cluster.faults.add>; uses: number }[] = [];
-  for (let step = 0; step < byLength(250, 5000); step++) {
+  for (let step = 0; step < scaled(500); step++) {
     if (random.below(3) === 0) {
       const topic = pick({}, { topic: pick('a', 'b', 'c') }, { topic: pick('a', 'c'), partition: pick(0, 1) });
       const effect = pick<FaultRule['effect']>('close-connection', 'lose-response', { delayMs: 1 }, { error: 10 });

@@ -13,13 +13,13 @@ import { shareGroupOffsets } from '#client/share-groups.ts';
 import { startCluster } from '#features/embed/index.ts';
 import { openQueue } from '#features/embed/queue.ts';
 import { killOnExit } from '../../../support/nodes/run-command.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { eventually } from '../../../support/nodes/until.ts';
 import { pick, SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { freshSeed, scaled } from '../../../support/samples/seeds.ts';
 import { badJobs, type Run, violations } from './model.ts';
 
-const [stepCount, jobsPerStep] = byLength([3, 2000], [25, 4000]);
+const [stepCount, jobsPerStep] = [scaled(4), 4000];
 const [nodes, partitions, concurrency] = [3, 6, 20];
 /**
  * A worker can lose its running jobs plus, for each leader, the outcomes in flight and those queued for the next
@@ -87,7 +87,7 @@ test('the model detects a lost, a duplicated and a repeated job', () => {
 });
 
 async function runWithDisturbances(t: TestContext, set: ReadonlyMap<string, string>): Promise<void> {
-  const random = new SeededRandom(Number(process.env.SEED ?? 1));
+  const random = new SeededRandom(freshSeed);
   const directory = tempDirFor(t);
   await using cluster = await startCluster({ nodes, topics: { jobs: { partitions } }, logLevel: 'silent' });
   await using client = await connect({ bootstrap: cluster.address });

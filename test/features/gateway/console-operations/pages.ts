@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import { pictures, saveScreenshot, startBrowser } from '../../../support/clients/browser.ts';
-import type { longTest } from '../../../support/nodes/run-length.ts';
 import { skipForWant } from '../../../support/nodes/skip.ts';
 import { waitTimeoutMs } from '../../../support/nodes/until.ts';
 import { authorizationOf, root, type User } from './cluster.ts';
@@ -13,13 +12,8 @@ after(async () => (await browser)?.close());
 /**
  * Declares a test that runs in a new page as `user`. It fails on script errors and requests outside the proxy's path.
  */
-export function inBrowser(
-  title: string,
-  user: User,
-  steps: (page: Page) => Promise<void>,
-  declare: typeof longTest = test,
-): void {
-  declare(title, async (t) => {
+export function inBrowser(title: string, user: User, steps: (page: Page) => Promise<void>): void {
+  test(title, async (t) => {
     browser ??= startBrowser(t);
     const options = { baseURL: root, extraHTTPHeaders: authorizationOf(user), viewport: { width: 1280, height: 800 } };
     await using page = await (await browser)?.newPage(options);

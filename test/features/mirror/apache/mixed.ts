@@ -9,6 +9,7 @@ import { startBroker } from '#features/embed/index.ts';
 import { repositoryRoot } from '#tools/source-files.ts';
 import { InProcessCli } from '../../../support/clients/in-process-cli.ts';
 import { type Member, TestCluster } from '../../../support/nodes/cluster.ts';
+import { skipForWant } from '../../../support/nodes/skip.ts';
 import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
 import { until } from '../../../support/nodes/until.ts';
 
@@ -20,7 +21,7 @@ export function earlierRelease(t: TestContext, commit: string): string | null {
   const home = makeTempDir();
   const archive = join(home, 'source.tar');
   if (spawnSync('git', ['archive', '-o', archive, commit], { cwd: repositoryRoot }).status !== 0) {
-    t.skip(`this checkout lacks commit ${commit}`);
+    skipForWant(t, `commit ${commit} of this repository`);
     return null;
   }
   execFileSync('tar', ['xf', archive], { cwd: home });

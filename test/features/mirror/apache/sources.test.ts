@@ -1,8 +1,7 @@
-/** Mirrors from Apache Kafka 4.4, 3.9 with ZooKeeper, and, in long runs, 2.1. */
+/** Mirrors from Apache Kafka 4.4, and from 3.9 and 2.1 with ZooKeeper. */
 import { test } from 'node:test';
 import { requireApacheKafka } from '../../../support/apache/apache-kafka.ts';
 import { requireKcat } from '../../../support/clients/kcat.ts';
-import { byLength, isLongRun, longTest } from '../../../support/nodes/run-length.ts';
 import { continuesFromCopiedOffsets, copiesShareOffsets, JavaConsumers, readsLive } from './consumers.ts';
 import { keepsRecreatedTopic, keepsUncleanlyLostRecords, survivesKills } from './faults.ts';
 import { copiesOldFormats, followsCompaction, followsTopics, keepsTransactions, readsTier } from './logs.ts';
@@ -10,7 +9,7 @@ import { earlierRelease, refusesMirror } from './mixed.ts';
 import { Migration, type Release, startSource } from './sources.ts';
 import { movesStreams } from './streams.ts';
 
-const releases = byLength<Release[]>(['4.4'], ['4.4', '3.9', '2.1']);
+const releases: readonly Release[] = ['4.4', '3.9', '2.1'];
 
 for (const release of releases) {
   test(`a mirror of Apache Kafka ${release}`, { concurrency: 4 }, async (t) => {
@@ -23,12 +22,12 @@ for (const release of releases) {
     // Exactly-once processing needs Kafka 2.5.
     const scenarios: [isRun: boolean, title: string, run: (own: typeof t) => Promise<void>][] = [
       [
-        isNewest || (isLongRun && !isOldest),
+        !isOldest,
         'moves Kafka Streams, which restores its store, with exactly-once results',
         (own) => movesStreams(own, migration, { protocol: 'classic', keepsState: false }),
       ],
       [
-        isNewest && isLongRun,
+        isNewest,
         'moves a streams group, which keeps its store, with exactly-once results',
         (own) => movesStreams(own, migration, { protocol: 'streams', keepsState: true }),
       ],
@@ -49,7 +48,7 @@ for (const release of releases) {
         'copies ACLs and offsets, from which consumers continue',
         () => continuesFromCopiedOffsets(migration, java),
       ],
-      [!isNewest || isLongRun, 'can be read live through leader changes', (own) => readsLive(own, migration, java)],
+      [true, 'can be read live through leader changes', (own) => readsLive(own, migration, java)],
       [isNewest, 'copies the start offsets of share groups', () => copiesShareOffsets(migration)],
       [isNewest, 'reads tiered records', () => readsTier(migration)],
       [isOldest, 'copies message formats 0 and 1', () => copiesOldFormats(migration)],
@@ -59,7 +58,7 @@ for (const release of releases) {
 }
 
 for (const release of releases) {
-  longTest(`a mirror of two brokers of Apache Kafka ${release}`, async (t) => {
+  test(`a mirror of two brokers of Apache Kafka ${release}`, async (t) => {
     const source = await startSource(t, release, 2);
     if (source === null) return;
     const migration = await Migration.start(t, source);
@@ -69,7 +68,7 @@ for (const release of releases) {
 }
 
 for (const other of ['Apache Kafka', 'f2bcebd7']) {
-  longTest(`a cluster with a node of ${other} refuses a mirror`, async (t) => {
+  test(`a cluster with a node of ${other} refuses a mirror`, async (t) => {
     const program = other === 'f2bcebd7' ? earlierRelease(t, other) : undefined;
     if (program === null || !requireApacheKafka(t)) return;
     const node = program === undefined ? ({ of: 'apache' } as const) : { program };

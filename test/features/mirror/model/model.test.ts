@@ -1,12 +1,10 @@
 import { test } from 'node:test';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { tieringProperties } from '../../../support/nodes/tiered-topic.ts';
+import { freshSeedsOrMinutes } from '../../../support/samples/seeds.ts';
 import { OperatedSite } from '../site.ts';
 import { Operator } from './operator.ts';
 
-const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
-const minutes = Number(process.env.MILLRACE_MINUTES ?? byLength(0, 3));
 const stepsPerSeed = 80;
 const properties = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -19,9 +17,8 @@ const properties = {
 };
 
 test('an independent reader confirms the result of every mirror command that exits with 0', async (t) => {
-  const endMs = performance.now() + minutes * 60_000;
   const counts = new Map<string, number>();
-  for (let seed = firstSeed; seed === firstSeed || performance.now() < endMs; seed++) {
+  for (const seed of freshSeedsOrMinutes(2)) {
     t.diagnostic(`MILLRACE_SEED=${seed}`);
     const start = (nodes: number) => OperatedSite.start({ ...properties, ...tieringProperties(tempDirFor(t)) }, nodes);
     await using east = await start(1);

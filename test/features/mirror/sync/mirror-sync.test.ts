@@ -26,7 +26,6 @@ import { MirrorSync } from '#features/mirror/sync/mirror-sync.ts';
 import { ConsumerMember } from '../../../support/clients/consumer-members.ts';
 import { openTransaction } from '../../../support/clients/open-transactions.ts';
 import { startGatewayBeside } from '../../../support/nodes/gateway-beside.ts';
-import { longTest } from '../../../support/nodes/run-length.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { eventually, until } from '../../../support/nodes/until.ts';
 import { acl } from '../../../support/samples/acl-text.ts';
@@ -347,7 +346,7 @@ test('a wrong source cluster ID is fatal and logged once, and shutdown does not 
   assert.equal(logger.lines.length, 1);
 });
 
-longTest('a topic with more partitions than one request may create is mirrored and promoted', async () => {
+test('a topic with more partitions than one request may create is mirrored and promoted', async () => {
   await east.client.admin.createTopic({ name: 'wide', partitions: 9000 });
   const topics = [{ name: 'wide', count: 18_500, assignments: null }];
   await east.client.call(apiKey.CreatePartitions, { topics, timeoutMs: 30_000 });

@@ -1,18 +1,18 @@
 /** The coordinator with sources that lack topic IDs, group states, stable offsets or group configs. */
 import assert from 'node:assert/strict';
+import { test } from 'node:test';
 import { aclKey, createAcls, describeAcls } from '#client/acls.ts';
 import { connect } from '#client/client.ts';
 import { commitOffsets, groupOffsets } from '#client/groups.ts';
 import { withRetries } from '#client/with-retries.ts';
 import { sourceTopicIdKey } from '#engine/base/mirror.ts';
 import { requireZooKeeperKafka, startZooKeeperKafka } from '../../../support/apache/zookeeper-kafka.ts';
-import { longTest } from '../../../support/nodes/run-length.ts';
 import { until } from '../../../support/nodes/until.ts';
 import { acl } from '../../../support/samples/acl-text.ts';
 import { Site, writeRecords } from './sites.ts';
 
 for (const release of ['2.1', '3.9'] as const) {
-  longTest(`a mirror syncs topics, offsets and ACLs from Kafka ${release}, except for recreated topics`, async (t) => {
+  test(`a mirror syncs topics, offsets and ACLs from Kafka ${release}, except for recreated topics`, async (t) => {
     if (!requireZooKeeperKafka(t, release)) return;
     const properties = { 'log.message.format.version': '2.1' };
     await using kafka = await startZooKeeperKafka({ release, hasAuthorizer: true, properties });

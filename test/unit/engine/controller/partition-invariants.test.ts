@@ -7,8 +7,8 @@ import { isReassigning, planReassignment, revertedReassignment } from '#engine/c
 import { partitionChangeRecord } from '#engine/controller/records.ts';
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import { mergePartition } from '#engine/metadata/image/replay.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 
 const lists = { elr: [], lastKnownElr: [], addingReplicas: [], removingReplicas: [], directories: [] };
 const epochs = { leaderEpoch: 0, partitionEpoch: 0, leaderRecoveryState: 0 };
@@ -62,7 +62,7 @@ function randomTarget(state: PartitionState, active: readonly number[], random: 
 }
 
 test('no history of failures, elections, reassignments and ELR settings violates an invariant', () => {
-  for (let seed = 1; seed <= byLength(300, 20_000); seed++) {
+  for (const seed of freshSeeds(300)) {
     const random = new SeededRandom(seed);
     let state = valid;
     for (let step = 0; step < 40; step++) {

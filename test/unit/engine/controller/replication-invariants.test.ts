@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import { recordKey } from '#engine/metadata/metadata-record.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import fc from '../../../support/samples/fast-check.ts';
+import { freshRuns } from '../../../support/samples/seeds.ts';
 import { dumpCommitted } from '../../../support/worlds/dump-image.ts';
 import { FakeBrokers, uuid } from '../../../support/worlds/fake-brokers.ts';
 
@@ -180,7 +180,7 @@ describe("the controller's replication decisions", () => {
         assert.deepEqual(dumpCommitted(replayed(cluster)), expected);
         assert.deepEqual(dumpCommitted(restored(cluster)), expected);
       }),
-      { numRuns: byLength(100, 1000) },
+      freshRuns(100),
     );
   };
 
@@ -217,7 +217,7 @@ describe("the controller's replication decisions", () => {
           }
         }
       }),
-      { numRuns: byLength(40, 400) },
+      freshRuns(40),
     );
   });
 });

@@ -12,7 +12,6 @@ import type { GroupConfig, GroupEffect, GroupMessage } from '#engine/groups/type
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
 import { type FakeGroupTopics, idOf } from '../../../support/clients/fake-group-topics.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { topicsOfPatterns } from './consumer-commands.ts';
 import { subscription } from './group-scenario.ts';
@@ -417,5 +416,5 @@ function described(machine: GroupMachine, now: Moment): unknown {
 }
 
 test('under random actions and failures, each partition has at most one owner and eventually gets one', () => {
-  runSeeds(byLength(120, 1200), (seed) => new Run(seed));
+  runSeeds(120, (seed) => new Run(seed));
 });

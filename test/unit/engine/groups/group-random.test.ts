@@ -11,7 +11,6 @@ import type { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { calls } from './group-scenario.ts';
 import { MachineRun, runSeeds } from './machine-run.ts';
@@ -261,5 +260,5 @@ function check(group: ClassicGroup): void {
 }
 
 test('the state machine keeps its invariants under random client actions and failures', () => {
-  runSeeds(byLength(160, 1600), (seed) => new Run(seed));
+  runSeeds(160, (seed) => new Run(seed));
 });

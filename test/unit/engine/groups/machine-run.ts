@@ -3,6 +3,7 @@ import type { GroupRecord } from '#engine/groups/group-records.ts';
 import { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupMachineOptions } from '#engine/groups/types.ts';
 import { consumerConfig, defaultSettings, FakeGroupTopics } from '../../../support/clients/fake-group-topics.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 
 /** A group state machine with its clock, log and topics. */
@@ -58,9 +59,9 @@ export abstract class MachineRun {
   }
 }
 
-/** Runs 300 steps per seed, and then finishes the run. MILLRACE_GROUP_RUNS overrides the number of seeds. */
+/** Runs 300 steps per seed, and then finishes the run. */
 export function runSeeds(count: number, begin: (seed: number) => { step(): void; finish(): void }): void {
-  for (let seed = 1; seed <= Number(process.env.MILLRACE_GROUP_RUNS ?? count); seed++) {
+  for (const seed of freshSeeds(count)) {
     const run = begin(seed);
     try {
       for (let step = 0; step < 300; step++) run.step();

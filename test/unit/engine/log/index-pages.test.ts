@@ -9,8 +9,8 @@ import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
 import { resumeLog } from '#engine/log/open-log.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import type { SealedSegment } from '#engine/log/sealed-segments.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { logFixture, openTestLog, readFrom, testBatch, testTopicId } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
@@ -103,7 +103,7 @@ test('a corrupt index page causes no wrong lookup, and is not uploaded', async (
 });
 
 test('paged indexes stay exact through truncations, handoffs, restarts and power failures', async (t) => {
-  for (let seed = 1; seed <= byLength(4, 60); seed++) {
+  for (const seed of freshSeeds(4)) {
     t.diagnostic(`seed ${seed}`);
     const random = new SeededRandom(seed);
     const fixture = fixtureWith([0, 60_000, 1e9][seed % 3]);

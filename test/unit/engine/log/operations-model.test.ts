@@ -5,8 +5,8 @@ import { completed, promised } from '#engine/base/promised.ts';
 import { defaultLogConfig } from '#engine/log/config.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { batchBaseOffset, batchLastOffset, batchLastSequence } from '#engine/protocol/records/batch-view.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { type LogFixture, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../support/worlds/simulated-disk.ts';
 import { assertLogIs, LogModel, readAll } from './log-model.ts';
@@ -162,12 +162,11 @@ function fixtureConfig(config: Partial<LogConfig>): LogConfig {
   return { ...defaultLogConfig, ...config };
 }
 
-const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? byLength(10, 100));
-const firstSeed = Number(process.env.MILLRACE_LOG_SEED ?? 1);
+const seeds = freshSeeds(10);
 
 for (const isDelayed of [false, true]) {
   test(`random operations match a model (${isDelayed ? 'asynchronous' : 'synchronous'} disk I/O)`, async () => {
-    for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+    for (const seed of seeds) {
       const run = new Run(seed, isDelayed);
       try {
         await run.open(true, 0);

@@ -7,8 +7,8 @@ import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { ProducerState } from '#engine/log/producer-state.ts';
 import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
 import { batchLastOffset } from '#engine/protocol/records/batch-view.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { logFixture, openTestLog, readFrom, testBatch, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
@@ -91,18 +91,17 @@ class Run {
   }
 }
 
-const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? byLength(160, 1600));
-const firstSeed = Number(process.env.MILLRACE_LOG_SEED ?? 1);
+const seeds = freshSeeds(160);
 
 test('a power failure during writes and flushes loses no durable record and no aborted transaction', async () => {
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+  for (const seed of seeds) {
     const run = new Run(seed);
     try {
       await run.begin();
       for (let i = 10 + run.random.below(60); i > 0; i--) run.step();
       await run.crash();
     } catch (error) {
-      throw new Error(`MILLRACE_LOG_SEED=${seed} MILLRACE_LOG_SEEDS=1`, { cause: error });
+      throw new Error(`MILLRACE_SEED=${seed}`, { cause: error });
     }
   }
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import fc from '../../../support/samples/fast-check.ts';
+import { freshRuns } from '../../../support/samples/seeds.ts';
 import { ConnectionFixture, requestFrame } from '../../../support/worlds/connection-fixture.ts';
 
 const mib = 1024 * 1024;
@@ -53,7 +53,7 @@ test('frames arrive intact and in order for any frame and read sizes, without le
         assert.deepEqual([fixture.heldCounts, fixture.heapKib], [0, 0]);
       },
     ),
-    { numRuns: byLength(15, 160) },
+    freshRuns(15),
   );
 });
 

@@ -6,8 +6,8 @@ import { correctBitFlips } from '#engine/quorum/correct-bit-flips.ts';
 import { formatStorage } from '#engine/quorum/kraft-storage.ts';
 import { decodeMetaProperties, encodeMetaProperties } from '#engine/quorum/meta-properties.ts';
 import { checksum } from '#native/checksum.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { isInSlice } from '../../../support/samples/seeds.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import {
@@ -58,7 +58,7 @@ for (const suffix of ['.log', '.checkpoint', 'quorum-state']) {
     // Nothing reads the leader epochs of a snapshot's batches.
     const unused = suffix === '.checkpoint' ? splitBatches(bytes).map(({ byteOffset }) => byteOffset + 12) : [];
     for (const bit of eachFlip(bytes)) {
-      if (bit % byLength(7, 1) !== 0 || unused.some((at) => 8 * at <= bit && bit < 8 * (at + 4))) continue;
+      if (!isInSlice(bit) || unused.some((at) => 8 * at <= bit && bit < 8 * (at + 4))) continue;
       assert.deepEqual(await corrected(path, bytes), { files: intact, warnings: 1 }, `bit ${bit}`);
     }
   });
@@ -72,7 +72,8 @@ test('a flipped bit in leader-epoch-checkpoint changes no batch', async () => {
 
 test('a torn write is left to recovery', async () => {
   const whole = intact[segment]!;
-  for (let end = 0; end < whole.length; end += byLength(3, 1)) {
+  for (let end = 0; end < whole.length; end++) {
+    if (!isInSlice(end)) continue;
     assert.equal((await corrected(segment, whole.subarray(0, end))).warnings, 0);
     const torn = whole.slice().fill(0, end);
     const { files } = await corrected(segment, torn);
@@ -99,7 +100,7 @@ test('a flipped bit never changes an ID in meta.properties, but manual edits are
     }
   };
   for (const bit of eachFlip(bytes)) {
-    if (bit % byLength(7, 1) === 0)
+    if (isInSlice(bit))
       assert.ok(outcome().includes(`cluster.id=${clusterId}, directory.id=${directoryId} `), `bit ${bit}`);
   }
   const edited = Buffer.from(bytes).toString().replace(clusterId, 'another').replace('node.id=1', 'node.id=3');

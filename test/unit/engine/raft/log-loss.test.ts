@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { Random } from '#engine/base/random.ts';
 import { laterEnd, unknownEnd } from '#engine/raft/log-loss.ts';
 import type { ElectionState } from '#engine/raft/types.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { QuorumChecker } from './quorum-checker.ts';
 import { Cluster, type Node, seededRandom } from './raft-cluster.ts';
 
@@ -60,14 +60,14 @@ function run(seed: number): number {
 }
 
 test('no committed record is lost while a minority of the voters is damaged, and all recover', () => {
-  const seeds = byLength(40, 2000);
+  const seeds = freshSeeds(40);
   let losses = 0;
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (const seed of seeds) {
     try {
       losses += run(seed);
     } catch (error) {
       throw new Error(`seed ${seed}`, { cause: error });
     }
   }
-  assert.ok(losses > 3 * seeds, `${losses} losses`);
+  assert.ok(losses > 3 * seeds.length, `${losses} losses`);
 });

@@ -3,13 +3,12 @@ import { test } from 'node:test';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { batchesOf, type ModelRecord, recordsIn } from '../../../support/worlds/compaction-model.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
 const keys = 30;
-const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? byLength(3, 40));
-const firstSeed = Number(process.env.MILLRACE_REPLICATION_SEED ?? 1);
+const seeds = freshSeeds(3);
 
 /** Three replicas of a compacted log, each cleaned on its own schedule, while nodes die and leaders change. */
 class Scenario {
@@ -151,11 +150,11 @@ async function runScenario(seed: number): Promise<void> {
 }
 
 test('replicas of a compacted log that are cleaned at different times stay the same', async () => {
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+  for (const seed of seeds) {
     try {
       await runScenario(seed);
     } catch (error) {
-      throw new Error(`MILLRACE_REPLICATION_SEED=${seed} MILLRACE_REPLICATION_SEEDS=1`, { cause: error });
+      throw new Error(`MILLRACE_SEED=${seed}`, { cause: error });
     }
   }
 });

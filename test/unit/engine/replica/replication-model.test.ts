@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { batchBaseOffset, batchMaxTimestamp, batchRecordCount } from '#engine/protocol/records/batch-view.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 import { RetryingProducer } from './retrying-producer.ts';
@@ -17,8 +17,7 @@ const partitions = 2;
 /** Batches are identified by their timestamps, which start at this value. */
 const firstMark = 1_700_000_000_000;
 const steps = 60;
-const seeds = Number(process.env.MILLRACE_REPLICATION_SEEDS ?? byLength(4, 60));
-const firstSeed = Number(process.env.MILLRACE_REPLICATION_SEED ?? 1);
+const seeds = freshSeeds(4);
 
 interface Acknowledged {
   readonly partition: number;
@@ -249,15 +248,15 @@ async function runScenario(seed: number, directories: number): Promise<Scenario>
 
 async function runScenarios(directories: number): Promise<Scenario[]> {
   const lives: Scenario[] = [];
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+  for (const seed of seeds) {
     try {
       lives.push(await runScenario(seed, directories));
     } catch (error) {
-      throw new Error(`MILLRACE_REPLICATION_SEED=${seed} MILLRACE_REPLICATION_SEEDS=1`, { cause: error });
+      throw new Error(`MILLRACE_SEED=${seed}`, { cause: error });
     }
   }
   const acknowledged = lives.reduce((sum, life) => sum + life.acknowledged.length, 0);
-  assert.ok(acknowledged > 20 * seeds, `only ${acknowledged} batches were acknowledged`);
+  assert.ok(acknowledged > 20 * seeds.length, `only ${acknowledged} batches were acknowledged`);
   return lives;
 }
 
@@ -268,7 +267,7 @@ test('no acknowledged record is lost and logs converge under random node and net
 test('no acknowledged record is lost during log moves and directory failures', async () => {
   const lives = await runScenarios(2);
   const moves = lives.reduce((sum, life) => sum + life.moves, 0);
-  assert.ok(moves > seeds, `only ${moves} moves`);
+  assert.ok(moves > seeds.length, `only ${moves} moves`);
   const failures = lives.reduce((sum, life) => sum + life.failures, 0);
-  assert.ok(failures >= Math.floor(seeds / 2), `only ${failures} directories failed`);
+  assert.ok(failures >= Math.floor(seeds.length / 2), `only ${failures} directories failed`);
 });

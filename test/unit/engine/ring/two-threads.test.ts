@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { createDoorbells } from '#engine/ring/doorbell.ts';
 import { createRing } from '#engine/ring/ring.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
+import { scaled } from '../../../support/samples/seeds.ts';
 import type { RingPeerResult, RingPeerSetup } from './ring-peer.ts';
 
-const requests = byLength(20_000, 100_000);
+const requests = scaled(20_000);
 
 test('two threads under stress: every chunk arrives intact and in order, and none leaks', async (context) => {
   // Use the smallest permitted sizes, so that full rings, empty rings and an exhausted arena occur constantly.

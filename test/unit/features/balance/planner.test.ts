@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { moveSentence, unmetGoals } from '#features/balance/explain.ts';
 import { addingBrokers, type BalanceGoals, copiedBytes, sumOf, type WeighedCluster } from '#features/balance/model.ts';
 import { planBalance } from '#features/balance/planner.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { afterPlan, broker, drawCluster, partition, racksOf, shuffled, usualGoals, worstDistance } from './clusters.ts';
 
 const plan = (cluster: WeighedCluster, goals: Partial<BalanceGoals> = {}) =>
@@ -154,7 +154,7 @@ test('planning succeeds without partitions, or without any eligible broker', () 
 });
 
 test('one plan balances any cluster, regardless of input order', () => {
-  for (let seed = 1; seed <= byLength(12, 200); seed++) {
+  for (const seed of freshSeeds(12)) {
     const random = new SeededRandom(seed);
     const racks = [0, 0, 2, 3][random.below(4)];
     const brokers = racks === 0 ? 3 + random.below(8) : racks * (2 + random.below(2));
@@ -180,7 +180,7 @@ test('one plan balances any cluster, regardless of input order', () => {
 });
 
 test('a leaving broker is drained within its rack, and nothing else moves', () => {
-  for (let seed = 1; seed <= byLength(4, 50); seed++) {
+  for (const seed of freshSeeds(4)) {
     const drawn = drawCluster(new SeededRandom(seed), { brokers: 6, partitions: 300, racks: 3, spread: 30 });
     const cluster = afterPlan(drawn, plan(drawn));
     const found = plan(cluster, { leaving: [2], evensOut: false });
@@ -191,7 +191,7 @@ test('a leaving broker is drained within its rack, and nothing else moves', () =
 });
 
 test('a large cluster is balanced', () => {
-  const shape = { brokers: 12, partitions: byLength(5000, 100_000), racks: 3, spread: 1000 };
+  const shape = { brokers: 12, partitions: 5000, racks: 3, spread: 1000 };
   const cluster = drawCluster(new SeededRandom(1), shape);
   assert.ok(worstDistance(afterPlan(cluster, plan(cluster))) < 0.1001);
 });

@@ -1,4 +1,4 @@
-/** Whole runs on a simulated cluster: `MILLRACE_LONG_TESTS=1` tries many more seeds. */
+/** Whole runs on a simulated cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NoResponse } from '#client/errors.ts';
@@ -7,8 +7,8 @@ import { sumOf } from '#features/balance/model.ts';
 import { balanceOnce, type RunSettings } from '#features/balance/once.ts';
 import { RunStopped } from '#features/balance/reassignment-executor.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { byLength } from '../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { broker, drawCluster, partition, usualGoals, worstDistance } from './clusters.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
@@ -142,7 +142,7 @@ test('a partition that is deleted after the plan was made is left out', async ()
 
 test('despite interruptions, kills and broker losses, runs balance the cluster and drain a leaving broker', async () => {
   const ends = new Set<string>();
-  for (let seed = 1; seed <= byLength(6, 60); seed++) {
+  for (const seed of freshSeeds(6)) {
     const random = new SeededRandom(seed);
     const cluster = new SimulatedCluster(
       drawCluster(random, { brokers: 6, partitions: 240, racks: 0, spread: 10 }),
@@ -192,8 +192,8 @@ async function runForADay(cluster: SimulatedCluster): Promise<string[]> {
 
 test('balance auto converges under noisy load, with many small or a few huge partitions', async () => {
   let late = 0;
-  const seeds = byLength(8, 100);
-  for (let seed = 1; seed <= seeds; seed++) {
+  const seeds = freshSeeds(8);
+  for (const seed of seeds) {
     const random = new SeededRandom(seed);
     const shape = seed % 4 === 0 ? { partitions: 240, spread: 30 } : { partitions: 24, spread: 1000 };
     const cluster = new SimulatedCluster(
@@ -208,7 +208,7 @@ test('balance auto converges under noisy load, with many small or a few huge par
     late += moved.length;
     assertNoLeftovers(cluster, `seed ${seed}`);
   }
-  assert.ok(late <= seeds, `${late} late moves`);
+  assert.ok(late <= seeds.length, `${late} late moves`);
 });
 
 test('balance auto ignores a short spike, and reacts to a lasting change', async () => {

@@ -1,63 +1,82 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { readSource, repositoryRoot } from '#tools/source-files.ts';
+import { repositoryRoot } from '#tools/source-files.ts';
 import { endToEndFiles } from '#tools/test/selection.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 
 const passing = (title: string): string => `import test from 'node:test';\ntest('${title}', () => {});\n`;
 
 const named = Object.fromEntries(endToEndFiles.map((file) => [file, passing('named')]));
+const namedTitles = endToEndFiles.map(() => 'named');
 
-/** Copies the runner into a project with these files. Returns a function that runs it. */
-function project(t: TestContext, files: Readonly<Record<string, string>>) {
+/** Copies the runner into a repository with these files. Returns a function that runs it. */
+function project(t: TestContext, files: Readonly<Record<string, string>>, slices: readonly string[][] = []) {
   const root = tempDirFor(t, 'millrace-runner-');
-  for (const path of ['tools/test', 'tools/source-files.ts']) {
+  for (const path of ['package.json', 'tools/test', 'tools/source-files.ts', 'test/support/samples/seeds.ts']) {
     cpSync(join(repositoryRoot, path), join(root, path), { recursive: true });
   }
-  for (const [path, text] of Object.entries({ 'package.json': readSource('package.json'), ...named, ...files })) {
+  const write = (path: string, text: string): void => {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), text);
-  }
-  const { NODE_TEST_CONTEXT: _, MILLRACE_LONG_TESTS: _long, ...env } = process.env;
-  const run = (...parameters: string[]) =>
-    spawnSync(process.execPath, [join(root, 'tools/test/main.ts'), ...parameters], { env, encoding: 'utf8' });
-  return Object.assign(run, { read: (path: string) => readFileSync(join(root, path), 'utf8') });
+  };
+  const rotation = {
+    counter: 0,
+    base: 'HEAD',
+    core: endToEndFiles,
+    slices: [0, 1, 2, 3, 4, 5].map((at) => slices[at] ?? []),
+  };
+  const all = { 'tools/test/rotation.json': JSON.stringify(rotation), '.gitignore': '.cache', ...named, ...files };
+  for (const [path, text] of Object.entries(all)) write(path, text);
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(NODE_TEST_CONTEXT|MILLRACE_|GIT_)/.test(name));
+  const options = { cwd: root, env: Object.fromEntries(inherited), encoding: 'utf8' } as const;
+  const identity = ['user.name=Millrace', 'user.email=tests@example.com', 'commit.gpgsign=false'];
+  const git = (...words: string[]) =>
+    execFileSync('git', [...identity.flatMap((each) => ['-c', each]), ...words], options);
+  const run = (...parameters: string[]) => spawnSync(process.execPath, ['tools/test/main.ts', ...parameters], options);
+  return Object.assign(run, {
+    write,
+    read: (path: string) => readFileSync(join(root, path), 'utf8'),
+    next: () => execFileSync(process.execPath, ['tools/test/next.ts'], options),
+    /** Returns the hash of the commit. */
+    commit(): string {
+      for (const words of ['init -q', 'add -A', 'commit -q -m change']) git(...words.split(' '));
+      return git('rev-parse', 'HEAD').trim();
+    },
+    /** Returns the titles of the tests of a run that must pass. */
+    titles(...parameters: string[]): string[] {
+      const { status, stdout, stderr } = run(...parameters);
+      assert.equal(status, 0, stdout + stderr);
+      const titles = [...stdout.matchAll(/^✔ (.*) \(/gm)].map(([, title]) => title).sort();
+      assert.match(stdout, new RegExp(`\\nℹ tests ${titles.length}\\n(?:ℹ \\w+ \\d+\\n){6}$`));
+      return titles;
+    },
+    list: (...parameters: string[]) => run('--list', ...parameters).stdout.match(/^test\/\S+/gm),
+  });
 }
 
 test('npm test runs the unit files and the named ones, and the flags and filters choose others', (t) => {
   const runner = project(t, {
-    'test/support/nodes/run-length.ts': readSource('test/support/nodes/run-length.ts'),
     'test/unit/quick.test.ts': passing('quick'),
     'test/unit/slow.test.ts': passing('slow'),
     'test/crash/dear.test.ts': `import test from 'node:test';
-      import { byLength } from '../support/nodes/run-length.ts';
-      test(byLength('dear', 'long form'), () => {});`,
+      import { scaled } from '../support/samples/seeds.ts';
+      test('dear ' + scaled(1), () => {});`,
     'tools/test/file-costs.json': '{ "test/unit/slow.test.ts": [1200, 1200] }',
   });
-  const run = (...parameters: string[]): { readonly titles: readonly string[]; readonly stdout: string } => {
-    const { status, stdout, stderr } = runner(...parameters);
-    assert.equal(status, 0, stdout + stderr);
-    const titles = [...stdout.matchAll(/^✔ (.*) \(/gm)].map(([, title]) => title!).sort();
-    assert.match(stdout, new RegExp(`\\nℹ tests ${titles.length}\\n(?:ℹ \\w+ \\d+\\n){6}$`));
-    return { titles, stdout };
-  };
-  const namedTitles = endToEndFiles.map(() => 'named');
-
-  const short = run();
-  assert.deepEqual(short.titles, [...namedTitles, 'quick', 'slow']);
-  const { length } = short.titles;
-  assert.match(short.stdout, new RegExp(`^Runs ${length} of ${length + 1} test files: about \\d+ min on .* --rest`));
-  assert.deepEqual(run('--all', '--rest').titles, ['dear']);
-  assert.deepEqual(run('--all').titles, ['dear', ...short.titles]);
-  assert.deepEqual(run('dear').titles, ['dear']);
-  assert.deepEqual(run('--long').titles, ['long form']);
-  assert.deepEqual(run('quick').titles, ['quick']);
-  run('--record', 'dear');
+  assert.deepEqual(runner.titles(), [...namedTitles, 'quick', 'slow']);
+  assert.deepEqual(runner.titles('--all', '--rest'), ['dear 1']);
+  assert.equal(runner.list('--all')?.length, endToEndFiles.length + 3);
+  assert.deepEqual(runner.list('--long'), runner.list('--all'));
+  assert.deepEqual(runner.titles('--long', 'dear'), ['dear 10']);
+  assert.deepEqual(runner.titles('quick'), ['quick']);
+  assert.match(runner('--record', 'dear').stdout, /^Runs 1 of 6 test files: about \d+ min on [\s\S]*✔ dear 1 /);
   assert.match(runner.read('tools/test/file-costs.json'), /"test\/crash\/dear\.test\.ts": \[[\d.]+, [\d.]+\]/);
+  const { status, stderr } = runner('dear', 'mistyped');
+  assert.deepEqual([status, /No file of tests matches: mistyped\n/.test(stderr)], [1, true]);
 });
 
 test('unit files share processes, unless a file asks for its own or --isolate is given', (t) => {
@@ -76,18 +95,41 @@ test('unit files share processes, unless a file asks for its own or --isolate is
   assert.equal(pids(runner('--isolate', 'shared').stdout, 'shared').size, names.length);
 });
 
-test('a test that passes only in the second run is called flaky, and fails the run', (t) => {
-  const runner = project(t, {
-    'test/unit/flaky.test.ts': `import { existsSync, writeFileSync } from 'node:fs';
-      import test from 'node:test';
-      test('races', () => {
-        if (existsSync('ran')) return;
-        writeFileSync('ran', '');
-        throw new Error('lost the race');
-      });`,
+test('the counter chooses the slice and the seeds, and only files of every run leave cases to later counters', (t) => {
+  const printing = (name: string): string => `import test from 'node:test';
+    import { freshSeeds, isInSlice } from '../support/samples/seeds.ts';
+    test('${name}: seeds ' + freshSeeds(2) + ', cases ' + [0, 1, 2].filter(isInSlice), () => {});`;
+  const [first, second] = ['test/crash/first.test.ts', 'test/crash/second.test.ts'];
+  const files = { [first]: printing('first'), [second]: printing('second'), 'test/crash/new.test.ts': printing('new') };
+  const runner = project(t, files, [[first], [second]]);
+  const base = runner.commit();
+  assert.deepEqual(runner.titles('--rotation', '--rest'), ['first: seeds 1,2, cases 0,1,2', 'new: seeds 1,2, cases 0']);
+  assert.deepEqual(runner.titles('new'), ['new: seeds 1,2, cases 0,1,2']);
+
+  runner.write('test/crash/new.test.ts', `${printing('new')}\n`);
+  runner.commit();
+  for (const _ of ['once', 'again']) runner.next();
+  assert.partialDeepStrictEqual(JSON.parse(runner.read('tools/test/rotation.json')), {
+    counter: 1,
+    base,
+    slices: [[first], [second], ['test/crash/new.test.ts'], [], [], []],
   });
-  const { status, stdout } = runner();
-  assert.match(stdout, /flaky, passed only when alone: test\/unit\/flaky\.test\.ts: races\n/);
-  assert.match(stdout, /\nℹ fail 1\n(?:ℹ \w+ \d+\n){3}$/);
-  assert.equal(status, 1);
+  const edited = 'new: seeds 3,4, cases 0,1,2';
+  assert.deepEqual(runner.titles('--rotation', '--rest'), [edited, 'second: seeds 3,4, cases 0,1,2']);
+  assert.deepEqual(runner.list('--changed'), ['test/crash/new.test.ts']);
+});
+
+test('a run of the whole suite resumes with the files that have not passed', (t) => {
+  const failing = `import test from 'node:test'; test('wrong', () => { throw new Error('the cause'); });`;
+  const runner = project(t, { 'test/unit/broken.test.ts': failing });
+  assert.match(runner('--all', '--resume').stderr, /There is no run to resume/);
+  const first = runner('--all', '--keep-going');
+  assert.match(first.stdout, /the cause[\s\S]*\nFailed in test\/unit\/broken\.test\.ts: wrong\n[\s\S]*ℹ fail 1\n/);
+  assert.equal(first.status, 1);
+  assert.match(runner('--long', '--resume').stderr, /had counter 0, .* scale 1, but this one has .* scale 10/);
+
+  runner.write('test/unit/broken.test.ts', passing('fixed'));
+  const { status, stdout } = runner('--all', '--resume');
+  assert.deepEqual([status, stdout.match(/^✔ \w+/gm)], [0, ['✔ fixed']]);
+  assert.match(stdout, /^3 files passed earlier[\s\S]*ℹ pass 4\nℹ fail 0\n/);
 });

@@ -6,13 +6,20 @@ import { type TestContext, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { repositoryRoot } from '#tools/source-files.ts';
 import type { Outcome } from '#tools/test/outcome.ts';
+import type { RunOptions } from '#tools/test/run-files.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { until } from '../../../support/nodes/until.ts';
 
 const tools = join(repositoryRoot, 'tools/test');
 
 /** Writes test files and runs them: all at once in their own processes, or in order in a shared one. */
-function runSources(t: TestContext, sources: Readonly<Record<string, string>>, isShared = false, deadlineMs?: number) {
+function runSources(
+  t: TestContext,
+  sources: Readonly<Record<string, string>>,
+  isShared = false,
+  deadlineMs = 600_000,
+  options: Partial<RunOptions> = {},
+) {
   const directory = tempDirFor(t, 'millrace-outcomes-');
   const path = (name: string): string => relative(repositoryRoot, join(directory, name));
   for (const [name, source] of Object.entries(sources)) writeFileSync(join(directory, name), source);
@@ -21,7 +28,7 @@ function runSources(t: TestContext, sources: Readonly<Record<string, string>>, i
     import { Schedule } from ${JSON.stringify(join(tools, 'schedule.ts'))};
     const files = ${JSON.stringify(Object.keys(sources).map(path))};
     const schedule = new Schedule(files, new Set(${isShared} ? files : []), new Map(), 8, ${isShared ? 1 : 8});
-    const outcomes = await runFiles(schedule, ${deadlineMs});
+    const outcomes = await runFiles(schedule, { deadlineMsOf: () => ${deadlineMs}, keepsGoing: true, ...${JSON.stringify(options)} });
     process.stderr.write(JSON.stringify(outcomes));`;
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   writeFileSync(join(directory, 'runner.mjs'), program);
@@ -166,4 +173,32 @@ test('a test file that misses its deadline is killed with its descendants, and c
     await until(() => !descendants.some(isRunning));
     return;
   }
+});
+
+test('the first failure ends the run with its output, stops the running files, and starts no others', (t) => {
+  const forever = 'new Promise(() => setInterval(() => {}, 1000))';
+  const sources = {
+    'waits.test.mjs': `${imports} import { writeFileSync } from 'node:fs';
+      process.on('exit', () => writeFileSync(import.meta.dirname + '/cleaned', ''));
+      test('waits', () => { writeFileSync(import.meta.dirname + '/waiting', ''); return ${forever}; });`,
+    'fails.test.mjs': `${imports} import { existsSync } from 'node:fs'; import { setTimeout } from 'node:timers/promises';
+      test('wrong', async () => {
+        while (!existsSync(import.meta.dirname + '/waiting')) await setTimeout(10);
+        throw new Error('the cause');
+      });
+      test('hangs', () => ${forever});`,
+  };
+  const options = { keepsGoing: false, graceMs: 10, progressIntervalMs: 1 };
+  const { directory, path, stdout, found } = runSources(t, sources, false, undefined, options);
+  assert.deepEqual(Object.keys(found), [path('fails.test.mjs')], stdout);
+  assert.equal(found[path('fails.test.mjs')].failures[0], 'wrong');
+  assert.match(stdout, /failing tests:[\s\S]*✖ wrong[\s\S]*the cause[\s\S]*had a failure and was stopped/);
+  assert.match(stdout, /^\[0:\d\d\] 0 of 2 files done; running \S+waits\.test\.mjs \S+fails\.test\.mjs$/m);
+  assert.ok(existsSync(join(directory, 'cleaned')), 'the stopped file ran its exit listeners');
+
+  const inOrder = {
+    'first.test.mjs': `${imports} test('wrong', () => assert.fail());`,
+    'second.test.mjs': `${imports} test('well', () => {});`,
+  };
+  assert.equal(runSources(t, inOrder, true, undefined, { keepsGoing: false }).outcomes.length, 1);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FileCosts } from '#tools/test/file-costs.ts';
-import { defaultFiles, endToEndFiles, expectedMinutes } from '#tools/test/selection.ts';
+import { defaultFiles, endToEndFiles, expectedMinutes, rotationRun } from '#tools/test/selection.ts';
 
 /** The same wall and CPU time for each file. */
 function costs(rows: Readonly<Record<string, number>>): FileCosts {
@@ -24,4 +24,14 @@ test('a run lasts at least as long as its longest file', () => {
   const table = costs({ a: 100, b: 100, c: 310 });
   assert.equal(expectedMinutes(['a', 'b'], table, 2), 2);
   assert.equal(expectedMinutes(['a', 'b', 'c'], table, 16), 5);
+});
+
+test('a run has every edited file, and the related files that fit into a quarter of its slice', () => {
+  const table = costs({ core: 50, turn: 100, edited: 900, first: 20, costly: 10, cheap: 5, other: 1 });
+  const slices = [['turn'], ['edited', 'first', 'costly', 'cheap', 'other'], [], [], [], []];
+  const changed = { edited: ['edited'], related: ['core', 'turn', 'first', 'costly', 'cheap'] };
+  assert.deepEqual(rotationRun({ counter: 6, base: '', core: ['core'], slices }, [...table.keys()], changed, table), {
+    files: ['core', 'turn', 'edited', 'first', 'cheap'],
+    deferred: ['costly'],
+  });
 });

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import type { AssignedPartitions } from '#engine/groups/consumer/assign/types.ts';
 import { assignShares } from '#engine/groups/share/assignor.ts';
 import { allPartitions } from '#engine/groups/share/state-partitions.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { freshSeed, scaled } from '../../../../support/samples/seeds.ts';
 
 type Targets = ReadonlyMap<string, AssignedPartitions>;
 
@@ -38,11 +38,11 @@ function assertEven(
   assert.ok(Math.max(...loads) - Math.min(...loads) <= 1, `${loads}`);
 }
 
-const seed = Number(process.env.MILLRACE_SEED ?? 1);
+const seed = freshSeed;
 test(`members and partitions are balanced for any previous assignment; MILLRACE_SEED=${seed}`, () => {
   const random = new SeededRandom(seed);
   let targets: Targets = new Map();
-  for (let round = 0; round < byLength(600, 50_000); round++) {
+  for (let round = 0; round < scaled(600); round++) {
     const topics = ['a', 'b', 'c'].slice(0, 1 + random.below(3));
     const assignable = new Map(
       topics.map((topic) => [topic, allPartitions(random.below(8)).filter(() => !random.oneIn(6))]),

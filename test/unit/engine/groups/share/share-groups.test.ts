@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import type { ServedShareGroup } from '#engine/groups/share/served-share-group.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { idOf } from '../../../../support/clients/fake-group-topics.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../../support/samples/seeds.ts';
 import { ShareHost, shareCalls } from './share-host.ts';
 
 const { beat, alter, deleteOffsets, deleteGroup } = shareCalls;
@@ -159,9 +159,8 @@ function disturb(host: ShareHost, random: SeededRandom): void {
   steps[random.below(steps.length)]();
 }
 
-const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
-test(`random scenarios end with all partitions assigned and initialized; MILLRACE_SEED=${firstSeed}`, () => {
-  for (let seed = firstSeed; seed < firstSeed + byLength(60, 20_000); seed++) {
+test('random scenarios end with all partitions assigned and initialized', () => {
+  for (const seed of freshSeeds(60)) {
     const random = new SeededRandom(seed);
     const host = hostWithTopic();
     host.topics.set('b', 1);

@@ -7,8 +7,8 @@ import { test } from 'node:test';
 import { inRole, type StreamsTask, type Tasks } from '#engine/groups/streams/tasks.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { StreamsThread } from '../../../../support/clients/streams-threads.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../../support/samples/seeds.ts';
 import { lagging, StreamsWorld } from './streams-world.ts';
 
 const sessionMs = 45_000;
@@ -142,11 +142,9 @@ class Run {
   }
 }
 
-const first = Number(process.env.MILLRACE_SEED ?? 1);
-
-test(`no task runs twice, and every task eventually runs, MILLRACE_SEED=${first}`, () => {
+test('no task runs twice, and every task eventually runs', () => {
   let warmUps = 0;
-  for (let seed = first; seed < first + byLength(8, 1000); seed++) {
+  for (const seed of freshSeeds(8)) {
     const run = new Run(seed);
     try {
       for (let step = 0; step < 800; step++) run.step();

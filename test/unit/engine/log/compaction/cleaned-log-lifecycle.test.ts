@@ -9,8 +9,8 @@ import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { batchIsTransactional, batchLastOffset, batchProducerId } from '#engine/protocol/records/batch-view.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../../support/samples/seeds.ts';
 import { jobsOver, testSettings } from '../../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, recordsIn } from '../../../../support/worlds/compaction-model.ts';
 import { logFixture, openTestLog, testMarker } from '../../../../support/worlds/log-fixture.ts';
@@ -240,9 +240,7 @@ class LogScenario {
 }
 
 test('compaction keeps the newest record of each key under random concurrent operations', async () => {
-  const first = Number(process.env.MILLRACE_SEED ?? 1);
-  const seeds = Number(process.env.MILLRACE_LOG_SEEDS ?? byLength(15, 160));
-  for (let seed = first; seed < first + seeds; seed++) {
+  for (const seed of freshSeeds(15)) {
     const life = new LogScenario(seed);
     await life.run(150).catch((cause: unknown) => {
       throw new Error(`seed ${seed} after ${life.trace.slice(-12).join(', ')}`, { cause });

@@ -3,14 +3,13 @@ import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { compression } from '#native/compression.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../../support/samples/seeds.ts';
 import { cleanTestLog, jobsOver, testSettings } from '../../../../support/worlds/cleaning-jobs.ts';
 import { batchesOf, CompactionModel, recordsIn } from '../../../../support/worlds/compaction-model.ts';
 import { logFixture, openTestLog, readFrom } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
-const seed = Number(process.env.MILLRACE_SEED ?? 1);
 const config = {
   cleanupCompact: true,
   cleanupDelete: false,
@@ -112,15 +111,14 @@ function producersOf(log: Awaited<ReturnType<typeof openTestLog>>): object {
 }
 
 test('a repeatedly cleaned log matches a naive model', async () => {
-  const runs = byLength(8, 100);
+  const seeds = freshSeeds(8);
   let cleanings = 0;
-  for (let run = 0; run < runs; run++) {
-    const runSeed = seed * 1000 + run;
+  for (const seed of seeds) {
     try {
-      cleanings += await runModel(new SeededRandom(runSeed));
+      cleanings += await runModel(new SeededRandom(seed));
     } catch (error) {
-      throw new Error(`seed ${runSeed}`, { cause: error });
+      throw new Error(`seed ${seed}`, { cause: error });
     }
   }
-  assert.ok(cleanings > 2 * runs, `only ${cleanings} cleanings`);
+  assert.ok(cleanings > 2 * seeds.length, `only ${cleanings} cleanings`);
 });

@@ -7,8 +7,8 @@ import { TailCache, type TailLimits, tailExpiryMs } from '#engine/log/tail/tail-
 import type { TailLoan } from '#engine/log/tail/tail-pages.ts';
 import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { walkStored } from '#engine/protocol/records/split-batches.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../../support/samples/seeds.ts';
 import { appendTo, logFixture, openTestLog, readFrom } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
@@ -56,7 +56,7 @@ function withinLimits(batches: readonly StoredBatch[], maxBytes: number, bound: 
 
 test('the tail agrees with the files through truncation, retention, eviction and expiry', async () => {
   const counts = { copied: 0, lent: 0, missed: 0 };
-  for (let seed = 1; seed <= byLength(8, 300); seed++) {
+  for (const seed of freshSeeds(8)) {
     const random = new SeededRandom(seed);
     const limits = { entries: 16 + random.below(60), pageBytes: 3000 + random.below(6000), pages: 8 };
     const { clock, tailCache, disk, logs } = await logsWithTail(3, limits, 40_000);

@@ -4,8 +4,8 @@ import { turnLimits } from '#engine/base/turn-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import type { DelayedFetchesOptions } from '#engine/shard/fetch/delayed-fetches.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../../support/samples/seeds.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { privateField } from '../../../../support/worlds/private-field.ts';
 import { allowAll, clusterTopic, ReplicaCluster, withAcls } from '../../../../support/worlds/replica-cluster.ts';
@@ -140,7 +140,7 @@ function changeConsumer(consumer: SessionConsumer, index: number, logStartOffset
 
 test('sessions agree with the full scan in random histories, and no wake-up is lost', async () => {
   let [comparedCount, tailReadCount] = [0, 0];
-  for (let seed = 1; seed <= byLength(3, 200); seed++) {
+  for (const seed of freshSeeds(3)) {
     const random = new SeededRandom(seed);
     const cluster = await ReplicaCluster.start({ seed, partitions, shards: 1 + (seed % 3), diskMs: seed % 2 });
     const ids = [1, 2, 3];

@@ -8,8 +8,8 @@ import { BatchOffsets } from '#engine/share/partition/batches.ts';
 import type { ShareSettings } from '#engine/share/partition/settings.ts';
 import { SharePartition } from '#engine/share/partition/share-partition.ts';
 import { recordState } from '#engine/share/partition/spans.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../../support/samples/seeds.ts';
 
 const { gap, accept, release, reject, renew } = acknowledgeType;
 const usual: ShareSettings = {
@@ -319,7 +319,7 @@ class Scenario {
 }
 
 test('in random scenarios, no record is lost, locked twice, or delivered too early or too often', () => {
-  for (let seed = 1; seed <= byLength(60, 5_000); seed++) {
+  for (const seed of freshSeeds(60)) {
     assert.doesNotThrow(() => new Scenario(seed).run(), `seed ${seed}`);
   }
 });

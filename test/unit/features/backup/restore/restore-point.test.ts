@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type BatchInfo, type RestorePoint, RestorePointFinder } from '#features/backup/restore/restore-point.ts';
 import { TransactionOutcomes } from '#features/backup/restore/transactions.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../../support/samples/seeds.ts';
 
 type WrittenBatch = Omit<BatchInfo, 'nextOffset'> & { readonly transaction?: number };
 
@@ -164,8 +164,7 @@ function committedIn(log: readonly WrittenBatch[], { endOffset, closings }: Rest
 
 for (const hasOwnEpochs of [true, false]) {
   test(`${hasOwnEpochs ? 'with' : 'without'} KIP-890, random histories restore exactly the committed records`, () => {
-    const firstSeed = Number(process.env.MILLRACE_SEED ?? 1);
-    for (let seed = firstSeed; seed < firstSeed + byLength(20, 1000); seed++) {
+    for (const seed of freshSeeds(20)) {
       const { logs, commitsMs, endMs } = randomHistory(new SeededRandom(seed), hasOwnEpochs);
       for (let atMs = 0; atMs < endMs; atMs++) {
         const isInTime = ({ transaction }: WrittenBatch) => (commitsMs.get(transaction ?? -1) ?? endMs) <= atMs;

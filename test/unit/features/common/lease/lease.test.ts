@@ -6,8 +6,8 @@ import { NoResponse } from '#client/errors.ts';
 import type { ClaimStore, LeaseClaim } from '#features/common/lease/claims.ts';
 import { decodeHolder, encodeHolder, hasExited, thisProcess } from '#features/common/lease/holder.ts';
 import { Lease, LeaseLost, leaseExpiryMs } from '#features/common/lease/lease.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { freshSeeds } from '../../../../support/samples/seeds.ts';
 
 class World {
   nowMs = 1;
@@ -95,7 +95,7 @@ class World {
 
 test('once a command acquires the lease, no earlier holder can confirm it', async () => {
   let lostCount = 0;
-  for (let seed = 1; seed <= byLength(40, 2000); seed++) {
+  for (const seed of freshSeeds(40)) {
     const world = new World(seed);
     const { random } = world;
     world.isFaulty = true;

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseProtobuf } from '#features/gateway/registry/protobuf/format.ts';
 import type { Dependency } from '#features/gateway/registry/schema-format.ts';
-import { byLength } from '../../../../support/nodes/run-length.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
+import { isInSlice } from '../../../../support/samples/seeds.ts';
 import { ProtobufPairs, type Sample } from './protobuf-pairs.ts';
 
 const verdicts = readFileSync(join(import.meta.dirname, 'protobuf-verdicts.txt'), 'utf8').replaceAll('\n', '');
@@ -24,9 +24,9 @@ const parse = ({ schema, references }: Sample) => {
 test('Protobuf compatibility verdicts match Confluent’s registry', () => {
   const pairs = new ProtobufPairs(new SeededRandom(1));
   assert.equal(verdicts.length, 5000);
-  const max = byLength(1000, verdicts.length);
-  for (const [index, verdict] of [...verdicts.slice(0, max)].entries()) {
+  for (const [index, verdict] of [...verdicts].entries()) {
     const { before, after } = pairs.next();
+    if (!isInSlice(index)) continue;
     const reasons = parse(after).unreadable(parse(before));
     const place = `pair ${index}: ${JSON.stringify({ before, after, reasons })}`;
     assert.equal(reasons.length === 0 ? '.' : 'x', verdict, place);

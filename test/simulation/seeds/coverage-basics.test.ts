@@ -1,0 +1,4 @@
+import { testCoverage } from './assertions.ts';
+import { basicKinds } from './kinds.ts';
+
+testCoverage(basicKinds);

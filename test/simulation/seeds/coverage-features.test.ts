@@ -1,0 +1,4 @@
+import { testCoverage } from './assertions.ts';
+import { featureKinds } from './kinds.ts';
+
+testCoverage(featureKinds);

@@ -1,0 +1,4 @@
+import { testCoverage } from './assertions.ts';
+import { handoffKinds } from './kinds.ts';
+
+testCoverage(handoffKinds);

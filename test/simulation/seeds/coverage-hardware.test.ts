@@ -1,0 +1,4 @@
+import { testCoverage } from './assertions.ts';
+import { hardwareKinds } from './kinds.ts';
+
+testCoverage(hardwareKinds);

@@ -1,0 +1,36 @@
+/** Seeds that have failed, or that reach something rare. Add each fresh seed that fails here, with what it showed. */
+import { test } from 'node:test';
+import { firstStreamsSeed } from '../cluster/setup.ts';
+import type { SeedKind } from '../run-seeds.ts';
+import { assertSeedsPass } from './assertions.ts';
+
+const data = { withData: true };
+const transactions = { withTransactions: true };
+
+const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
+  [data, [737_686], 'static members whose ids were lost with their coordinator are not fenced'],
+  [data, [514_576], 'a generation has one assignment, even if a second coordinator failure loses its record'],
+  [data, [757_633], 'a record wakes all replicas, even if the leader has had no request since a power failure'],
+  [data, [795_025], 'a paused node with a failed disk can restart while it is writing a snapshot'],
+  [data, [552_505], 'a follower can install a snapshot while its metadata log is being read'],
+  [data, [561_868], "a flipped bit in a batch's epoch does not end up in a snapshot ID"],
+  [data, [864_945], 'a static member is not removed if its revocation times out while its restart is pending'],
+  [data, [911_704], 'a group ends with members, even if its static members leave after the faults have stopped'],
+  [data, [971_996], "a partition has one owner, even while a paused broker lacks the topic's metadata"],
+  [data, [127], 'records stay readable on the rare paths that the first sixty seeds miss'],
+  [transactions, [5_887], 'a transaction completes in all its partitions even if the next coordinator lacks a record'],
+  [transactions, [52_464, 119_639], 'the checkers allow a producer to fail if the previous coordinator initialized it'],
+  [
+    transactions,
+    [560_583, 724_067],
+    'the checkers allow a stale coordinator to reject a producer, even after re-election',
+  ],
+  [{ ...data, withDamage: true }, [111], 'a coordinator survives a corrupt batch while it loads its groups'],
+  [{ ...data, withTier: true }, [85], 'an object uploaded after a newer leader deleted its segment is not orphaned'],
+  [{ ...data, withShares: true }, [firstStreamsSeed], 'share group invariants hold beside a streams group'],
+  [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
+];
+
+for (const [kind, seeds, title] of cases) {
+  test(`${title}: seed ${seeds.join(', ')}`, async () => void (await assertSeedsPass(seeds, kind)));
+}

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { changedPaths, changedTests } from '#tools/test/changed-tests.ts';
+import { isUnitTest } from '#tools/test/rotation.ts';
+import { allTestFiles } from '#tools/test/selection.ts';
+
+const files = allTestFiles().filter((file) => !isUnitTest(file));
+const testsOf = (...changed: string[]) => changedTests(files, changed);
+
+test('a file counts as edited if it changes, or a module that declares some of its tests', () => {
+  assert.deepEqual(testsOf(), { edited: [], related: [] });
+  assert.deepEqual(testsOf('test/crash/limits.test.ts'), { edited: ['test/crash/limits.test.ts'], related: [] });
+  assert.deepEqual(testsOf('test/cli/beside-apache/share-requests.ts').edited, ['test/cli/beside-apache.test.ts']);
+  assert.deepEqual(testsOf('test/crash/deleted.test.ts'), { edited: [], related: [] });
+});
+
+test('a change concerns the tests that import it or name it, and those in the folder of its feature', () => {
+  for (const [changed, file] of [
+    ['test/crash/states/log-workload.ts', 'test/crash/crash-states.test.ts'],
+    ['test/support/nodes/kdc.ts', 'test/engine/security/kerberos.test.ts'],
+    ['test/golden/behaviour/script.txt', 'test/golden/behaviour/behaviour.test.ts'],
+    ['docs/operations/tuning.md', 'test/engine/broker/memory-formula.test.ts'],
+    ['features/backup/a-new-file.ts', 'test/features/backup/restore/restore.test.ts'],
+    ['engine/groups/classic/a-new-file.ts', 'test/engine/groups/late-commits.test.ts'],
+    ['docker/Dockerfile', 'test/packaging/shipped.test.ts'],
+    ['cli/millrace/a-new-file.ts', 'test/cli/millrace-command.test.ts'],
+  ]) {
+    const { edited, related } = testsOf(changed);
+    assert.deepEqual([edited, related.includes(file)], [[], true], changed);
+    assert.ok(related.length < files.length / 4, `${changed} concerns ${related.length} files`);
+  }
+});
+
+test('a base commit that the repository lacks is an error, and not an empty change', () => {
+  assert.throws(() => changedPaths('0'.repeat(40)), /bad object/);
+});

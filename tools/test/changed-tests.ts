@@ -1,0 +1,73 @@
+/** Finds the end-to-end tests of what has changed since a commit. */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { git, importsOf, readSource, repositoryRoot } from '../source-files.ts';
+
+export interface ChangedTests {
+  /** The files whose own tests were edited. */
+  readonly edited: readonly string[];
+  /** The files that test other changes. Those that import or name a changed file come first. */
+  readonly related: readonly string[];
+}
+
+/** The sources whose end-to-end tests are not in the folder of the same name. */
+const testFolders: readonly (readonly [RegExp, string])[] = [
+  [/^client\//, 'test/clients'],
+  [/^(?:bin|config|docker|tools\/release)\/|^package(?:-lock)?\.json$|^tools\/bundle\.ts$/, 'test/packaging'],
+];
+
+/** Lists the paths that differ from a commit, whether they are committed or not. */
+export function changedPaths(base: string): string[] {
+  const lists = [git('diff', '--name-only', '--no-renames', base, '--'), git('ls-files', '-o', '--exclude-standard')];
+  return lists.join('').split('\n').filter(Boolean);
+}
+
+export function changedTests(files: readonly string[], changed: readonly string[]): ChangedTests {
+  const [edited, direct, nearby]: string[][] = [[], [], []];
+  const folders = changed.flatMap(foldersThatTest);
+  for (const file of files) {
+    const modules = testModulesOf(file);
+    const changedModules = changed.filter((path) => modules.has(path));
+    // Shared helpers import most of the engine, so their imports say nothing about a test's subject.
+    const own = [...modules].filter(([path]) => !isShared(path));
+    const imported = new Set(own.flatMap(([path, source]) => importsOf(path, source).map(({ target }) => target)));
+    const isNamed = (path: string): boolean => path.includes('/') && own.some(([, source]) => source.includes(path));
+    if (changedModules.some((path) => path === file || (!isShared(path) && declaresTests(modules.get(path)!)))) {
+      edited.push(file);
+    } else if (changed.some((path) => imported.has(path) || isNamed(path))) direct.push(file);
+    else if (changedModules.length > 0 || folders.some((folder) => file.startsWith(`${folder}/`))) nearby.push(file);
+  }
+  return { edited, related: [...direct, ...nearby] };
+}
+
+const sources = new Map<string, string>();
+
+/** Returns the sources of a test file and of all modules under test/ that it imports, by path. */
+export function testModulesOf(file: string): ReadonlyMap<string, string> {
+  const modules = new Map<string, string>();
+  const paths = new Set([file]);
+  for (const path of paths) {
+    // An import inside a string, such as a program that a test writes, may name a file that does not exist.
+    if (!sources.has(path) && !existsSync(join(repositoryRoot, path))) continue;
+    if (!sources.has(path)) sources.set(path, readSource(path));
+    modules.set(path, sources.get(path)!);
+    for (const { target } of importsOf(path, sources.get(path)!)) if (target?.startsWith('test/')) paths.add(target);
+  }
+  return modules;
+}
+
+export function declaresTests(source: string): boolean {
+  return /^import (?:test\b|\{[^}]*\b(?:test|it|describe|suite)\b[^}]*\}).* from 'node:test';$/m.test(source);
+}
+
+function isShared(path: string): boolean {
+  return path.startsWith('test/support/');
+}
+
+/** For example, test/features/backup tests features/backup/format/manifest.ts, and test/golden/avro its own samples. */
+function foldersThatTest(path: string): string[] {
+  if (path.startsWith('test/')) return path.endsWith('.ts') ? [] : [path.split('/', 2).join('/')];
+  const depth = /^(?:engine|features)\//.test(path) ? 2 : 1;
+  const others = testFolders.filter(([pattern]) => pattern.test(path)).map(([, folder]) => folder);
+  return [join('test', ...dirname(path).split('/', depth)), ...others].filter((folder) => folder !== 'test');
+}

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { run } from '#cli/kafka/kafka-metadata-shell.ts';
-import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
+import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
+import { runApacheShell } from '../support/apache/metadata-shell.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { writeMetadataScenario } from '../support/samples/metadata-scenario.ts';
@@ -62,16 +63,5 @@ test("every command prints the same output as in Apache Kafka's shell", async (t
   if (!requireApacheKafka(t)) return;
   const ours = await runOurs(run, ['--snapshot', log], typed);
   assert.deepEqual([ours.code, ours.stderr], [0, '']);
-  for (let tries = 5; ; tries--) {
-    // Apache Kafka's shell can start before it has loaded everything, and may then hang.
-    const apache = await runTool('org.apache.kafka.shell.MetadataShell', ['--snapshot', log], {
-      input: typed,
-      timeoutMs: 60_000,
-    }).catch((error: Error) => error);
-    const isSame = !(apache instanceof Error) && apache.stdout === ours.stdout && apache.code === ours.code;
-    if (isSame) return;
-    if (tries > 1) continue;
-    if (apache instanceof Error) throw apache;
-    assert.equal(ours.stdout, apache.stdout);
-  }
+  assert.equal(ours.stdout, await runApacheShell(log, [], typed));
 });

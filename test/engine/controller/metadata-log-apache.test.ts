@@ -9,7 +9,7 @@ import { formatStorage, loadStorage, readBootstrapRecords } from '#engine/quorum
 import { checksum } from '#native/checksum.ts';
 import { startApacheKafka } from '../../support/apache/apache-broker.ts';
 import { type KafkaRelease, requireApacheKafka, runTool } from '../../support/apache/apache-kafka.ts';
-import type { CommandResult } from '../../support/nodes/run-command.ts';
+import { runApacheShell } from '../../support/apache/metadata-shell.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { configRecord, eventually, metadataCodec, openNode } from '../../support/worlds/metadata-log-fixture.ts';
@@ -19,12 +19,6 @@ const logDirectory = '__cluster_metadata-0';
 const clusterId = 'bWlsbHJhY2UtdGVzdC0wMQ';
 const endpoints = [{ name: 'CONTROLLER', host: 'localhost', port: 21593 }];
 const environment = { clock: systemClock, random: new SeededRandom(3), checksum, codec: metadataCodec };
-
-/** On a busy machine the shell sometimes hangs after reading a snapshot, so it is retried. */
-async function runShell(args: readonly string[]): Promise<CommandResult> {
-  const run = () => runTool('org.apache.kafka.shell.MetadataShell', args, { timeoutMs: 30_000 });
-  return run().catch(run).catch(run).catch(run).catch(run);
-}
 
 async function dump(file: string): Promise<string> {
   const args = ['--cluster-metadata-decoder', '--files', file];
@@ -84,7 +78,9 @@ async function compareFormats(t: TestContext, release: KafkaRelease, level: numb
   const list = (directory: string): string[] => readdirSync(directory, { recursive: true }).map(String).sort();
   assert.deepEqual(list(ours), list(theirs));
   assert.deepEqual(list(ourSecond), list(theirSecond));
-  for (const name of list(ours).filter((each) => each.endsWith('.checkpoint'))) {
+  const checkpoints = list(ours).filter((each) => each.endsWith('.checkpoint'));
+  assert.ok(checkpoints.length > 0);
+  for (const name of checkpoints) {
     assert.equal(
       withoutVolatileFields(await dump(join(ours, name))),
       withoutVolatileFields(await dump(join(theirs, name))),
@@ -154,9 +150,7 @@ test('the dump tool and the shell read our log and our snapshots', async (t) => 
   assert.match(snapshot, /SnapshotHeader .*\n.*KRaftVersion .*\n.*KRaftVoters/);
   assert.match(snapshot, /SnapshotFooter \{"version":0\}\s*$/);
 
-  const shell = await runShell(['--snapshot', checkpoint, 'cat', '/image/configs/BROKER/min.insync.replicas']);
-  assert.equal(shell.code, 0, shell.stderr);
-  assert.match(shell.stdout, /^2$/m, `${shell.stdout}${shell.stderr}`);
+  assert.match(await runApacheShell(checkpoint, ['cat', '/image/configs/BROKER/min.insync.replicas']), /^2$/m);
 });
 
 test('a metadata log moves from Apache Kafka to Millrace and back', async (t) => {

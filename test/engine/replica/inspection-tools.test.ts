@@ -7,8 +7,9 @@ import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { run as features } from '#cli/kafka/kafka-features.ts';
 import { run as metadataShell } from '#cli/kafka/kafka-metadata-shell.ts';
-import { apacheKafkaClasspath, requireApacheKafka, runTool } from '../../support/apache/apache-kafka.ts';
+import { apacheKafkaClasspath, requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../../support/apache/apache-tools.ts';
+import { runApacheShell } from '../../support/apache/metadata-shell.ts';
 import { compareCommands, runOurs } from '../../support/apache/same-command.ts';
 import { leaderOfQuorum } from '../../support/clients/quorum-calls.ts';
 import { clusterId, TestCluster } from '../../support/nodes/cluster.ts';
@@ -198,17 +199,9 @@ test('kafka-replica-verification compares the replicas of a topic until it is st
   assert.ok(!lines.some((line) => /unmatched|doesn't match/.test(line)), lines.join('\n'));
 });
 
-/** The node must be stopped, because the shell locks the directory that it reads. */
 async function shell(file: string, ...command: string[]): Promise<string> {
-  const ask = async () => {
-    const args = ['--snapshot', file, ...command];
-    const result = await runTool('org.apache.kafka.shell.MetadataShell', args, { timeoutMs: 60_000 });
-    assert.doesNotMatch(result.stdout, /^\s*$|No such file or directory/, result.stdout + result.stderr);
-    return result;
-  };
-  // On a busy machine the shell sometimes hangs after reading to the end, or shows an empty image, so retry.
-  const { code, stdout, stderr } = await ask().catch(ask).catch(ask);
-  assert.equal(code, 0, stdout + stderr);
+  const stdout = await runApacheShell(file, command);
+  assert.doesNotMatch(stdout, /^\s*$|No such file or directory/);
   return stdout;
 }
 

@@ -80,7 +80,8 @@ test('the stall benchmark shows that a stalled log directory delays produces but
     const [beat] = roundValues(run, 'ours', 'longest heartbeat ms');
     assert.ok(stalled > 250, `${stalled} ms`);
     assert.ok(other > 0 && beat > 0, `${other} us, ${beat} ms`);
-    if (beat < stalled) break;
+    // A heartbeat that waits for a stall arrives just after it begins, so it too is a little faster than the write.
+    if (beat < stalled / 2) break;
     assert.ok(attempt < 5, `a heartbeat took ${beat} ms, the longest write ${stalled} ms`);
   }
 });

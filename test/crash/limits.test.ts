@@ -177,7 +177,8 @@ test('a peer that never reads its responses is paused with bounded memory, and a
   const writer = await TestConnection.connect(node.port);
   const value = Buffer.alloc(900_000, 7);
   for (let round = 0; round < 8; round++) {
-    await produce(writer, [{ topic: 'unread', partition: round % 2, records: batchOf([value]) }]);
+    const { responses } = await produce(writer, [{ topic: 'unread', partition: round % 2, records: batchOf([value]) }]);
+    assert.equal(responses[0].partitionResponses[0].errorCode, 0);
   }
   const deaf = await TestConnection.connect(node.port);
   deaf.socket.pause();

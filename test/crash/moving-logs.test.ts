@@ -199,6 +199,10 @@ test('kill -9 at any point of a move under load loses no acknowledged record, an
     const { current, future } = await mover.placeOf('t', 0);
     // A move from the previous round resumes automatically.
     if (future === null) assert.deepEqual(await mover.moveLogs(current === a ? b : a, 't', [0]), [0]);
+    // The load below ignores errors, so this proves that the node accepts records during the move.
+    const first = await producer.produce('t', 0, { count: 10, valueBytes: 1000 });
+    assert.equal(first.errorCode, 0);
+    acknowledgedEnd = Number(first.baseOffset) + 10;
     let isOver = false;
     const load = (async () => {
       while (!isOver) {

@@ -94,6 +94,7 @@ test('connections that are reset in the middle of produces, fetches and long pol
   assert.deepEqual(resourcesInUse(await node.quietStats()), before);
   for (let partition = 0; partition < partitions; partition++) {
     const values = await readAll(node.port, 'resets', partition);
+    assert.ok(values.length > 0, "the witness's records are there");
     assert.ok(values.every(isIntact), 'every record is as its client sent it');
   }
   witness.close();

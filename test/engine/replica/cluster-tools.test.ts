@@ -62,6 +62,7 @@ test("Apache Kafka's admin tools work against a three-node cluster", async (t) =
   const stopped = [1, 2, 3].find((id) => id !== leader)!;
   await cluster.node(stopped).stop();
   const without = await describe(cluster, 'spread', leader);
+  assert.equal(without.length, spread.length);
   assert.ok(without.every((line) => line.leader !== stopped && line.leader !== -1 && !line.isr.includes(stopped)));
   await cluster.node(stopped).start();
   await eventually(async () => {

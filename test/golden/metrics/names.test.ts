@@ -58,6 +58,7 @@ test('every Kafka-named metric exists in Apache Kafka with the same labels', () 
     ({ name }) =>
       /^kafka_(?!consumergroup_|sharegroup_|topic_)/.test(name) && !onceThrottled.has(name) && !onceTiered.test(name),
   );
+  assert.ok(ours.length > 50, `${ours.length} metrics`);
   for (const { name, type, labels } of ours) {
     const shown = type === 'info' ? `${name}_info` : name;
     const known = theirs.get(shown);

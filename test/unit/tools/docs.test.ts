@@ -17,17 +17,21 @@ function exists(path: string): boolean {
 }
 
 test('paths in backticks on the pages of docs and in the README exist', () => {
+  let count = 0;
   const stale: string[] = [];
   for (const page of pages) {
     for (const [, text] of readSource(page).matchAll(/`([^`\s]+)`/g)) {
+      if (ours.test(text)) count++;
       if (ours.test(text) && !/[*<…]/.test(text) && !exists(text)) stale.push(`${page}: ${text}`);
     }
   }
   assert.ok(pages.includes('README.md') && pages.includes('docs/ARCHITECTURE.md'));
+  assert.ok(count > 20, `${count} paths`);
   assert.deepEqual(stale, []);
 });
 
 test('links between pages resolve', () => {
+  let count = 0;
   const broken: string[] = [];
   for (const page of pages) {
     // Code blocks have no links, but a Kerberos rule looks like one.
@@ -36,8 +40,10 @@ test('links between pages resolve', () => {
       if (/^[a-z]+:/.test(target) || target.startsWith('#')) continue;
       const path = normalize(join(dirname(page), target.split('#')[0]));
       if (!exists(path)) broken.push(`${page}: ${target}`);
+      count++;
     }
   }
+  assert.ok(count > 20, `${count} links`);
   assert.deepEqual(broken, []);
 });
 
@@ -52,13 +58,16 @@ function anchorsOf(page: string): string[] {
 }
 
 test('links to sections name an existing heading', () => {
+  let count = 0;
   const broken: string[] = [];
   for (const page of pages) {
     for (const [, file, anchor] of readSource(page).matchAll(/\]\(([\w./-]*)#([^)\s]+)\)/g)) {
       const target = file === '' ? page : normalize(join(dirname(page), file));
       if (!exists(target) || !anchorsOf(target).includes(anchor)) broken.push(`${page}: ${file}#${anchor}`);
+      count++;
     }
   }
+  assert.ok(count > 20, `${count} links`);
   assert.deepEqual(broken, []);
 });
 

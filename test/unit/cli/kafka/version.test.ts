@@ -9,7 +9,10 @@ const cli = join(import.meta.dirname, '../../../../cli/kafka');
 /** These scripts do not accept the flags of Apache Kafka's tools. */
 const without = ['kafka-server-daemon.ts', 'kafka-server-stop.ts'];
 
-for (const name of globSync('kafka-*.ts', { cwd: cli }).filter((each) => !without.includes(each))) {
+const scripts = globSync('kafka-*.ts', { cwd: cli }).filter((each) => !without.includes(each));
+assert.ok(scripts.includes('kafka-topics.ts'));
+
+for (const name of scripts) {
   test(`${basename(name, '.ts')} --version prints the release that it matches`, async () => {
     const { run } = (await import(join(cli, name))) as { run: Command };
     assert.deepEqual(await runOurs(run, ['--version']), { code: 0, stdout: '4.4.0\n', stderr: '' });

@@ -50,7 +50,8 @@ for (const [name, open] of Object.entries(layouts)) {
       );
       const { topic, topicId, partition, startOffset, segmentId } = segment;
       assert.deepEqual(listed[0].segment, { topic, topicId, partition, startOffset, segmentId });
-      assert.ok(store.keysOf(segment).every((key) => bucket.contents.has(key)));
+      const keys = store.keysOf(segment);
+      assert.ok(keys.length > 0 && keys.every((key) => bucket.contents.has(key)));
       await store.delete(segment);
       assert.equal(bucket.contents.size, 0);
       await assert.rejects(bytesOf(store.fetch(segment, all)), { reason: 'missing' });

@@ -125,7 +125,9 @@ test('paged indexes stay exact through truncations, handoffs, restarts and power
       if (random.oneIn(3)) {
         await close(log);
         disk = disk.crash({ survives: () => false });
-        for (const [name, bytes] of Object.entries(disk.contents()).filter(([name]) => name.endsWith('.index'))) {
+        const indexes = Object.entries(disk.contents()).filter(([name]) => name.endsWith('.index'));
+        assert.ok(indexes.length > 0);
+        for (const [name, bytes] of indexes) {
           const batches = Math.min(segmentBatches, logEndOffset - Number(name.slice(-26, -6)));
           assert.equal(Buffer.compare(bytes, expectedIndex(batches)), 0, name);
         }

@@ -164,6 +164,7 @@ test('recovery keeps the indexes of at most two segments in memory', async () =>
 test('missing, torn and damaged indexes are rebuilt', async () => {
   const { fixture, files } = await filledLog();
   const indexes = Object.keys(files).filter((name) => /index$/.test(name));
+  assert.ok(indexes.length > 2, 'closed segments have indexes too');
   const damages: ((bytes: Uint8Array) => Uint8Array | null)[] = [
     () => null,
     (bytes) => bytes.slice(0, bytes.length - 3),

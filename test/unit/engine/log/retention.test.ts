@@ -323,7 +323,8 @@ test('a deleted topic leaves a renamed directory', async () => {
   const { disk, log } = await filledLog();
   const hex = '0123456789abcdef0123456789abcdef';
   assert.equal(await promised<string | null>((done) => log.retire(hex, done)), `topic-0.${hex}-delete`);
-  assert.ok(Object.keys(disk.contents()).every((name) => name.startsWith(`topic-0.${hex}-delete/`)));
+  const names = Object.keys(disk.contents());
+  assert.ok(names.length > 0 && names.every((name) => name.startsWith(`topic-0.${hex}-delete/`)));
   const empty = await openTestLog(new SimulatedDisk(), logFixture());
   assert.equal(await promised<string | null>((done) => empty.retire(hex, done)), null);
 });

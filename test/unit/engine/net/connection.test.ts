@@ -292,6 +292,7 @@ test('a closed connection releases its memory, but in-flight requests keep their
   assert.ok(fixture.heldCounts > 0, 'requests under way keep their bytes');
   for (const index of [0, 2]) {
     const exchange = fixture.started[index]!;
+    assert.ok(exchange.end > exchange.start);
     assert.ok(exchange.bytes.subarray(exchange.start, exchange.end).every((byte) => byte === index));
     exchange.respond([Buffer.of(index)], [() => released.push(index)]);
   }

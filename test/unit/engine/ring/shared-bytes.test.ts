@@ -45,7 +45,7 @@ test('an entry is limited to one segment, and a reader can detect a missing segm
   const next = writer.add(Uint8Array.of(1));
   assert.throws(() => reader.lengthOf(next), /unknown segment/);
   sync();
-  assert.ok(reader.view(full).every((byte) => byte === 9));
+  assert.deepEqual([...reader.view(full)], Array(1020).fill(9));
   assert.deepEqual([...reader.view(next)], [1]);
 });
 

@@ -57,6 +57,7 @@ test('gauges and sums are read as they were written', () => {
 });
 
 test("corrupt client metrics never break /metrics or collide with the node's metric names", () => {
+  let sampleCount = 0;
   const damages = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
   fc.assert(
     fc.property(families, damages, (written, changes) => {
@@ -69,10 +70,12 @@ test("corrupt client metrics never break /metrics or collide with the node's met
         assert.ok(
           samples.every(({ name, labels }) => name.startsWith('client_') && labels.user === 'u' && !('le' in labels)),
         );
+        sampleCount += samples.length;
       }
     }),
     { numRuns: 300 },
   );
+  assert.ok(sampleCount > 0, 'some pushes are accepted');
 });
 
 test('a push with too many points is read only up to the limit, and truncated bytes are rejected', () => {

@@ -48,8 +48,8 @@ test('two connections never share a buffer', () => {
   const [one, other] = [new IngressBuffer(memory), new IngressBuffer(memory)];
   receive(one, new Uint8Array(100).fill(1));
   receive(other, new Uint8Array(100).fill(2));
-  assert.ok(one.block!.bytes.subarray(one.start, one.end).every((byte) => byte === 1));
-  assert.ok(other.block!.bytes.subarray(other.start, other.end).every((byte) => byte === 2));
+  assert.deepEqual([...one.block!.bytes.subarray(one.start, one.end)], Array(100).fill(1));
+  assert.deepEqual([...other.block!.bytes.subarray(other.start, other.end)], Array(100).fill(2));
 });
 
 test('a connection waits when the memory budget is exhausted, and retries only when memory is released', () => {

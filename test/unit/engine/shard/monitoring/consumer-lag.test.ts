@@ -76,6 +76,10 @@ test('a group over the limit is omitted entirely, and each leader gets one reque
     [positionsPerRequest, 5],
   );
   assert.deepEqual([reports[0].groups.map(({ group }) => group), reports[0].leftOut], [['g0', 'g2'], 50]);
+  assert.deepEqual(
+    reports[0].groups.map(({ partitions }) => partitions.length),
+    [positionsPerRequest, 5],
+  );
   assert.ok(reports[0].groups.every(({ partitions }) => partitions.every(({ records }) => records === 1)));
 });
 

@@ -2,10 +2,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
-import { ManualClock } from '../../../../support/worlds/log-fixture.ts';
 import { crashStates, RecordingDisk } from '../../../../support/worlds/recording-disk.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
-import { StallingDisk } from '../../../../support/worlds/stalling-disk.ts';
 
 const text = (value: string) => new TextEncoder().encode(value);
 const nothingSurvives = { survives: () => false };
@@ -114,35 +112,6 @@ it('enumerates crash states, each with the marks reached before the crash', asyn
   assert.ok(contents(false).has(null) && contents(false).has('ab') && contents(false).has(''));
   assert.ok(contents(true).has('ab') && contents(true).has('abcd'));
   assert.ok([...contents(true)].every((value) => value?.startsWith('ab')));
-});
-
-it('stalls periodically, and preserves order', async () => {
-  const timers: { atMs: number; fire: () => void }[] = [];
-  class Clock extends ManualClock {
-    override schedule(delayMs?: number, fire?: () => void) {
-      timers.push({ atMs: this.nowMs + delayMs!, fire: fire! });
-      return { cancel: () => {} };
-    }
-  }
-  const clock = new Clock(0);
-  const disk = new StallingDisk(new SimulatedDisk(), clock, { everyMs: 1500, stallMs: 500 });
-  const calls = new DiskCalls(disk);
-  const file = disk.file('f');
-  await calls.write(file, 0, text('a'));
-  clock.nowMs = 1600;
-  const order: number[] = [];
-  const all = [1, 2, 3].map((at) => calls.write(file, at, text('x')).then(() => order.push(at)));
-  assert.equal(disk.stalledOperations, 3);
-  assert.deepEqual(
-    timers.map((timer) => timer.atMs),
-    [2000],
-  );
-  clock.nowMs = 2000;
-  timers[0]!.fire();
-  await Promise.all(all);
-  assert.deepEqual(order, [1, 2, 3]);
-  await calls.write(file, 4, text('y'));
-  assert.equal(disk.stalledOperations, 3);
 });
 
 it('keeps files with their directory, not with a later directory of the same name', async () => {

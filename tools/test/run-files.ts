@@ -3,6 +3,7 @@ import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { spec } from 'node:test/reporters';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import { repositoryRoot } from '../source-files.ts';
 import { printedAs, type TestMessage } from './messages.ts';
 import { type Outcome, readOutcome, unfinishedTests } from './outcome.ts';
@@ -91,13 +92,25 @@ class Run {
       if (host.killedBecause === null) return;
       const problem = host.killedBecause ?? end.problem ?? exitProblem;
       const events = problem === null ? host.events : [...host.events, ...fileFailure(host, problem)];
-      for (const event of events) this.report.write(event);
+      this.printEvents(events);
       const wallSeconds = (performance.now() - startedAtMs) / 1000;
       const outcome = { file, ...readOutcome(events), wallSeconds, cpuSeconds: end.cpuSeconds };
       this.outcomes.push(outcome);
       this.options.onOutcome?.(outcome);
       if (outcome.failures.length > 0) this.failed();
     }
+  }
+
+  private printEvents(events: readonly TestMessage[]): void {
+    for (const event of events) {
+      this.report.write(event);
+      // The reporter prints errors only at its end, which may be an hour away if the run keeps going.
+      if (event.type === 'test:fail' && this.options.keepsGoing) this.print(inspect(event.data.details?.error));
+    }
+  }
+
+  private print(line: string): void {
+    this.report.write({ type: 'test:stdout', data: { message: `${line}\n` } });
   }
 
   private failed(): void {
@@ -116,8 +129,7 @@ class Run {
     const failedCount = this.outcomes.filter(({ failures }) => failures.length > 0).length;
     const done = `${this.outcomes.length} of ${this.schedule.fileCount} files done`;
     const running = Array.from(this.processes.keys(), ({ files }) => files.at(-1)).join(' ');
-    const message = `[${elapsed}] ${done}${failedCount > 0 ? `, ${failedCount} failed` : ''}; running ${running}\n`;
-    this.report.write({ type: 'test:stdout', data: { message } });
+    this.print(`[${elapsed}] ${done}${failedCount > 0 ? `, ${failedCount} failed` : ''}; running ${running}`);
   }
 }
 

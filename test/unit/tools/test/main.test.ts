@@ -124,7 +124,10 @@ test('a run of the whole suite resumes with the files that have not passed', (t)
   const runner = project(t, { 'test/unit/broken.test.ts': failing });
   assert.match(runner('--all', '--resume').stderr, /There is no run to resume/);
   const first = runner('--all', '--keep-going');
-  assert.match(first.stdout, /the cause[\s\S]*\nFailed in test\/unit\/broken\.test\.ts: wrong\n[\s\S]*ℹ fail 1\n/);
+  assert.match(
+    first.stdout,
+    /the cause[\s\S]*failing tests:[\s\S]*\nFailed in test\/unit\/broken\.test\.ts: wrong\n[\s\S]*ℹ fail 1\n/,
+  );
   assert.equal(first.status, 1);
   assert.match(runner('--long', '--resume').stderr, /had counter 0, .* scale 1, but this one has .* scale 10/);
 

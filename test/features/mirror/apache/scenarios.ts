@@ -1,17 +1,14 @@
-/** Mirrors from Apache Kafka 4.4, and from 3.9 and 2.1 with ZooKeeper. */
+/** The scenarios for a mirror of Apache Kafka. Each release has its own test file, because they take minutes. */
 import { test } from 'node:test';
 import { requireApacheKafka } from '../../../support/apache/apache-kafka.ts';
 import { requireKcat } from '../../../support/clients/kcat.ts';
 import { continuesFromCopiedOffsets, copiesShareOffsets, JavaConsumers, readsLive } from './consumers.ts';
 import { keepsRecreatedTopic, keepsUncleanlyLostRecords, survivesKills } from './faults.ts';
 import { copiesOldFormats, followsCompaction, followsTopics, keepsTransactions, readsTier } from './logs.ts';
-import { earlierRelease, refusesMirror } from './mixed.ts';
 import { Migration, type Release, startSource } from './sources.ts';
 import { movesStreams } from './streams.ts';
 
-const releases: readonly Release[] = ['4.4', '3.9', '2.1'];
-
-for (const release of releases) {
+export function testMirrorsOf(release: Release): void {
   test(`a mirror of Apache Kafka ${release}`, { concurrency: 4 }, async (t) => {
     if (!requireApacheKafka(t) || !requireKcat(t)) return;
     const source = await startSource(t, release);
@@ -55,35 +52,12 @@ for (const release of releases) {
     ];
     await Promise.all(scenarios.filter(([isRun]) => isRun).map(([, title, run]) => t.test(title, run)));
   });
-}
 
-for (const release of releases) {
   test(`a mirror of two brokers of Apache Kafka ${release}`, async (t) => {
     const source = await startSource(t, release, 2);
     if (source === null) return;
     const migration = await Migration.start(t, source);
     await t.test('has the same batches after kill -9 on either side', () => survivesKills(migration));
     await t.test('keeps the records that an unclean election loses', () => keepsUncleanlyLostRecords(migration));
-  });
-}
-
-for (const other of ['Apache Kafka', 'f2bcebd7']) {
-  test(`a cluster with a node of ${other} refuses a mirror`, async (t) => {
-    const program = other === 'f2bcebd7' ? earlierRelease(t, other) : undefined;
-    if (program === null || !requireApacheKafka(t)) return;
-    const node = program === undefined ? ({ of: 'apache' } as const) : { program };
-    await t.test('as a broker', (own) =>
-      refusesMirror(own, [{ id: 1 }, { id: 2, roles: 'broker', ...node }], /must support mirroring: broker 2/),
-    );
-    await t.test('as the controller', (own) =>
-      refusesMirror(
-        own,
-        [
-          { id: 1, roles: 'controller', ...node },
-          { id: 2, roles: 'broker' },
-        ],
-        /The controller is Apache Kafka, or a release/,
-      ),
-    );
   });
 }

@@ -1,0 +1,3 @@
+import { testMirrorsOf } from './scenarios.ts';
+
+testMirrorsOf('4.4');

@@ -138,6 +138,8 @@ test('with the streams protocol, tasks warm up on a new instance and counts stay
     running[index]!.kill('SIGKILL');
     await once(running[index]!, 'exit');
     await write();
+    // In the first round, the surviving instance must take over all tasks.
+    if (round === 0) await counted();
     running[index] = instances[index]!.start();
     await counted();
     await shared();

@@ -5,6 +5,7 @@ import type { PartitionLog } from '#engine/log/partition-log.ts';
 import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
 import { batchBaseOffset, batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
+import { freshSeed } from '../support/samples/seeds.ts';
 import {
   type LogFixture,
   logFixture,
@@ -20,7 +21,7 @@ import { SimulatedDisk } from '../support/worlds/simulated-disk.ts';
  * Tests the append path against power failures. Appends, rolls, index writes, flushes, producer snapshots and recovery
  * point checkpoints are recorded, and the log is then recovered from every possible crash state.
  */
-const seed = Number(process.env.MILLRACE_SEED ?? 1);
+const seed = freshSeed;
 const checkpointFile = 'recovery-point-offset-checkpoint';
 const config = { segmentBytes: 1500, indexIntervalBytes: 150 };
 

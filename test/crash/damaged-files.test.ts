@@ -245,4 +245,7 @@ function declareRound(round: number): void {
   });
 }
 
-for (let round = 0; round < roundCount; round++) if (isInSlice(round)) declareRound(round);
+for (let round = 0; round < roundCount; round++) {
+  // Without the shift, all rounds of a slice would have the same ending.
+  if (isInSlice(round + Math.floor(round / 6))) declareRound(round);
+}

@@ -1,4 +1,4 @@
-/** Runs a fixed set of a few thousand cases per target. Use `node test/fuzz/run.ts` to run more. */
+/** Runs a few thousand fresh cases. Use `node test/fuzz/run.ts` to run more. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freshSeed, scaled } from '../support/samples/seeds.ts';

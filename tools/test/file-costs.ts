@@ -37,9 +37,9 @@ export function costOf(file: string, costs: FileCosts): FileCost {
  * The time after which a file counts as hung. It outlasts a wait in `until`, which names what it waited for, and the
  * first download of a peer. CI has the machine to itself, but elsewhere a file may get a fraction of a core.
  */
-export function deadlineMsOf(file: string, costs: FileCosts, isCi = process.env.CI !== undefined): number {
-  const seconds = (isUnitTest(file) ? 150 : 300) + 3 * costOf(file, costs).wallSeconds;
-  return 1000 * Math.ceil(seconds) * (isCi ? 1 : 3);
+export function deadlineMsOf(file: string, costs: FileCosts, scale: number): number {
+  const slowdown = process.env.CI === undefined ? 10 : 3;
+  return 1000 * Math.ceil((isUnitTest(file) ? 150 : 300) + slowdown * scale * costOf(file, costs).wallSeconds);
 }
 
 /** Records the costs from a run. Files that did not run keep their entries, unless they were deleted. */

@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } fr
 import { dirname, join } from 'node:path';
 import { repositoryRoot } from '../source-files.ts';
 import type { Outcome } from './outcome.ts';
+import { UsageError } from './usage-error.ts';
 
 const path = join(repositoryRoot, '.cache/passed-test-files.jsonl');
 
@@ -17,8 +18,8 @@ export function addPassedFile(outcome: Outcome): void {
 }
 
 export function readPassedFiles(settings: string): Outcome[] {
-  if (!existsSync(path)) throw new Error('There is no run to resume. Start one without --resume.');
+  if (!existsSync(path)) throw new UsageError('There is no run to resume. Start one without --resume.');
   const [stored, ...lines] = readFileSync(path, 'utf8').trimEnd().split('\n');
-  if (stored !== settings) throw new Error(`The run to resume had ${stored}, but this one has ${settings}.`);
+  if (stored !== settings) throw new UsageError(`The run to resume had ${stored}, but this one has ${settings}.`);
   return lines.map((line) => JSON.parse(line) as Outcome);
 }

@@ -4,11 +4,12 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { UsageError } from './usage-error.ts';
 
 export interface Rotation {
   /** Chooses the slice and the seeds. It is raised for each submission. */
   readonly counter: number;
-  /** The commit that set the previous counter. Whatever differs from it counts as changed. */
+  /** The commit that this submission builds on. Whatever differs from it counts as changed. */
   readonly base: string;
   /** The end-to-end files of every run. */
   readonly core: readonly string[];
@@ -22,7 +23,7 @@ export const rotationPath = join(import.meta.dirname, 'rotation.json');
 /** `MILLRACE_ROTATION` overrides the counter, to repeat an earlier run or to try a later one. */
 export function readRotation(env: NodeJS.ProcessEnv = process.env): Rotation {
   const stored = JSON.parse(readFileSync(rotationPath, 'utf8')) as Rotation;
-  if (stored.slices.length !== sliceCount) throw new Error(`${rotationPath} must have ${sliceCount} slices`);
+  if (stored.slices.length !== sliceCount) throw new UsageError(`${rotationPath} must have ${sliceCount} slices`);
   return { ...stored, counter: wholeNumberOf(env, 'MILLRACE_ROTATION', 0) ?? stored.counter };
 }
 
@@ -35,7 +36,7 @@ export function wholeNumberOf(env: NodeJS.ProcessEnv, name: string, min: number)
   const text = env[name];
   if (text === undefined) return undefined;
   if (/^\d{1,10}$/.test(text) && Number(text) >= min) return Number(text);
-  throw new Error(`${name} must be a whole number of at least ${min}, but is "${text}"`);
+  throw new UsageError(`${name} must be a whole number of at least ${min}, but is "${text}"`);
 }
 
 export function isUnitTest(file: string): boolean {
@@ -45,7 +46,8 @@ export function isUnitTest(file: string): boolean {
 /** The files of every run: the unit tests, the core, and any file that is in no slice yet. */
 export function everyRunFiles({ core, slices }: Rotation, all: readonly string[]): string[] {
   const missing = core.filter((file) => !all.includes(file));
-  if (missing.length > 0) throw new Error(`${rotationPath} names core files that do not exist: ${missing.join(' ')}`);
+  if (missing.length > 0)
+    throw new UsageError(`${rotationPath} names core files that do not exist: ${missing.join(' ')}`);
   const rotating = new Set(slices.flat());
   return all.filter((file) => isUnitTest(file) || core.includes(file) || !rotating.has(file));
 }

@@ -80,7 +80,9 @@ class Run {
       const [startedAtMs, deadlineMs] = [performance.now(), this.options.deadlineMsOf(file)];
       // The `timeout` of node:test limits each test, but not a process that is blocked or stays alive after its tests.
       const deadline = setTimeout(() => {
-        host.kill(`did not end within ${deadlineMs / 1000} s and was killed`);
+        const isIdle = unfinishedTests(host.events).length === 0;
+        const hint = isIdle ? '; no test was running, so look for an open handle or a hook that hangs' : '';
+        host.kill(`did not end within ${deadlineMs / 1000} s and was killed${hint}`);
         this.failed();
       }, deadlineMs);
       const end = await host.run(file);

@@ -14,17 +14,17 @@ export async function assertSeedsPass(seeds: readonly number[], kind: SeedKind):
 }
 
 export function testFreshSeeds(kinds: readonly TestedKind[]): void {
-  for (const { promise, kind, freshCount, offset = 0 } of kinds) {
+  for (const { title, kind, freshCount, offset = 0 } of kinds) {
     const seeds = freshSeeds(freshCount).map((seed) => offset + seed);
-    test(`${promise}: seeds ${seeds[0]} to ${seeds.at(-1)}`, async () => void (await assertSeedsPass(seeds, kind)));
+    test(`${title}: seeds ${seeds[0]} to ${seeds.at(-1)}`, async () => void (await assertSeedsPass(seeds, kind)));
   }
 }
 
 /** Uses the first seeds, because fresh ones could miss a rare path by chance, and stops once all paths are reached. */
 export function testCoverage(kinds: readonly TestedKind[]): void {
-  for (const { promise, kind, offset = 0, coverage } of kinds) {
+  for (const { title, kind, offset = 0, coverage } of kinds) {
     if (coverage === undefined) continue;
-    test(`the first ${coverage.withinSeeds} seeds reach every fault and rare path: ${promise}`, async (t) => {
+    test(`the first ${coverage.withinSeeds} seeds reach every fault and rare path: ${title}`, async (t) => {
       let missing = coverage.paths;
       assert.notDeepEqual(missing, []);
       for (let seed = offset + 1; seed <= offset + coverage.withinSeeds && missing.length > 0; seed++) {

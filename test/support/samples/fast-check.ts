@@ -1,6 +1,6 @@
 /**
- * fast-check with a fixed seed, like all randomness in tests, so that failures come from code changes rather than luck.
- * Set `MILLRACE_SEED` to generate different cases.
+ * fast-check with a fixed seed, so that failures come from code changes rather than luck.
+ * `MILLRACE_SEED` generates different cases, and so does `freshRuns` of ./seeds.ts for each submission.
  */
 import fc from 'fast-check';
 

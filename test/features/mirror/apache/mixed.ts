@@ -21,7 +21,7 @@ export function earlierRelease(t: TestContext, commit: string): string | null {
   const home = makeTempDir();
   const archive = join(home, 'source.tar');
   if (spawnSync('git', ['archive', '-o', archive, commit], { cwd: repositoryRoot }).status !== 0) {
-    skipForWant(t, `commit ${commit} of this repository`);
+    skipForWant(t, `release ${commit}, which needs the full git history,`);
     return null;
   }
   execFileSync('tar', ['xf', archive], { cwd: home });

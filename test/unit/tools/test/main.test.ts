@@ -40,7 +40,7 @@ function project(t: TestContext, files: Readonly<Record<string, string>>, slices
   return Object.assign(run, {
     write,
     read: (path: string) => readFileSync(join(root, path), 'utf8'),
-    next: () => execFileSync(process.execPath, ['tools/test/next.ts'], options),
+    next: (...landed: string[]) => spawnSync(process.execPath, ['tools/test/next.ts', ...landed], options),
     /** Returns the hash of the commit. */
     commit(): string {
       for (const words of ['init -q', 'add -A', 'commit -q -m change']) git(...words.split(' '));
@@ -75,8 +75,13 @@ test('npm test runs the unit files and the named ones, and the flags and filters
   assert.deepEqual(runner.titles('quick'), ['quick']);
   assert.match(runner('--record', 'dear').stdout, /^Runs 1 of 6 test files: about \d+ min on [\s\S]*✔ dear 1 /);
   assert.match(runner.read('tools/test/file-costs.json'), /"test\/crash\/dear\.test\.ts": \[[\d.]+, [\d.]+\]/);
-  const { status, stderr } = runner('dear', 'mistyped');
-  assert.deepEqual([status, /No file of tests matches: mistyped\n/.test(stderr)], [1, true]);
+  assert.deepEqual(runner.list('--rest'), ['test/crash/dear.test.ts']);
+  for (const [words, stderr] of [
+    ['dear mistyped', 'No file of tests matches: mistyped\n'],
+    ['--changed dear', 'These choices of files exclude each other: filters, changed\n'],
+  ]) {
+    assert.partialDeepStrictEqual(runner(...words.split(' ')), { status: 2, stderr });
+  }
 });
 
 test('unit files share processes, unless a file asks for its own or --isolate is given', (t) => {
@@ -107,8 +112,13 @@ test('the counter chooses the slice and the seeds, and only files of every run l
   assert.deepEqual(runner.titles('new'), ['new: seeds 1,2, cases 0,1,2']);
 
   runner.write('test/crash/new.test.ts', `${printing('new')}\n`);
-  runner.commit();
-  for (const _ of ['once', 'again']) runner.next();
+  assert.match(runner.next().stderr, /^There is no origin\/main/);
+  // A submission that failed keeps its counter and its base.
+  for (const attempt of ['first', 'second']) {
+    runner.write('attempt', attempt);
+    assert.equal(runner.next(base).status, 0);
+    runner.commit();
+  }
   assert.partialDeepStrictEqual(JSON.parse(runner.read('tools/test/rotation.json')), {
     counter: 1,
     base,
@@ -129,7 +139,10 @@ test('a run of the whole suite resumes with the files that have not passed', (t)
     /the cause[\s\S]*failing tests:[\s\S]*\nFailed in test\/unit\/broken\.test\.ts: wrong\n[\s\S]*ℹ fail 1\n/,
   );
   assert.equal(first.status, 1);
-  assert.match(runner('--long', '--resume').stderr, /had counter 0, .* scale 1, but this one has .* scale 10/);
+  assert.match(
+    runner('--long', '--resume').stderr,
+    /had counter 0, .* optional peers and scale 1, but this one has .* scale 10/,
+  );
 
   runner.write('test/unit/broken.test.ts', passing('fixed'));
   const { status, stdout } = runner('--all', '--resume');

@@ -134,7 +134,7 @@ test('a file that leaks a handle in a shared process misses its deadline, and th
     const expected = [[1], [1, path('leaks.test.mjs')], [1]];
     if (!isDeepStrictEqual(results, expected) && deadlineMs < 30_000) continue;
     assert.deepEqual(results, expected, stdout);
-    assert.match(stdout, /leaks\.test\.mjs did not end within/);
+    assert.match(stdout, /leaks\.test\.mjs did not end within .* look for an open handle/);
     return;
   }
 });

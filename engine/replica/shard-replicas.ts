@@ -147,6 +147,8 @@ export class ShardReplicas implements PartitionSource {
 
   /** Whether the row's log has to be recovered before it serves. */
   needsRecovery(row: PartitionRow): boolean {
+    // Maintenance may have been closing the log when `start` reached it. Only recovery's visit opens the replica then.
+    if (this.unrecovered.has(row)) return true;
     const directory = this.options.directories[this.options.metadata.runtime.logDirectory(row)];
     return directory !== undefined && !directory.isClean && !this.closedHere.has(row) && !this.partitions.has(row);
   }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Shard } from '#engine/shard/shard.ts';
 import { interruptedRead } from '../../../support/worlds/interrupted-read.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
@@ -27,6 +28,32 @@ test('log recovery after a crash has limited concurrency, and all replicas rejoi
   assert.equal(max, 2);
   assert.equal((await cluster.produceAndWait(1, 1, testBatch()))?.errorCode, 0);
   assert.equal(node.partition(clusterTopic, 1).log.logEndOffset, 2);
+});
+
+test('a replica rejoins the ISR after a crash, although retention was closing its log when the shard started', async (t) => {
+  const cluster = await ReplicaCluster.start({ nodes: 2, shards: 1, partitions: 1, diskMs: 2 });
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
+  cluster.kill(2);
+  cluster.fence(2);
+  await cluster.run(20);
+  const held = t.mock.method(Shard.prototype, 'recover', () => {});
+  await cluster.restart(2);
+  held.mock.restore();
+  const [shard] = cluster.nodes.get(2)!.shards;
+  const { maintenance, replicas } = shard;
+  maintenance.checkRetentionSoon();
+  maintenance.tick();
+  await cluster.until(() => replicas.liveCount === 1, 'retention opens the log');
+  await cluster.until(() => replicas.liveCount === 0, 'retention begins to close the log');
+  assert.ok(maintenance.isRetentionPending);
+  // With many partitions, the start takes long enough for the log to be closed before recovery begins.
+  Array.from(replicas.start());
+  await cluster.until(() => !maintenance.isRetentionPending, 'the log is closed');
+  shard.recover();
+  await cluster.until(
+    () => cluster.controller.topics[0].partitions[0].isr.length === 2,
+    'the replica is in sync again',
+  );
 });
 
 test("a metadata update during a row read never makes a replica the leader in another broker's epoch", async () => {

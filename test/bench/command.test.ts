@@ -140,7 +140,7 @@ test('an SLO that cannot be met fails the run', async () => {
 });
 
 test('the search reports a rate that meets the SLO', async () => {
-  const { measurements } = await reportOf(`latency --slo p99=10s -s ${server} ${brief} --seconds 1 --max-disk 2GB`);
+  const { measurements } = await reportOf(`latency --slo p99=10s -s ${server} ${brief} --seconds 2 --max-disk 2GB`);
   assert.equal(measurements.at(-1)!.name, 'Highest rate with p99 ≤ 10,000 ms');
 });
 

@@ -17,8 +17,8 @@ const searchPrecision = 1.07;
 const maxTrials = 12;
 /** If the SLO is missed at this fraction of the highest rate, load is not the cause. */
 const minShare = 1 / 1000;
-/** A rate that passed its trial may fail the full set of rounds, and is then lowered up to this many times. */
-const confirmation = { attempts: 4, factor: 0.8 };
+/** A rate that passed its trial may fail the full set of rounds, and is then lowered, at first in small steps. */
+const confirmation = { smallSteps: 3, smallFactor: 0.8, largeFactor: 0.25 };
 
 export interface Slo {
   readonly percent: number;
@@ -138,18 +138,21 @@ export async function highestPassing(
   passedRate = 0,
   confirmedRate = 0,
 ): Promise<number | null> {
+  const minRate = Math.max(1, minShare * maxRate);
   let [low, high] = [passedRate, maxRate];
   for (let trial = 0; trial < maxTrials && high > searchPrecision * low; trial++) {
-    if (high <= Math.max(1, minShare * maxRate)) break;
+    if (high <= minRate) break;
     const rate = roundedRate(low > 0 ? Math.sqrt(low * high) : high / (trial === 0 ? 2 : 4));
     if (rate <= low || rate >= high) break;
     if (await passes(rate, false)) low = rate;
     else high = rate;
   }
-  for (let attempt = 0; low > confirmedRate && attempt < confirmation.attempts; attempt++) {
-    const rate = roundedRate(low * confirmation.factor ** attempt);
+  for (let step = 0; low > confirmedRate; step++) {
+    const rate = roundedRate(low);
     if (rate <= confirmedRate) break;
     if (await passes(rate, true)) return rate;
+    if (rate <= minRate) break;
+    low *= step < confirmation.smallSteps ? confirmation.smallFactor : confirmation.largeFactor;
   }
   return confirmedRate > 0 ? confirmedRate : null;
 }

@@ -23,6 +23,14 @@ test('the search finds the highest passing rate to within 8%, and lowers a rate 
   assert.ok(confirmed <= 4e5 && confirmed > 3e5);
 });
 
+test('the search tries low rates before it gives up, if the cluster has become much slower since the trials', async () => {
+  const found = (await highestPassing(1e6, async (rate, isFinal) => rate <= (isFinal ? 5e4 : 6e5)))!;
+  assert.ok(found <= 5e4 && found > 5e4 / 4, String(found));
+  let confirmations = 0;
+  assert.equal(await highestPassing(1e6, async (_, isFinal) => !isFinal || confirmations++ < 0), null);
+  assert.ok(confirmations <= 10, `${confirmations} confirmations`);
+});
+
 test('the search converges below, between and above the fixed rates, whichever single round is wrong', async () => {
   const limits = fc.oneof(integers(100, 4000), integers(100, 9_999_999));
   await fc.assert(

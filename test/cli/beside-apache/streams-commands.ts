@@ -25,6 +25,8 @@ function compare(bootstrap: string, lines: readonly string[]): Promise<void> {
       [/(errors\.\w+): .*/g, '$1'],
       [/^Error: (The group id does not exist|There is no such group)\.$/gm, 'Error: …'],
       [/java\.util\.concurrent\.ExecutionException: /g, ''],
+      // Another test's member may time out between the runs of the two tools.
+      [/^shown-streams +(Stable|Empty)$/gm, 'shown-streams STATE'],
       // Apache Kafka sends these lines to its logger.
       [/^New offset .*\n/gm, ''],
     ],

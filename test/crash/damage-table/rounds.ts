@@ -1,5 +1,5 @@
 /**
- * Each kind of file suffers each kind of damage on real disks. A round damages every cell of ./damage-table/cells.ts
+ * Each kind of file suffers each kind of damage on real disks. A round damages every cell of ./cells.ts
  * on one node, the checkpoints on the second and a metadata file on the third. Rounds differ in how the nodes stop, in
  * the last two damages, and in the pages that are hit.
  */
@@ -14,15 +14,15 @@ import { runningMarkerName } from '#engine/coordinator/running-marker.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { isUnresolved } from '#engine/protocol/scrub-report.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
-import { metadata, NodeClient, tryCreateTopic } from '../support/clients/calls.ts';
-import { type ClusterNode, TestCluster } from '../support/nodes/cluster.ts';
-import { eventually, until } from '../support/nodes/until.ts';
-import { type DamageKind, damageKinds } from '../support/samples/file-damage.ts';
-import { quickCleaner } from '../support/samples/quick-compaction.ts';
-import { SeededRandom } from '../support/samples/seeded-random.ts';
-import { freshSeed, isInSlice } from '../support/samples/seeds.ts';
-import * as table from './damage-table/cells.ts';
-import * as records from './damage-table/table-records.ts';
+import { metadata, NodeClient, tryCreateTopic } from '../../support/clients/calls.ts';
+import { type ClusterNode, TestCluster } from '../../support/nodes/cluster.ts';
+import { eventually, until } from '../../support/nodes/until.ts';
+import { type DamageKind, damageKinds } from '../../support/samples/file-damage.ts';
+import { quickCleaner } from '../../support/samples/quick-compaction.ts';
+import { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { freshSeed } from '../../support/samples/seeds.ts';
+import * as table from './cells.ts';
+import * as records from './table-records.ts';
 
 const { topics, titleOf, directoryOf } = table;
 const endings = ['a clean stop', 'kill -9', 'a power failure'] as const;
@@ -245,7 +245,7 @@ function declareRound(round: number): void {
   });
 }
 
-for (let round = 0; round < roundCount; round++) {
-  // Without the shift, all rounds of a slice would have the same ending.
-  if (isInSlice(round + Math.floor(round / 6))) declareRound(round);
+/** Declares the rounds in which the metadata file has this damage. They cover every metadata file and every ending. */
+export function declareRounds(kind: DamageKind): void {
+  for (let round = damageKinds.indexOf(kind); round < roundCount; round += damageKinds.length) declareRound(round);
 }

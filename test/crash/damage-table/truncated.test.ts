@@ -1,0 +1,3 @@
+import { declareRounds } from './rounds.ts';
+
+declareRounds('truncated');

@@ -22,7 +22,7 @@ const elfAarch64 = 183;
 
 /** Stands in for the Node image: Debian with this machine's Node, npm and registry configuration. */
 function nodeImage(storage: string): string {
-  const root = makeLocalDebian(['busybox']);
+  const root = makeLocalDebian(['busybox', 'libgssapi-krb5-2']);
   cpSync(process.execPath, join(root, 'usr/local/bin/node'));
   cpSync(dirname(dirname(realpathSync(findProgram('npm')!))), join(root, 'usr/local/lib/npm'), { recursive: true });
   symlinkSync('../lib/npm/bin/npm-cli.js', join(root, 'usr/local/bin/npm'));

@@ -58,7 +58,9 @@ for (const factor of [10, 200]) {
     await until(async () => (await isrSizes()).join() === '2,2');
     const partitions = [0, 1].map((partition) => ({ partition, fetchOffset: 2n, partitionMaxBytes: 1 }));
     for (const partition of partitions) {
-      const request = { maxBytes: maxInt, topics: [{ topic: 'large', topicId, partitions: [partition] }] };
+      // The previous response may still hold the memory for such a batch, and then this fetch must wait for it.
+      const waits = { maxWaitMs: 20_000, minBytes: 1 };
+      const request = { ...waits, maxBytes: maxInt, topics: [{ topic: 'large', topicId, partitions: [partition] }] };
       const { responses } = await client.call(apiKey.Fetch, request, { node: 1 });
       assert.equal(responses[0].partitions[0].records?.length, maxBytes);
     }

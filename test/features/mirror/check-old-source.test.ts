@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { createAcls, describeAcls } from '#client/acls.ts';
 import { connect } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -10,6 +11,8 @@ import { startBroker } from '#features/embed/index.ts';
 import { requireZooKeeperKafka, startZooKeeperKafka } from '../../support/apache/zookeeper-kafka.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { ScriptedBroker } from '../../support/clients/scripted-broker.ts';
+import { until } from '../../support/nodes/until.ts';
+import { acl } from '../../support/samples/acl-text.ts';
 
 const target = await startBroker();
 after(() => target.stop());
@@ -92,7 +95,11 @@ for (const release of ['2.1', '3.9'] as const) {
     assert.match(printed, /All topics can be read.*The topics have 500 kB.*short sample/s);
     assert.equal(printed.match(/^unknown/gm)?.length, release === '2.1' ? 2 : undefined, printed);
     await millrace.run(`mirror create old --from ${from} --topics .*`);
-    await millrace.run('mirror promote old --fence --quiet-period 200ms');
+    const promote = 'mirror promote old --fence --quiet-period 200ms';
+    assert.match(await millrace.run(promote, 1), /the source has no ACLs for orders/);
+    await createAcls(client, [acl(`allow User:* All Topic ${topic}`)]);
+    await until(async () => (await describeAcls(client))?.length === 1);
+    await millrace.run(promote);
     await millrace.run('mirror delete old');
     assert.equal((await target.read(topic)).length, 1);
   });

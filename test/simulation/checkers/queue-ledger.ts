@@ -33,8 +33,6 @@ interface RecordState {
 
 /** Records and checks the deliveries and acknowledgements of a share group. */
 export class QueueLedger {
-  /** Whether brokers have several shards. */
-  hasShards = false;
   private readonly partitions: RecordState[][] = [];
 
   locked(lock: Lock, nowMs: number): void {
@@ -49,8 +47,8 @@ export class QueueLedger {
       throw new InvariantViolated('a failed delivery stays counted', name);
     }
     const before = known.lock;
-    // A response that waited for another shard can carry an earlier delivery whose lock has since expired.
-    if (this.hasShards && before?.term === term && count < before.count && nowMs >= sentMs + surelyLockedMs) return;
+    // A response that waited for the network or another shard can carry an earlier delivery whose lock has expired.
+    if (before?.term === term && count < before.count && nowMs >= sentMs + surelyLockedMs) return;
     if (before?.isHeld && before.term === term && nowMs < before.sentMs + surelyLockedMs) {
       before.rival ??= { memberId, atMs: nowMs };
     }

@@ -28,6 +28,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ ...data, withDamage: true }, [111], 'a coordinator survives a corrupt batch while it loads its groups'],
   [{ ...data, withTier: true }, [85], 'an object uploaded after a newer leader deleted its segment is not orphaned'],
   [{ ...data, withShares: true }, [firstStreamsSeed], 'share group invariants hold beside a streams group'],
+  [{ ...data, withShares: true }, [7], 'the checkers allow an expired delivery that a network partition held back'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];
 

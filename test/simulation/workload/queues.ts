@@ -76,7 +76,6 @@ export class Queues extends Records {
     const client = new DataClient(cluster);
     super(cluster, client, random, cluster.setup.dataPartitions);
     this.cluster = cluster;
-    this.ledger.hasShards = cluster.setup.handoffs !== undefined;
     this.admin = admin;
     this.client = client;
     this.random = random;

@@ -16,7 +16,7 @@ const ownProcessComment = /^\/\/ This file needs its own process, because \S/m;
 /** Cores are sometimes idle, at the end of a run and while tests are waiting. */
 const shareOfTimeUsed = 0.85;
 /** Most changes to the engine concern hundreds of files, so the related ones may cost only this share of a slice. */
-const relatedShare = 0.25;
+const relatedShare = 1 / 6;
 
 export function allTestFiles(): string[] {
   return globSync('test/**/*.test.ts', { cwd: repositoryRoot }).sort();

@@ -26,8 +26,8 @@ test('a run lasts at least as long as its longest file', () => {
   assert.equal(expectedMinutes(['a', 'b', 'c'], table, 16), 5);
 });
 
-test('a run has every edited file, and the related files that fit into a quarter of its slice', () => {
-  const table = costs({ core: 50, turn: 100, edited: 900, first: 20, costly: 10, cheap: 5, other: 1 });
+test('a run has every edited file, and the related files that fit into a sixth of its slice', () => {
+  const table = costs({ core: 50, turn: 156, edited: 900, first: 20, costly: 10, cheap: 5, other: 1 });
   const slices = [['turn'], ['edited', 'first', 'costly', 'cheap', 'other'], [], [], [], []];
   const changed = { edited: ['edited'], related: ['core', 'turn', 'first', 'costly', 'cheap'] };
   assert.deepEqual(rotationRun({ counter: 6, base: '', core: ['core'], slices }, [...table.keys()], changed, table), {

@@ -127,7 +127,8 @@ describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }
             else good++;
           },
         ),
-        freshRuns(250),
+        // About one case in fourteen is intact, and every seed must have enough of those.
+        freshRuns(700),
       );
       assert.ok(good > 20 && refused > 20, `${good} were good, ${refused} refused`);
     });

@@ -93,7 +93,8 @@ async function runFile(path: string): Promise<Pick<FileEnd, 'problem' | 'isReusa
 }
 
 // The helpers remove their temporary directories and stop their children when the process exits.
-process.once('SIGTERM', () => process.exit(1));
+// The runner sends SIGALRM, because tests emit SIGTERM to stop commands in this process.
+process.once('SIGALRM', () => process.exit(1));
 let countedSeconds = 0;
 for (let path = nextPath(); path !== null; path = nextPath()) {
   // The previous file ended in a `beforeExit` event, which only fires again if the loop has had another turn.

@@ -21,7 +21,7 @@ export function killProcessTree(child: ChildProcess): void {
       if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
     }
   }
-  child.kill('SIGTERM');
+  child.kill('SIGALRM');
   const timer = setTimeout(() => child.kill('SIGKILL'), cleanupMs);
   child.once('exit', () => clearTimeout(timer));
 }

@@ -22,7 +22,7 @@ class KafkaJsClient implements LibraryClient {
   readonly #producer: kafkajs.Producer;
   readonly #consumer: kafkajs.Consumer;
   readonly #connected: Promise<void>;
-  readonly #consuming: Promise<void>;
+  #consuming: Promise<void>;
   #isClosed = false;
   readonly #closed = Promise.withResolvers<SendOutcome>();
 
@@ -86,12 +86,7 @@ class KafkaJsClient implements LibraryClient {
     // kafkajs delivers at least once, and records fetched before a rejoin can arrive after it with no sign of the
     // rewind. Every rewind therefore starts a new session here, and only skipped records count as errors.
     const sessions = new Map<number, { number: number; next: number }>();
-    consumer.on(consumer.events.CRASH, ({ payload: { error, restart } }) => {
-      if (!restart) surprised('consumer', error.message);
-    });
-    await this.#withRetries(() => consumer.connect());
-    await this.#withRetries(() => consumer.subscribe({ topic, fromBeginning: true }));
-    await consumer.run({
+    const config: kafkajs.ConsumerRunConfig = {
       eachMessage: async ({ partition, message }) => {
         const offset = Number(message.offset);
         const before = sessions.get(partition) ?? { number: 1, next: 0 };
@@ -99,6 +94,15 @@ class KafkaJsClient implements LibraryClient {
         sessions.set(partition, { number, next: offset + 1 });
         seen(number, partition, { offset, value: String(message.value) });
       },
+    };
+    consumer.on(consumer.events.CRASH, ({ payload: { error, restart } }) => {
+      if (restart) return;
+      // kafkajs gives up if FindCoordinator fails once on each broker, even by a timeout, so an application restarts it.
+      if (error.name !== 'KafkaJSGroupCoordinatorNotFound') surprised('consumer', error.message);
+      else this.#consuming = sleep(retryMs).then(() => this.#withRetries(() => consumer.run(config)));
     });
+    await this.#withRetries(() => consumer.connect());
+    await this.#withRetries(() => consumer.subscribe({ topic, fromBeginning: true }));
+    await consumer.run(config);
   }
 }

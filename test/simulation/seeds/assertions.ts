@@ -20,7 +20,7 @@ export function testFreshSeeds(kinds: readonly TestedKind[]): void {
   }
 }
 
-/** Uses the first seeds, because fresh ones could miss a rare path by chance, and stops once all paths are reached. */
+/** Uses the first seeds, because fresh ones might miss a rare path, and stops once all paths are reached. */
 export function testCoverage(kinds: readonly TestedKind[]): void {
   for (const { title, kind, offset = 0, coverage } of kinds) {
     if (coverage === undefined) continue;

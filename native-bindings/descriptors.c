@@ -169,6 +169,19 @@ static napi_value call_is_cached(napi_env env, napi_callback_info info) {
   return napi_get_boolean(env, found, &value) == napi_ok ? value : NULL;
 }
 
+/* addressOf(typedArray): returns the low 32 bits of the address of its first element. */
+static napi_value call_address_of(napi_env env, napi_callback_info info) {
+  napi_value array, value;
+  size_t count = 1;
+  void *data;
+  if (napi_get_cb_info(env, info, &count, &array, NULL, NULL) != napi_ok ||
+      napi_get_typedarray_info(env, array, NULL, NULL, &data, NULL, NULL) != napi_ok) {
+    napi_throw_type_error(env, NULL, "addressOf takes a typed array");
+    return NULL;
+  }
+  return napi_create_uint32(env, (uint32_t)(uintptr_t)data, &value) == napi_ok ? value : NULL;
+}
+
 static int set_option(int fd, int level, int name, int value) {
   return setsockopt(fd, level, name, &value, sizeof value) == 0;
 }
@@ -214,6 +227,7 @@ NAPI_MODULE_INIT() {
                  export_function(env, exports, "duplicate", call_duplicate) &&
                  export_function(env, exports, "close", call_close) &&
                  export_function(env, exports, "isCached", call_is_cached) &&
+                 export_function(env, exports, "addressOf", call_address_of) &&
                  export_function(env, exports, "keepProbing", call_keep_probing) &&
                  export_function(env, exports, "msSinceAcknowledgement", call_ms_since_acknowledgement);
   return is_whole ? exports : NULL;

@@ -6,6 +6,7 @@ interface NativeDescriptors {
   duplicate(fd: number): number;
   close(fd: number): void;
   isCached(fd: number, positionBytes: number, lengthBytes: number, aheadBytes: number): boolean;
+  addressOf(memory: Uint8Array): number;
   keepProbing(fd: number): boolean;
   msSinceAcknowledgement(fd: number): number;
 }
@@ -49,6 +50,9 @@ export const canQueryPageCache = native !== null;
 export function isCached(fd: number, positionBytes: number, lengthBytes: number, aheadBytes = 0): boolean {
   return native?.isCached(fd, positionBytes, lengthBytes, aheadBytes) ?? false;
 }
+
+/** The low 32 bits of an array's address, from which direct I/O needs its alignment. Null without native code. */
+export const addressOf = native?.addressOf ?? null;
 
 /** Requires native code, because TCP acknowledgements are not visible to JavaScript. */
 export const canProbeConnections = native !== null;

@@ -35,6 +35,7 @@ import { turnTimer } from '#engine/io/turn-timer.ts';
 import { decodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { clientPushed, lagService, shareActivityService } from '#engine/metrics/metrics-services.ts';
 import { usesTls } from '#engine/security/protocols.ts';
+import { journalService } from '#engine/shard/partitions/shard-journals.ts';
 import { Shard } from '#engine/shard/shard.ts';
 import type { LoopTimes, ShardEnvironment, WakeUps } from '#engine/shard/shard-start.ts';
 import { statsService } from '#engine/shard/shard-stats.ts';
@@ -235,6 +236,8 @@ class ShardThread {
         ? { giveConnection: (leaving: LeavingConnection) => this.report({ kind: 'handOver', ...leaving }) }
         : {}),
       askForCheckpoints: (which) => this.report({ kind: 'checkpoint', which }),
+      createJournal: (directory, done) =>
+        this.toCoordinator.ask(journalService, directory, (error, journal) => (error ? fatal(error) : done(journal!))),
       logLost: (row) => this.report({ kind: 'logLost', row }),
       clientPushed: (push) => this.toMetrics.notify(clientPushed, push),
       ...(tier && { tier }),

@@ -47,6 +47,8 @@ export interface Disk {
    * request waits for it, so it may queue behind other slow operations.
    */
   sync(file: DiskFile, done: Done<void>, inBackground?: boolean): void;
+  /** Opens or creates a file whose writes are durable. Absent if that is no faster than a write and an fsync. */
+  readonly openSynchronous?: ((path: string) => SynchronousFile) | undefined;
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void;
   /** Closes the file's descriptor when nothing is in flight on it. The DiskFile must not be used again. */
   close(file: DiskFile, done: Done<void>): void;
@@ -96,6 +98,15 @@ export type Done<T> = (error: DiskError | null, value: T) => void;
 /** A file of one Disk, owned by one thread. */
 export interface DiskFile {
   readonly path: string;
+}
+
+/** A file with at most one write in flight, whose position and size are multiples of 4 KiB. */
+export interface SynchronousFile {
+  /** Returns zeroed memory. Only such memory can be written, from its start. */
+  allocate(bytes: number): Uint8Array;
+  /** The bytes are durable when `done` is called. */
+  write(positionBytes: number, bytes: Uint8Array, done: Done<void>): void;
+  close(done: Done<void>): void;
 }
 
 /**

@@ -60,6 +60,29 @@ export const diskLimits = {
   },
 } as const;
 
+/** Limits of a journal (engine/log/journal). */
+export const journalLimits = {
+  /** Frames begin and end at multiples of this: the largest common sector size, and the alignment of direct I/O. */
+  blockBytes: 4096,
+  minBytes: 32 * 1024,
+  /** Recovery reads a journal into memory. */
+  maxBytes: 1024 * mib,
+  /** A journal takes at most this share of its volume's free space. */
+  freeSpaceShare: 1 / 16,
+  /** The largest frame. A journal keeps two in memory. */
+  frameBytes: 4 * mib,
+  /** For an append of this size, an fsync of its own segment is cheaper than writing it twice. */
+  largeAppendBytes: 256 * 1024,
+  /** How many segments a checkpoint syncs at a time. */
+  syncsAtOnce: 4,
+  logsReplayedAtOnce: 8,
+  preallocationBytes: mib,
+  /** How often recovery may checksum a journal's size in all. */
+  checksumPasses: 8,
+  /** The time after which a shard asks again for a journal that could not be created. */
+  retryMs: 60_000,
+} as const;
+
 /** Limits of a transport (engine/io/net). */
 export const transportLimits = {
   /** Writes up to this size are copied into one buffer; longer ones are passed on in place. */

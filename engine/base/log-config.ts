@@ -1,3 +1,8 @@
+/** With `flush.messages=1`, no record is acknowledged or committed before it is on disk. */
+export function isDurable({ flushMessages }: LogConfig): boolean {
+  return flushMessages <= 1;
+}
+
 /**
  * A topic's configuration as its logs use it. Times in milliseconds, sizes in bytes. Infinity means never; for the two
  * retention limits -1 means none.

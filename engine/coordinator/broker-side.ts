@@ -26,6 +26,7 @@ import { randomUuid } from '../protocol/uuid.ts';
 import { Publisher } from '../publisher/publisher.ts';
 import { isOutdated } from '../replica/recovery/unclean-recovery.ts';
 import { CoordinatorThread } from './coordinator-thread.ts';
+import type { DirectoryJournals } from './directory-journals.ts';
 import { DirectoryMonitor } from './directory-monitor.ts';
 import { DynamicConfigWarnings } from './dynamic-config-warnings.ts';
 import { exitStatus } from './exit.ts';
@@ -36,6 +37,7 @@ import { LogFinder } from './log-finder.ts';
 import type { MetadataSide } from './metadata-side.ts';
 import { Milestones } from './milestones.ts';
 import { claimNewDirectories, directoriesOfReplicas } from './new-directories.ts';
+import { journalsOf } from './node-journals.ts';
 import { cordonedDirectories, registeredEndpoint, supportedFeatures } from './node-settings.ts';
 import { markRunning, removeRunningMarker } from './running-marker.ts';
 import { type ShardSetup, ShardThreads } from './shard-threads.ts';
@@ -61,6 +63,9 @@ export class BrokerSide {
   private readonly milestones = new Milestones();
   private readonly stale = new StaleCheckpoints(async (topics) => this.checkpoints?.write(undefined, topics));
   private readonly warnings: DynamicConfigWarnings;
+  private readonly journals: readonly DirectoryJournals[];
+  /** The broker epoch in the running markers that this process has written; undefined before that. */
+  private markedEpoch: number | undefined;
   private publisher!: Publisher;
   private thread!: CoordinatorThread;
   private registration!: BrokerRegistration;
@@ -82,8 +87,16 @@ export class BrokerSide {
     this.incarnationId = randomUuid(options.metadata.random);
     this.warnings = new DynamicConfigWarnings(options.node.config, options.failures.clientLog);
     const { metadata } = options;
+    this.journals = options.directories.map((directory) =>
+      journalsOf(
+        directory,
+        options.node,
+        () => this.markedEpoch ?? (directory.isClean ? -1 : directory.previousBrokerEpoch),
+      ),
+    );
     this.threads = new ShardThreads({
       ...options,
+      journals: this.journals,
       placement: this.shared.placement,
       pausePublisher: (paused) => this.publisher.pause(paused),
       resumePublisher: () => this.publisher.resume(),
@@ -93,6 +106,7 @@ export class BrokerSide {
       lastStop: () => ({
         metadataOffset: metadata.openedEndOffset,
         isOutdated: isOutdated(previousBrokerEpoch(options.directories), this.former?.epoch),
+        journalLosses: this.journals.reduce((sum, { lossCount }) => sum + lossCount, 0),
       }),
       writeCheckpoints: async (which) => this.checkpoints?.write(which === 'all' ? undefined : ['logStartOffset']),
       logLost: (row) => this.logLost(row),
@@ -197,19 +211,29 @@ export class BrokerSide {
         this.directoryFailed();
       });
     }
-    await caughtUp;
+    // This needs no quorum, so that even a node that finds none leaves a directory that other brokers can open.
+    await Promise.all([caughtUp, this.recoverJournals()]);
     this.monitorDirectories();
     await this.claimNewDirectories();
+    await this.recoverJournals(true);
     this.isPublishing = true;
     this.publisher.start();
     await Promise.all([first, ...this.options.directories.map(removeCleanShutdown)]);
     await this.findLogs();
+    this.markedEpoch = this.registration.epoch;
     await Promise.all(this.options.directories.map((directory) => markRunning(directory, this.registration.epoch)));
     this.registration.ready();
     this.reportAssignments();
     await unfenced;
     this.checkpoints?.schedule(this.options.node.config.values);
     await this.threads.listen();
+  }
+
+  /** A directory without meta.properties lists its journals only when it has been claimed. */
+  private async recoverJournals(ofNewDirectories = false): Promise<void> {
+    const { directories, metadata } = this.options;
+    const isNew = (index: number) => metadata.storage.newDirectories.includes(directories[index].path);
+    await Promise.all(this.journals.map((journals, index) => isNew(index) === ofNewDirectories && journals.recover()));
   }
 
   private monitorDirectories(): void {
@@ -261,6 +285,7 @@ export class BrokerSide {
     for (const monitor of this.monitors) monitor.close();
     const failed = await this.threads.closeLogs();
     await this.checkpoints?.stop();
+    await Promise.all(this.journals.map((journals, index) => journals.close(!failed.has(index))));
     const closedWell = this.options.directories.filter(({ disk }, index) => disk.isOnline() && !failed.has(index));
     await Promise.all(closedWell.map((directory) => markCleanShutdown(directory, this.registration.epoch)));
     // From here on, only the clean shutdown marker shows that the data is complete, as in Apache Kafka.

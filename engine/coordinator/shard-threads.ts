@@ -10,11 +10,13 @@ import type { PublisherMessage } from '../metadata/delta.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
 import { crashOf } from '../replica/log-directory.ts';
 import type { LastStop } from '../replica/recovery/unclean-recovery.ts';
+import { journalService } from '../shard/partitions/shard-journals.ts';
 import { type ShardStats, statsService } from '../shard/shard-stats.ts';
 import type { ShardReport, ShardTask } from '../shard/shard-task.ts';
 import type { LinkDescription } from '../threads/mesh.ts';
 import { ProcessMemory, type ThreadMemory } from '../threads/thread-memory.ts';
 import { BrokerListeners } from './broker-listeners.ts';
+import type { DirectoryJournals } from './directory-journals.ts';
 import { Handoffs, type HandoffsOptions } from './handoff.ts';
 import type { NodeDirectory } from './log-directories.ts';
 import { Milestones } from './milestones.ts';
@@ -54,6 +56,8 @@ export interface ShardThreadsOptions extends ShardSetup, Pick<HandoffsOptions, '
   deltaApplied(shard: number, imageOffset: number): void;
   /** Resolves when the checkpoint files match the shared columns. */
   writeCheckpoints(which: CheckpointFiles): Promise<void>;
+  /** In the order of the log directories. */
+  readonly journals: readonly DirectoryJournals[];
   /** A log cannot be opened, although its directory works. */
   logLost(row: PartitionRow): void;
   /** A shard was restarted or added, and has no data yet. `link` is the coordinator's new link to it. */
@@ -95,6 +99,9 @@ export class ShardThreads {
       onReport: (shard, report) => this.onReport(shard, report),
       onDeath: (shard, error) => this.died(shard, error),
     });
+    for (const [shard, link] of this.pool.links.entries()) {
+      link.serveAsync(journalService, (directory) => options.journals[directory].create(shard));
+    }
     this.listeners = new BrokerListeners({
       ...options,
       homeShards: placement.homeShards,
@@ -325,6 +332,9 @@ export class ShardThreads {
     }
     // Logs that the shard had open were not closed: they are recovered when they are opened again.
     for (const directory of directories) directory.isClean = false;
+    for (const journals of this.options.journals) {
+      journals.shardDied(shard).catch((failure: unknown) => node.fatal('a journal could not be removed', failure));
+    }
     this.memory.renew(shard);
     this.handoffs.died(shard);
     this.scaler.sampled(shard, []);

@@ -2,6 +2,7 @@ import { assert } from '../base/assert.ts';
 import type { TimestampMs } from '../base/brands.ts';
 import { ByteRanges } from '../base/byte-ranges.ts';
 import type { DiskError } from '../base/disk.ts';
+import { isDurable } from '../base/log-config.ts';
 import {
   batchBaseOffset,
   batchLastOffsetDelta,
@@ -10,6 +11,7 @@ import {
   batchSizeBytes,
 } from '../protocol/records/batch-view.ts';
 import { StoredHeader, storedLastOffset } from '../protocol/records/old-batches.ts';
+import { Committer, type SegmentWrite } from './committer.ts';
 import type { Flusher } from './flusher.ts';
 import { pageOf } from './index-pages.ts';
 import { closedError, type Finished, type LogFailure } from './log-error.ts';
@@ -19,21 +21,18 @@ import { beginEpoch } from './restored-producers.ts';
 import { rollSegment } from './roll.ts';
 import { maxOffsetDelta, type Segment } from './segment.ts';
 
-/** The batches of one write to one segment. */
-interface SegmentWrite {
-  readonly segment: Segment;
-  readonly batches: ByteRanges;
-}
-
 /** Batches that are written to disk together, and the callbacks that wait for that. */
 class WriteGroup {
   /** In the order of the segments. Nearly always there is only one. */
   readonly writes: SegmentWrite[] = [];
   readonly waiting: Finished[] = [];
+  /** The offset at which the log ends before these batches. */
+  readonly fromOffset: number;
   /** When the first batch was staged. Later batches reuse this time, because reading the clock is expensive. */
   readonly begunMs: TimestampMs;
 
-  constructor(begunMs: TimestampMs) {
+  constructor(fromOffset: number, begunMs: TimestampMs) {
+    this.fromOffset = fromOffset;
     this.begunMs = begunMs;
   }
 
@@ -44,11 +43,13 @@ class WriteGroup {
 
 /**
  * Stages batches during a turn and appends them with one vectored write. Batches staged while that write is in flight
- * go into the next one. Callbacks run after the write, and after the flush if flush.messages requires one.
+ * go into the next one. Callbacks run after the write, and after the flush if a flush.messages above 1 requires one.
  */
 export class Appender {
   readonly #state: LogState;
   readonly #flusher: Flusher;
+  /** Created when the log is first used with `flush.messages=1`. */
+  #committer: Committer | undefined;
   #gathering: WriteGroup | null = null;
   #inFlight: WriteGroup | null = null;
   /** The index of the current write among those of the group in flight. */
@@ -66,7 +67,19 @@ export class Appender {
 
   /** Whether nothing is staged or in flight. */
   get isIdle(): boolean {
-    return this.#inFlight === null && this.#gathering === null;
+    return this.#inFlight === null && this.#gathering === null && this.#committer?.isIdle !== false;
+  }
+
+  /** Calls `done` when everything that is written now may be acknowledged. */
+  whenCommittable(done: Finished): void {
+    const state = this.#state;
+    if (state.committableOffset >= state.logEndOffset) done(null);
+    else this.#durable.whenDurable(done);
+  }
+
+  get #durable(): Committer {
+    this.#committer ??= new Committer(this.#state, this.#flusher);
+    return this.#committer;
   }
 
   stage(bytes: Uint8Array, at: number, length: number): void {
@@ -106,7 +119,7 @@ export class Appender {
     batches.add(bytes, at, length);
   }
 
-  submit(done: Finished): void {
+  write(done: Finished): void {
     const state = this.#state;
     const group = this.#gathering;
     if (state.failure !== null) {
@@ -125,7 +138,7 @@ export class Appender {
   /** Whether `flush.messages` requires a flush before the callbacks are called. */
   #isFlushDue(): boolean {
     const state = this.#state;
-    return state.logEndOffset - state.flushedOffset >= state.config.flushMessages;
+    return state.logEndOffset - state.flushedOffset >= state.config.flushMessages && !isDurable(state.config);
   }
 
   /**
@@ -135,7 +148,7 @@ export class Appender {
   #writeFor(length: number, lastOffset: number, maxTimestampMs: number): SegmentWrite {
     const state = this.#state;
     let segment = state.activeSegment;
-    this.#gathering ??= new WriteGroup(state.environment.clock.wallMs());
+    this.#gathering ??= new WriteGroup(state.stagedEndOffset, state.environment.clock.wallMs());
     const { writes, begunMs: nowMs } = this.#gathering;
     if (segment === null) segment = rollSegment(state, state.stagedEndOffset, nowMs);
     if (segment.mustRollFor(length, lastOffset, maxTimestampMs, nowMs, state.config)) {
@@ -229,6 +242,7 @@ export class Appender {
     const isAll = this.#gathering === null;
     assert(!isAll || state.logEndOffset === state.stagedEndOffset, 'what is written must be what was staged');
     this.#inFlight = null;
+    if (isDurable(state.config)) this.#durable.commit(group.fromOffset, group.writes);
     state.writes.release();
     if (this.#isFlushDue()) this.#flusher.flush((error) => group.end(error));
     else {

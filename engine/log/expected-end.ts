@@ -17,6 +17,10 @@ export interface ExpectedEnd {
 
 const maxFileBytes = 256;
 
+export function formatExpectedEnd(offset: number, flushedOffset: number): Uint8Array {
+  return encodeText(`0\n${offset}\n${flushedOffset}\n`);
+}
+
 /** A file that cannot be read or parsed still shows that records may be missing. */
 export function loadExpectedEnd(state: LogState, names: ReadonlySet<string>, done: Finished) {
   if (!names.has(expectedEndFileName)) return done(null);
@@ -35,7 +39,7 @@ export function storeExpectedEnd(state: LogState, atLeast: number, flushedAtLeas
   const flushedOffset = Math.max(flushedAtLeast, known?.flushedOffset ?? 0);
   if (known?.isStored === true && known.offset === offset && known.flushedOffset === flushedOffset) return done(null);
   state.expectedEnd = { offset, flushedOffset, isStored: true };
-  const bytes = encodeText(`0\n${offset}\n${flushedOffset}\n`);
+  const bytes = formatExpectedEnd(offset, flushedOffset);
   return inOrder(
     [
       (next) => (state.isDirectoryMade ? next(null) : makePartitionDirectory(state, next)),

@@ -3,11 +3,12 @@ import type { Clock } from '../base/clock.ts';
 import type { Checksum, Compression } from '../base/codec.ts';
 import type { Disk } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
-import type { LogConfig } from '../base/log-config.ts';
+import { isDurable, type LogConfig } from '../base/log-config.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import { TaskQueue } from './continuation.ts';
 import type { ExpectedEnd } from './expected-end.ts';
+import type { Journal } from './journal/journal.ts';
 import { LeaderEpochs } from './leader-epochs.ts';
 import { LoadedIndexes } from './loaded-indexes.ts';
 import type { LogFailure } from './log-error.ts';
@@ -31,6 +32,8 @@ export interface LogEnvironment {
   readonly loadedIndexes?: LoadedIndexes;
   readonly tailCache?: TailCache;
   readonly producerBudget?: ProducerBudget;
+  /** The thread's journal in the log directory with this root, if it has one yet. */
+  readonly journalOf?: (root: string) => Journal | null;
   /** Called with the time that a flush took. */
   readonly flushed?: (ms: number) => void;
   /** Requests verification and repair of the segment that contains `offset`, or of the whole log for -1. */
@@ -87,7 +90,7 @@ export class LogState {
   stagedEndOffset = 0;
   /** Set by the replica layer; limits the last stable offset. */
   highWatermark = 0;
-  /** All records below are durable. */
+  /** All records below are durable, in their segments or in a journal. */
   flushedOffset = 0;
   /** Records below this offset were compacted, as far as required; 0 if none were. */
   cleanedOffset = 0;
@@ -98,6 +101,10 @@ export class LogState {
   keptOffset = Number.POSITIVE_INFINITY;
   /** Whether the directory had a delayed records checkpoint when the log was opened. */
   hadDelayFile = false;
+  /** The number that the log's journal entries get; null unless `journal.id` was stored since the log was opened. */
+  journalId: number | null = null;
+  /** Whether journals may have entries that would be replayed into this log. */
+  hasJournalIdFile = false;
   /** The cleaning that is in progress. */
   cleaning: ActiveCleaning | null = null;
   /** The number of operations that have paused cleaning. */
@@ -162,6 +169,11 @@ export class LogState {
   get activeSegment(): Segment | null {
     const count = this.segments.length;
     return count === 0 ? null : this.segments[count - 1];
+  }
+
+  /** The records below this offset may be acknowledged and committed, as far as this replica is concerned. */
+  get committableOffset(): number {
+    return isDurable(this.config) ? this.flushedOffset : this.logEndOffset;
   }
 
   /** First offset that may be read from disk. */

@@ -53,6 +53,11 @@ export class LogStatus {
     return this.state.flushedOffset;
   }
 
+  /** The records below this offset may be acknowledged and committed, as far as this replica is concerned. */
+  get committableOffset(): number {
+    return this.state.committableOffset;
+  }
+
   /** For the recovery point checkpoint: equal to `flushedOffset` or a little below. */
   get recoveryPoint(): number {
     return this.state.recoveryPoint;

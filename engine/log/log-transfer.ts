@@ -28,6 +28,8 @@ const logFields = [
   'removalCount',
   'isDirectoryMade',
   'hasNoGaps',
+  'journalId',
+  'hasJournalIdFile',
   'areNamesDirty',
   'snapshotOffsets',
   'expectedEnd',

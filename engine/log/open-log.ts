@@ -21,6 +21,7 @@ import { loadExpectedEnd, storeExpectedEnd } from './expected-end.ts';
 import {
   delayFileName,
   fileSuffix,
+  journalIdFileName,
   leaderEpochFileName,
   offsetFileName,
   partitionDirectoryName,
@@ -167,6 +168,7 @@ class LogLoader {
     state.isDirectoryMade = true;
     this.#files = classifyFiles(entries, this.#options.cleanShutdown);
     state.hadDelayFile = this.#files.names.has(delayFileName);
+    state.hasJournalIdFile = this.#files.names.has(journalIdFileName);
     inOrder(
       [
         (next) => this.#checkTopic(next),

@@ -101,8 +101,9 @@ export class PartitionLog extends LogStatus {
   /** Set by the replica layer. Only truncation lowers the high watermark. */
   setHighWatermark(offset: number): void {
     const state = this.state;
-    if (offset <= state.highWatermark) return;
-    state.highWatermark = Math.min(offset, state.logEndOffset);
+    const committed = Math.min(offset, state.committableOffset);
+    if (committed <= state.highWatermark) return;
+    state.highWatermark = committed;
     state.producers.highWatermarkMoved(state.highWatermark);
   }
 
@@ -125,7 +126,17 @@ export class PartitionLog extends LogStatus {
    * called when everything staged before is written, and flushed if flush.messages requires it.
    */
   submit(done: Finished): void {
-    this.#appender.submit(done);
+    this.write((error) => (error === null ? this.whenCommittable(done) : done(error)));
+  }
+
+  /** Like `submit`, but with `flush.messages=1` it calls `done` before the batches are durable, so that they replicate. */
+  write(done: Finished): void {
+    this.#appender.write(done);
+  }
+
+  /** Calls `done` when `committableOffset` has reached the present end of the log. */
+  whenCommittable(done: Finished): void {
+    this.#appender.whenCommittable(done);
   }
 
   locate(

@@ -9,6 +9,7 @@ import { removeSegmentFiles } from './directory-files.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
 import { loadFirstTimestamp, loadIndexes } from './index-loader.ts';
 import { findEntry, findPosition } from './index-lookup.ts';
+import { revokeJournalEntries } from './journal/journal-id.ts';
 import type { Finished, LogDone } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { TolerantReader } from './loss-evidence.ts';
@@ -28,6 +29,10 @@ export function truncateLog(state: LogState, offset: number, done: Finished, str
     state.epochs.truncateFromEnd(state.logEndOffset);
     return done(null);
   }
+  return inOrder([(next) => revokeJournalEntries(state, next), (next) => removeFrom(state, offset, next, stray)], done);
+}
+
+function removeFrom(state: LogState, offset: number, done: Finished, stray: StrayLog | null) {
   state.cleanedOffset = Math.min(state.cleanedOffset, offset);
   state.highestTieredOffset = Math.min(state.highestTieredOffset, offset - 1);
   // Only tiered storage has the producer state at such an offset. The empty log keeps its start offset and rebuilds the
@@ -76,6 +81,10 @@ export function truncateLog(state: LogState, offset: number, done: Finished, str
 /** Removes every record; the next one gets `offset`. */
 export function truncateWholeLog(state: LogState, offset: number, done: Finished, stray: StrayLog | null = null) {
   assert(state.stagedEndOffset === state.logEndOffset, 'a log is truncated while batches are staged');
+  inOrder([(next) => revokeJournalEntries(state, next), (next) => removeAll(state, offset, next, stray)], done);
+}
+
+function removeAll(state: LogState, offset: number, done: Finished, stray: StrayLog | null) {
   const removed = state.segments;
   for (const segment of removed) segment.isGone = true;
   const snapshots = state.snapshotOffsets;

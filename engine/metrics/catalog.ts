@@ -66,6 +66,7 @@ kafka_server_replicamanager_atminisrpartitioncount | gauge | | Partitions led by
 kafka_server_replicamanager_isrshrinks_total | counter | | ISR shrinks in partitions that this node leads.
 kafka_server_replicamanager_isrexpands_total | counter | | ISR expansions in partitions that this node leads.
 kafka_server_replicamanager_failedisrupdates_total | counter | | ISR changes that the controller rejected.
+millrace_journal_losses_total | counter | | Journals that were missing or damaged after a system crash, so that acknowledged records may be lost on this node.
 millrace_damaged_logs_total | counter | | Logs on this node that were found to have lost records, because their files were removed or truncated.
 millrace_abandoned_ranges_total | counter | | Offset ranges that may have been committed, and without which a partition on this node has gone on. The log names the partition and offsets.
 millrace_waiting_partitions | gauge | | Partitions that this node does not lead yet, because an absent replica may have more records.
@@ -232,6 +233,12 @@ millrace_ring_fill | gauge | shard | How full the fullest of the shard's outboun
 millrace_requests_in_flight | gauge | shard | In-flight requests beyond the first of each connection, limited by queued.max.requests.
 millrace_requests_waiting | gauge | shard | Requests waiting for a credit, for memory or for a request slot.
 millrace_heap_request_bytes | gauge | shard | Bytes of requests and responses outside the arena.
+millrace_journal_sync_duration_seconds | histogram | shard | The synchronous writes of the journals, each of which makes a group of appends durable.
+millrace_journal_size_bytes | gauge | shard | The size of the shard's journals; 0 until a topic with flush.messages=1 is written to.
+millrace_journal_used_bytes | gauge | shard | The part of the journals that recovery would replay. Under load it stays between a half and three quarters.
+millrace_journal_written_bytes_total | counter | shard | Bytes written to the journals, including padding.
+millrace_journal_checkpoint_syncs_total | counter | shard | Segments that were fsynced in the background to free space in the journals.
+millrace_journal_overflows_total | counter | shard | Appends that were fsynced in their own segments, because a journal was full or too slow.
 millrace_index_cache_bytes | gauge | shard | Memory for segment indexes, which millrace.index.cache.bytes limits.
 millrace_producer_state_entries | gauge | shard | Producer state entries in open partitions. A producer counts once in each partition that it wrote to.
 millrace_producer_state_bytes | gauge | shard | Memory for producer state, which millrace.producer.state.bytes limits.

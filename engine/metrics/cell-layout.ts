@@ -40,6 +40,9 @@ export const counterNames = [
   'repairedRanges',
   'abandonedRanges',
   'scrubbedBytes',
+  'journalWrittenBytes',
+  'journalCheckpoints',
+  'journalOverflows',
   'shareEvictions',
   'evictedProducers',
   'refusedProducers',
@@ -110,6 +113,10 @@ export const gaugeNames = [
   'delayedRecords',
   'retryDeadLetters',
   'indexBytes',
+  'journalBytes',
+  'journalUsedBytes',
+  /** The node's, not the shard's. */
+  'journalLosses',
   'producerEntries',
   'producerBytes',
   'schemaTopicRefused',
@@ -171,7 +178,8 @@ const queueTimesAt = totalTimesAt + countedApis * histogramCell.each;
 const flushTimesAt = queueTimesAt + countedApis * histogramCell.each;
 const commitTimesAt = flushTimesAt + histogramCell.each;
 const turnTimesAt = commitTimesAt + histogramCell.each;
-const topicsAt = turnTimesAt + histogramCell.each;
+const journalTimesAt = turnTimesAt + histogramCell.each;
+const topicsAt = journalTimesAt + histogramCell.each;
 
 /** The first cell of each part. */
 export const cellStart = {
@@ -183,6 +191,7 @@ export const cellStart = {
   flushTimes: flushTimesAt,
   commitTimes: commitTimesAt,
   turnTimes: turnTimesAt,
+  journalTimes: journalTimesAt,
   topics: topicsAt,
 } as const;
 

@@ -53,6 +53,7 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   out.sample(sumGauge(source, 'shareFetches'), 'ShareFetch');
   out.single('kafka_server_fetchsessioncache_numincrementalfetchsessions', sumGauge(source, 'fetchSessions'));
   collectReplication(out, source);
+  collectJournals(out, source);
   const loop = source.recent.since(sumKey.loop, sums.get(sumKey.loop)!);
   const idle = loop[1]! / (loop[0]! + loop[1]!);
   if (!Number.isNaN(idle)) {
@@ -60,6 +61,17 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
     out.single('kafka_network_socketserver_networkprocessoravgidle_percent', idle);
   }
   collectConnections(out, source);
+}
+
+function collectJournals(out: Exposition, source: MetricsSource): void {
+  out.begin('millrace_journal_sync_duration_seconds');
+  eachShard(source, (shard, cells) => nativeHistogram(out, cells.subarray(cellStart.journalTimes), String(shard)));
+  gauge(out, source, 'millrace_journal_size_bytes', 'journalBytes');
+  gauge(out, source, 'millrace_journal_used_bytes', 'journalUsedBytes');
+  counter(out, source, 'millrace_journal_written_bytes_total', 'journalWrittenBytes', 1);
+  counter(out, source, 'millrace_journal_checkpoint_syncs_total', 'journalCheckpoints', 1);
+  counter(out, source, 'millrace_journal_overflows_total', 'journalOverflows', 1);
+  out.single('millrace_journal_losses_total', maxOfGauge(source, 'journalLosses'));
 }
 
 function collectReplication(out: Exposition, source: MetricsSource): void {

@@ -114,6 +114,11 @@ export class Metrics {
     this.time(cellStart.flushTimes, ms);
   }
 
+  countJournalWrite(bytes: number, ms: number): void {
+    this.add('journalWrittenBytes', bytes);
+    this.time(cellStart.journalTimes, ms);
+  }
+
   /** Counts the time from writing a metadata record to its commit. */
   countCommit(ms: number): void {
     this.time(cellStart.commitTimes, ms);

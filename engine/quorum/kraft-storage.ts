@@ -7,10 +7,11 @@
 import type { DirectoryId, NodeId, Uuid } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Checksum } from '../base/codec.ts';
-import { type Disk, DiskError } from '../base/disk.ts';
+import { type DirectoryEntry, type Disk, DiskError } from '../base/disk.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import { promised } from '../base/promised.ts';
 import type { Random } from '../base/random.ts';
+import { isJournalName } from '../log/journal/journal-file.ts';
 import { metadataVersionFeature } from '../protocol/features.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { randomDirectoryId, randomUuid } from '../protocol/uuid.ts';
@@ -141,7 +142,7 @@ export async function formatDirectory(
     await replace(disk, firstSnapshotPath, encodeFirstSnapshot(quorum, isUnified ? records : [], writing));
   }
   if (!isUnified) await replace(disk, bootstrapFileName, encodeBootstrapCheckpoint(records, writing));
-  const properties = { clusterId, nodeId, directoryId };
+  const properties = { clusterId, nodeId, directoryId, journals: await journalsIn(disk) };
   await replace(disk, metaPropertiesFileName, encodeMetaProperties(properties, writing.nowMs));
 }
 
@@ -224,7 +225,7 @@ export async function loadStorage(
     directoryIds.set(disk.root, directoryId);
     if (known === undefined) newDirectories.push(disk.root);
     if (known !== undefined && known.directoryId === null) {
-      const properties = { clusterId, nodeId, directoryId };
+      const properties = { ...known, directoryId };
       await replace(disk, metaPropertiesFileName, encodeMetaProperties(properties, environment.clock.wallMs()));
     }
   }
@@ -233,9 +234,22 @@ export async function loadStorage(
 }
 
 /** Formats one of `newDirectories` for this node. Throws DiskError. */
-export function claimDirectory(disk: Disk, { clusterId, nodeId, directoryIds }: LoadedStorage, clock: Clock) {
-  const properties = { clusterId, nodeId, directoryId: directoryIds.get(disk.root)! };
-  return replace(disk, metaPropertiesFileName, encodeMetaProperties(properties, clock.wallMs()));
+export async function claimDirectory(disk: Disk, { clusterId, nodeId, directoryIds }: LoadedStorage, clock: Clock) {
+  const properties = { clusterId, nodeId, directoryId: directoryIds.get(disk.root)!, journals: await journalsIn(disk) };
+  await replace(disk, metaPropertiesFileName, encodeMetaProperties(properties, clock.wallMs()));
+}
+
+/** A directory that has lost only its meta.properties still needs its journals. */
+async function journalsIn(disk: Disk): Promise<string[]> {
+  const entries = await promised<readonly DirectoryEntry[]>((done) => disk.list('.', done));
+  return entries.map(({ name }) => name).filter(isJournalName);
+}
+
+/** Replaces the journals that meta.properties lists. Throws KraftStorageError or DiskError. */
+export async function listJournals(disk: Disk, journals: readonly string[], clock: Clock): Promise<void> {
+  const properties = await readMetaProperties(disk);
+  if (properties === null) throw new KraftStorageError('corrupt', `${disk.root}/${metaPropertiesFileName} is missing.`);
+  await replace(disk, metaPropertiesFileName, encodeMetaProperties({ ...properties, journals }, clock.wallMs()));
 }
 
 /** The cluster that all formatted directories agree on. */

@@ -2,6 +2,7 @@
 import { eachFlip } from '../base/bit-flips.ts';
 import type { DirectoryId, NodeId, TimestampMs, Uuid } from '../base/brands.ts';
 import { textHash } from '../base/text-hash.ts';
+import { isJournalName } from '../log/journal/journal-file.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { isUuid } from '../protocol/uuid.ts';
@@ -13,6 +14,8 @@ export interface MetaProperties {
   readonly nodeId: NodeId;
   /** Null for a directory that was formatted before directories had ids. */
   readonly directoryId: DirectoryId | null;
+  /** The journals that must be replayed before the directory's logs are used; absent if there are none. */
+  readonly journals?: readonly string[];
 }
 
 export class MetaPropertiesError extends Error {
@@ -22,10 +25,19 @@ export class MetaPropertiesError extends Error {
 /** A file longer than this must have been edited by hand. */
 const maxWrittenBytes = 512;
 
+/** Every other broker rejects this version, and prints it (docs/decisions/0068). */
+const journalVersion = 'journal-needs-millrace-0.7.0-or-later';
+const journalsKey = 'millrace.journals';
+const journalComment =
+  '#Do not edit the next lines: a journal may hold acknowledged records. A clean shutdown removes it.';
+
 const days = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
-/** Writes version 1 as Apache Kafka does, time stamp included. The first comment holds a checksum of the IDs. */
+/**
+ * Writes version 1 as Apache Kafka does, time stamp included, unless there are journals. The first comment holds a
+ * checksum of the IDs.
+ */
 export function encodeMetaProperties(properties: MetaProperties, nowMs: TimestampMs): Uint8Array {
   const date = new Date(nowMs);
   const two = (value: number): string => String(value).padStart(2, '0');
@@ -37,16 +49,20 @@ export function encodeMetaProperties(properties: MetaProperties, nowMs: Timestam
     `node.id=${properties.nodeId}`,
   ];
   if (properties.directoryId !== null) lines.push(`directory.id=${properties.directoryId}`);
-  lines.push('version=1', `cluster.id=${properties.clusterId}`, '');
+  const { journals = [] } = properties;
+  if (journals.length === 0) lines.push('version=1');
+  else lines.push(journalComment, `${journalsKey}=${journals.join(',')}`, `version=${journalVersion}`);
+  lines.push(`cluster.id=${properties.clusterId}`, '');
   return utf8(lines.join('\n'));
 }
 
-/** Reads version 1 and ignores unknown keys. Throws MetaPropertiesError. */
+/** Ignores unknown keys. Throws MetaPropertiesError. */
 export function decodeMetaProperties(bytes: Uint8Array): MetaProperties {
   const intact = correctBitFlip(bytes);
   if (intact === null) return parse(bytes);
-  const { clusterId, directoryId } = intact;
-  const lines = `version=1, cluster.id=${clusterId}, directory.id=${directoryId} and this node's node.id`;
+  const { clusterId, directoryId, journals } = intact;
+  const version = journals === undefined ? 'version=1' : `version=${journalVersion}, ${journalsKey}=${journals}`;
+  const lines = `${version}, cluster.id=${clusterId}, directory.id=${directoryId} and this node's node.id`;
   throw new MetaPropertiesError(
     `a bit is flipped; rewrite it with the lines ${lines}, or remove its #checksum line if you changed an ID on purpose`,
   );
@@ -88,7 +104,7 @@ function parse(bytes: Uint8Array): MetaProperties {
     if (match !== null) entries.set(unescaped(match[1]), unescaped(match[2]).trimEnd());
   }
   const version = entries.get('version');
-  if (version !== '1') {
+  if (version !== '1' && version !== journalVersion) {
     throw new MetaPropertiesError(version === undefined ? 'no version' : `version ${version} is not supported`);
   }
   const clusterId = entries.get('cluster.id');
@@ -99,7 +115,11 @@ function parse(bytes: Uint8Array): MetaProperties {
     throw new MetaPropertiesError('node.id is missing or not a number');
   const directoryId = entries.get('directory.id') ?? null;
   if (directoryId !== null && !isUuid(directoryId)) throw new MetaPropertiesError('directory.id is not a uuid');
-  return { clusterId, nodeId, directoryId };
+  if (version === '1') return { clusterId, nodeId, directoryId };
+  const journals = (entries.get(journalsKey) ?? '').split(',');
+  if (!journals.every(isJournalName))
+    throw new MetaPropertiesError(`${journalsKey} does not list the names of journals`);
+  return { clusterId, nodeId, directoryId, journals };
 }
 
 function unescaped(text: string): string {

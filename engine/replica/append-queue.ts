@@ -45,7 +45,7 @@ export interface AppendTarget {
   appendErrorDetail?(code: number): ProduceDetail | undefined;
   /** A batch was staged. */
   countAppended(bytes: number, records: number): void;
-  /** A write of staged batches ended; if it succeeded, they are in the log. */
+  /** A write of staged batches ended; if it succeeded, they are in the log, but may not be durable yet. */
   written(appends: readonly Append[], errorCode: number): void;
 }
 
@@ -112,7 +112,7 @@ export class AppendQueue {
     const { staged } = this;
     if (staged === undefined) return;
     this.staged = undefined;
-    this.target.log.submit((error) => this.target.written(staged, error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR));
+    this.target.log.write((error) => this.target.written(staged, error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR));
   }
 
   private process(append: Append): void {

@@ -1,4 +1,5 @@
 import { type Disk, DiskError } from '../base/disk.ts';
+import { isDurable } from '../base/log-config.ts';
 import { strayDirectoryName } from '../log/file-names.ts';
 import { type LogDone, LogError } from '../log/log-error.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
@@ -39,7 +40,12 @@ export class PartitionLogOpener {
     opened: LogDone<PartitionLog>,
   ): void {
     const { partitions, runtime, environment, host, damaged } = this.options;
+    // The high watermark of a durable log passes only flushed records, and clients may have seen all that it has now.
     const done: LogDone<PartitionLog> = (error, log) => {
+      if (error !== null || wasClosedCleanly || !isDurable(partition.logConfig)) flushed(error, log);
+      else log.flush((flushError) => (flushError ? log.close(() => opened(flushError, log)) : flushed(null, log)));
+    };
+    const flushed: LogDone<PartitionLog> = (error, log) => {
       if (error !== null || !(log.hadDelayFile || partition.validation.delays !== undefined)) opened(error, log);
       else this.findDelays(directory.disk, partition, log, () => opened(null, log));
     };

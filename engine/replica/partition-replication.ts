@@ -26,6 +26,7 @@ export interface InheritedState {
  * - The leader epoch never decreases.
  * - Once it has an epoch, it has a `leadership` only as the leader of a partition with other replicas.
  * - An append with acks=all succeeds only when the high watermark has passed it.
+ * - With `flush.messages=1`, neither an acknowledgement nor the high watermark passes this replica's own flush.
  */
 export class PartitionReplication {
   /** As a leader: a waiting follower serves consumers, and must learn of the next high watermark at once. */
@@ -34,6 +35,8 @@ export class PartitionReplication {
   isRedirectPending = false;
   private readonly partition: Partition;
   private readonly unreplicated: WaitingAppends;
+  /** Appends that wait only for this replica's flush. Created for the first one. */
+  private unflushed: WaitingAppends | undefined;
   private readonly waitingDeletions: WaitingDeletions;
   private currentRole: ReplicaRole = 'follower';
   private epoch = -1;
@@ -92,7 +95,7 @@ export class PartitionReplication {
   }
 
   get hasWaitingRequests(): boolean {
-    return !this.unreplicated.isEmpty || !this.waitingDeletions.isEmpty;
+    return !this.unreplicated.isEmpty || this.unflushed?.isEmpty === false || !this.waitingDeletions.isEmpty;
   }
 
   /** Returns whether the role or the epoch is new. `beginLeaderEpoch` follows as soon as the log is open. */
@@ -135,6 +138,7 @@ export class PartitionReplication {
   failWaiting(code: number): void {
     this.lagCount = 0;
     this.unreplicated.failAll(code);
+    this.unflushed?.failAll(code);
     this.waitingDeletions.failAll(code);
   }
 
@@ -206,19 +210,36 @@ export class PartitionReplication {
       else this.partition.logChanged('end');
       return;
     }
-    if (this.followers === null) {
-      this.advanceHighWatermark('appended');
-      for (const append of appends) append.succeed();
-      return;
-    }
+    const { followers, partition } = this;
+    if (followers === null) this.advanceHighWatermark('appended');
     for (const append of appends) {
-      if (append.acks !== -1) append.succeed();
-      // An offline partition serves no followers, so the batch would never be replicated.
+      const needsReplicas = followers !== null && append.acks === -1;
+      if (!needsReplicas && (append.acks === 0 || append.endOffset <= partition.log.committableOffset))
+        append.succeed();
+      // An offline partition serves no followers, so the batch would never be committed.
       else if (offlineCode !== 0) append.fail(offlineCode);
-      else this.unreplicated.add(append);
+      else if (needsReplicas) this.unreplicated.add(append);
+      else {
+        this.unflushed ??= new WaitingAppends(partition.host.clock);
+        this.unflushed.add(append);
+      }
     }
-    this.advanceHighWatermark('appended');
-    this.partition.followerWaiters.notify();
+    if (followers !== null) {
+      this.advanceHighWatermark('appended');
+      partition.followerWaiters.notify();
+    }
+    this.awaitFlush();
+  }
+
+  /** With `flush.messages=1`, commits the written records once they are durable. Followers replicate them meanwhile. */
+  awaitFlush(): void {
+    const { partition } = this;
+    const { log } = partition;
+    if (log.committableOffset >= log.logEndOffset) return;
+    log.whenCommittable((error) => {
+      if (error !== null) partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
+      else if (this.currentRole === 'leader' && partition.isOnline) this.advanceHighWatermark(null);
+    });
   }
 
   /**
@@ -244,6 +265,7 @@ export class PartitionReplication {
     // Fetch sessions on other shards must be told before the producer is.
     if (hasAdvanced) partition.waiters.fireWatches();
     if (!this.unreplicated.isEmpty) this.unreplicated.reached(log.highWatermark, code);
+    this.unflushed?.reached(log.committableOffset, 0);
     if (!hasAdvanced) return;
     partition.waiters.notify();
     if (!this.isCommitAwaited) return;

@@ -397,7 +397,9 @@ export class Partition implements AppendTarget {
     this.throttle.configure(this.settings);
     this.validationConfig = { ...this.settings.validation, topicPartition: this.name };
     if (this.openLog !== undefined) this.logChanged(this.configureLog(this.openLog));
-    if (this.isOnline && this.role === 'leader' && this.gate.isOpen) this.replication.advanceHighWatermark();
+    if (!this.isOnline) return;
+    if (this.role === 'leader' && this.gate.isOpen) this.replication.advanceHighWatermark();
+    this.replication.awaitFlush();
   }
 
   /** Becomes or remains the leader. */

@@ -3,7 +3,7 @@ import { Fifo } from '../base/fifo.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Append } from './append.ts';
 
-/** Written acks=all batches above the high watermark, in offset order. */
+/** Written batches that wait for the high watermark or for a flush, in offset order. */
 export class WaitingAppends {
   private readonly clock: Clock;
   private readonly appends = new Fifo<Append>();

@@ -13,6 +13,7 @@ import type { CheckpointRequests } from './partitions/checkpoint-requests.ts';
 import type { LogMemory } from './partitions/log-memory.ts';
 import { moveBounds } from './partitions/move-bounds.ts';
 import { peerCalls } from './partitions/peer-calls.ts';
+import type { ShardJournals } from './partitions/shard-journals.ts';
 import type { ShardReplication } from './partitions/shard-replication.ts';
 import type { ShardConfig } from './shard-config.ts';
 import type { ShardEnvironment, ShardStart } from './shard-start.ts';
@@ -25,6 +26,7 @@ export interface ReplicaParts {
   readonly config: ShardConfig;
   readonly metrics: Metrics;
   readonly logMemory: LogMemory;
+  readonly journals: ShardJournals;
   readonly replication: ShardReplication;
   readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
   readonly deadLetters: DeadLetterSink;
@@ -67,6 +69,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       loadedIndexes: parts.logMemory.indexes,
       tailCache: parts.logMemory.tailCache,
       producerBudget: parts.logMemory.producers,
+      journalOf: (root) => parts.journals.journalOf(root),
       flushed: (ms) => metrics.countFlush(ms),
       suspectLog: parts.suspectLog,
     },

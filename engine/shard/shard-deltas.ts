@@ -80,7 +80,6 @@ function* applyDelta(parts: DeltaTargets, delta: ShardDelta): Generator<void> {
   if (delta.brokerConfigs !== null) {
     config.setDynamic(delta.brokerConfigs);
     configChanged(parts);
-    if (parts.replication.fetchers !== undefined) yield* parts.replication.fetchers.configChanged();
     for (const partition of replicas.live()) {
       partition.reconfigure();
       yield;
@@ -95,7 +94,10 @@ function* applyDelta(parts: DeltaTargets, delta: ShardDelta): Generator<void> {
     }
   }
   // A check that ran between the slices may have cached a result from a log's old config.
-  if (delta.brokerConfigs !== null || changed.size > 0) configChanged(parts);
+  if (delta.brokerConfigs !== null || changed.size > 0) {
+    configChanged(parts);
+    if (parts.replication.fetchers !== undefined) yield* parts.replication.fetchers.configChanged();
+  }
   yield* applyRows(parts, delta);
   if (delta.quotas !== null) parts.connections.quotasChanged();
   for (const applied of parts.handlers.applied) applied(delta);

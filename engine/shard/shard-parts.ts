@@ -59,6 +59,7 @@ function storageParts(shard: Shard): ShardPart[] {
       }),
     },
     { tick: () => logMemory.tick(replicas, slices), gauges: () => logMemory.gauges },
+    { gauges: () => shard.journals.gauges() },
     { tick: () => replication.tick(replicas, slices) },
     { tick: () => replicas.moves.tick(), gauges: () => ({ openPartitions: replicas.liveCount }) },
   ];

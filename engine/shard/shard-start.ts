@@ -15,6 +15,7 @@ import type { ConnectionMoves } from '../connections/moved-connection.ts';
 import type { AssignedPartitions, AssignmentTask } from '../groups/consumer/assign/types.ts';
 import type { TaskAssignment, TaskTargets } from '../groups/streams/sticky.ts';
 import type { CleaningJobs } from '../log/compaction/cleaning-request.ts';
+import type { NewJournal } from '../log/journal/journal-file.ts';
 import type { VerifySegment } from '../log/scrub/verification.ts';
 import type { MetadataDescription } from '../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../metadata/delta.ts';
@@ -123,6 +124,8 @@ export interface ShardEnvironment {
    * files are written.
    */
   readonly askForCheckpoints?: (which: CheckpointFiles) => void;
+  /** Asks for a journal in the log directory with this index. Without one, each durable log is flushed by itself. */
+  readonly createJournal?: (directory: number, done: (journal: NewJournal | null) => void) => void;
   /** Schedules a report to the controller that a log cannot be opened. */
   readonly logLost?: (row: PartitionRow) => void;
   /** Passes the metrics of a client to the thread that serves metrics. */

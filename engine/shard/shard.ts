@@ -43,6 +43,7 @@ import { LogCleaner } from './partitions/log-cleaner.ts';
 import { LogMemory } from './partitions/log-memory.ts';
 import { PartitionMaintenance } from './partitions/partition-maintenance.ts';
 import { respondToPartitionRequest } from './partitions/partition-requests.ts';
+import { ShardJournals } from './partitions/shard-journals.ts';
 import { ShardReplication } from './partitions/shard-replication.ts';
 import { ProduceRouter } from './produce/produce-router.ts';
 import type { ShardTier } from './remote/shard-tier.ts';
@@ -93,6 +94,7 @@ export class Shard {
   readonly cleaner: LogCleaner;
   readonly scrubbing: ShardScrubbing;
   readonly logMemory: LogMemory;
+  readonly journals: ShardJournals;
   readonly groups: GroupMachines;
   readonly groupTopics: ShardTopics;
   readonly transactions: ShardTransactions;
@@ -140,6 +142,7 @@ export class Shard {
     this.openBrokerCalls = this.createBrokerCallsFactory();
     this.recoveryCalls = this.openBrokerCalls('recovery');
     this.logMemory = new LogMemory(start, environment, this.config, this.metrics);
+    this.journals = new ShardJournals(environment, this.config, this.metrics);
     this.replicas = this.createReplicas();
     const { clock, logger, defer, stepsPerSlice } = environment;
     this.slices = new Slices({ clock, defer, maxSteps: stepsPerSlice });
@@ -253,6 +256,7 @@ export class Shard {
   /** The logs of this shard were found: those that were not closed properly are recovered in the background. */
   recover(directoryIds: readonly (DirectoryId | undefined)[] = [], lastStop?: LastStop): void {
     if (lastStop !== undefined) this.replicas.uncleanRecovery?.started(lastStop);
+    this.journals.lossCount = lastStop?.journalLosses ?? 0;
     this.slices.run(this.replicas.start(directoryIds), () => {
       for (const logsFound of this.handlers.logsFound) logsFound();
     });
@@ -265,7 +269,9 @@ export class Shard {
   close(done: (failedDirectories: ReadonlySet<number>) => void): void {
     for (const close of this.handlers.close) close();
     const unrecovered = [...this.maintenance.unrecoveredDirectories];
-    this.slices.run(this.replicas.close((failed) => done(new Set([...failed, ...unrecovered]))));
+    this.slices.run(
+      this.replicas.close((failed) => this.journals.close(() => done(new Set([...failed, ...unrecovered])))),
+    );
   }
 
   private checkpointRequests(which: CheckpointFiles): CheckpointRequests {
@@ -342,6 +348,7 @@ export class Shard {
       replication,
       checkpoints,
       logMemory: this.logMemory,
+      journals: this.journals,
       recoveryCalls: this.recoveryCalls,
       cluster: () => this.cluster,
       tier: () => this.tier?.reads,

@@ -1,4 +1,5 @@
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
+import { durablePaths } from './durability/durable-setup.ts';
 import { flipPaths } from './faults/bit-flips.ts';
 import { damagePaths } from './faults/damage.ts';
 import { sickDiskPaths } from './faults/degraded-disks.ts';
@@ -32,6 +33,7 @@ export type SeedKind = Pick<
   | 'withMirror'
   | 'withDisks'
   | 'withFlips'
+  | 'withDurability'
   | 'withLosses'
   | 'withOperators'
 >;
@@ -92,9 +94,11 @@ export function namesToBeSeen({
   withMirror,
   withDisks,
   withFlips,
+  withDurability,
   withLosses,
   withOperators,
 }: SeedKind): string[] {
+  if (withDurability === true) return [...durablePaths];
   if (withLosses === true) return lossPaths;
   if (withOperators === true) return operatorPaths;
   if (withFlips === true) return flipPaths;
@@ -135,6 +139,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}${result.withDisks ? ' --disks' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withLosses ? ' --losses' : ''}${result.withOperators ? ' --operators' : ''}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withDurability ? ' --durable' : ''}${result.withLosses ? ' --losses' : ''}${result.withOperators ? ' --operators' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

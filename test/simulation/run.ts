@@ -25,6 +25,7 @@ Scenarios (default: only the quorum):
   --tiered        the topic is tiered to a faulty bucket; alone or with --damage, --groups or --transactions
   --disks         disks fill up and hang; alone or with --groups, --transactions or --handoffs
   --flips         bits are flipped in the files of stopped nodes; alone or with --data, --delays or --groups
+  --durable       topics have flush.messages=1, and all nodes lose power; alone or with a workload or --handoffs
   --losses        disks lose pages and files, and all nodes stop or crash together; alone
   --operators     an operator removes, formats and restores the files of stopped nodes; alone
   --handoffs      shards hand off partitions; with any scenario except --hosts
@@ -49,6 +50,7 @@ const { values } = parseArgs({
     mirror: { type: 'boolean', default: false },
     disks: { type: 'boolean', default: false },
     flips: { type: 'boolean', default: false },
+    durable: { type: 'boolean', default: false },
     losses: { type: 'boolean', default: false },
     operators: { type: 'boolean', default: false },
     hosts: { type: 'boolean', default: false },
@@ -94,6 +96,7 @@ const withData =
   values.data ||
   values.groups ||
   values.disks ||
+  values.durable ||
   values.delays ||
   values.shares ||
   values.tiered ||
@@ -115,6 +118,7 @@ const result = await runSeeds(chosen, (failed) => printLine(describeFailure(fail
   withHandoffs: values.handoffs,
   withMirror: values.mirror,
   withFlips: values.flips,
+  withDurability: values.durable,
   withLosses: values.losses,
   withOperators: values.operators,
   withDisks: values.disks,

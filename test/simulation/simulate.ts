@@ -16,6 +16,7 @@ import {
   withTiering,
 } from './cluster/setup.ts';
 import type { Coverage } from './coverage.ts';
+import { withDurability } from './durability/durable-setup.ts';
 import { BitFlips } from './faults/bit-flips.ts';
 import { Damage } from './faults/damage.ts';
 import { DegradedDisks, withDegradedDisks } from './faults/degraded-disks.ts';
@@ -91,6 +92,8 @@ export interface SimulationOptions {
   readonly withDisks?: boolean;
   /** Alone or with `withData`: bits are flipped in the files of stopped nodes. */
   readonly withFlips?: boolean;
+  /** With `withData`, alone or with any workload or handoffs: topics are durable, and nodes lose power together. */
+  readonly withDurability?: boolean;
   /** Alone: disks lose pages and files, and all nodes stop or crash together (./losses). */
   readonly withLosses?: boolean;
   /** Alone: an operator changes the directories of stopped nodes (./operators). */
@@ -110,6 +113,7 @@ export interface SimulationResult {
   readonly withMirror: boolean;
   readonly withDisks: boolean;
   readonly withFlips: boolean;
+  readonly withDurability: boolean;
   readonly withLosses: boolean;
   readonly withOperators: boolean;
   /** Null if every invariant held. */
@@ -174,6 +178,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withMirror: options.withMirror === true,
     withDisks: options.withDisks === true,
     withFlips: options.withFlips === true,
+    withDurability: options.withDurability === true,
     withLosses: options.withLosses === true,
     withOperators: options.withOperators === true,
     failure,
@@ -215,7 +220,8 @@ class Simulation {
     this.#world = world;
     this.#options = options;
     const plain = setupFrom(world.chance(), options);
-    const drawn = options.withDamage === true ? withDamage(plain, world.chance()) : plain;
+    const durable = options.withDurability === true ? withDurability(plain, world.chance()) : plain;
+    const drawn = options.withDamage === true ? withDamage(durable, world.chance()) : durable;
     const tiered = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
     const sharded = options.withHandoffs === true ? withHandoffs(tiered, world.chance()) : tiered;
     const sick = options.withDisks === true ? withDegradedDisks(sharded, world.chance()) : sharded;

@@ -10,7 +10,7 @@ export type QueuedOperation = (finished: () => void) => void;
  * the directories of thousands of partitions are created or renamed (`name`). No request waits for the last two, and
  * so never queues behind them.
  */
-export const lane = { change: 0, read: 1, sync: 2, name: 3, backgroundSync: 4, removal: 5 } as const;
+export const lane = { change: 0, journal: 1, read: 2, sync: 3, name: 4, backgroundSync: 5, removal: 6 } as const;
 export type OperationLane = (typeof lane)[keyof typeof lane];
 
 interface Share {

@@ -30,6 +30,7 @@ import { type DescriptorOwner, markWritten, RealFile, shortWriteError } from './
 import { RenameGate } from './rename-gate.ts';
 import { SpaceWait, type WriteFrom } from './space-wait.ts';
 import type { SpeedPolicy } from './speed-policy.ts';
+import { RealSynchronousFile } from './synchronous-file.ts';
 import { readFully, totalBytes, writePooled } from './transfer.ts';
 
 export interface RealDiskOptions {
@@ -278,6 +279,11 @@ export class RealDisk implements Disk, DescriptorOwner {
     if (real.changing) this.#operations.hold(real, start);
     else start();
   }
+
+  readonly openSynchronous = (path: string) =>
+    new RealSynchronousFile(this.root, names.checked(path), (operation, done, run) =>
+      this.#poolByName(lane.journal, operation, path, nothing, done, run),
+    );
 
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void {
     const real = this.#asRealFile(file);

@@ -3,6 +3,7 @@ import { eachInOrder, inOrder } from '../continuation.ts';
 import type { EntryTable } from '../entry-table.ts';
 import { fileSuffix, offsetFileName } from '../file-names.ts';
 import { maxTransactionBytes } from '../index-loader.ts';
+import { revokeJournalEntries } from '../journal/journal-id.ts';
 import { type Finished, type LogDone, LogError, type LogFailure } from '../log-error.ts';
 import type { LogState } from '../log-state.ts';
 import { expectGaps } from '../partition-metadata.ts';
@@ -56,6 +57,7 @@ function swap(
   let old: Segment[] = [];
   inOrder(
     [
+      (next) => revokeJournalEntries(state, next),
       (next) => renameAll(fileSuffix.cleaned, fileSuffix.swap, next),
       (next) => {
         old = state.segments.splice(first, count, segment);

@@ -3,6 +3,7 @@ import { completed, promised } from '../../base/promised.ts';
 import { inOrder } from '../continuation.ts';
 import { fileSuffix } from '../file-names.ts';
 import { endOffsetOf, requiredEndOffset } from '../gaps.ts';
+import { revokeJournalEntries } from '../journal/journal-id.ts';
 import { type Finished, LogError } from '../log-error.ts';
 import type { LogState } from '../log-state.ts';
 import { rollSegment } from '../roll.ts';
@@ -111,6 +112,7 @@ export class LogRepair {
     const endBytes = buffers.reduce((sum, { length }) => sum + length, positionBytes);
     assert(endBytes <= segment.sizeBytes, 'repair: a segment must not grow');
     return this.change(segment, [
+      (next) => revokeJournalEntries(state, next),
       (next) => state.disk.write(segment.file, positionBytes, buffers, next),
       (next) => {
         state.forgetPositions();

@@ -22,6 +22,8 @@ export interface LastStop {
   readonly metadataOffset: number;
   /** The log directories are not as that process left them, so they may lack records without showing it. */
   readonly isOutdated: boolean;
+  /** How many of its journals were lost or damaged in a system crash. */
+  readonly journalLosses?: number;
 }
 
 /**

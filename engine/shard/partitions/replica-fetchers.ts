@@ -1,5 +1,6 @@
 import type { NodeId, Offset, PartitionRow } from '../../base/brands.ts';
 import type { Checksum } from '../../base/codec.ts';
+import { isDurable } from '../../base/log-config.ts';
 import type { Logger } from '../../base/logger.ts';
 import { confirmEnd } from '../../replica/damaged-logs.ts';
 import { Fetcher, type FetcherSettings } from '../../replica/fetcher.ts';
@@ -39,7 +40,7 @@ interface FollowedAssignment {
  * A shard's fetchers: one or more for each broker that it replicates from. A fetcher sends its next request after
  * appending the response, unless a write stalls. Out-of-sync replicas therefore get separate fetchers, so that acks=all producers do not
  * wait while they catch up, as in a reassignment. So does each log directory, so that a slow disk does not delay the
- * others.
+ * others, and so do topics with `flush.messages=1`, which wait for the disk.
  */
 export class ReplicaFetchers implements Followers {
   private readonly options: ReplicaFetchersOptions;
@@ -49,6 +50,8 @@ export class ReplicaFetchers implements Followers {
   private readonly changed = new Set<string>();
   /** Fetchers that stay connected while they have no partitions. */
   private kept = new Set<string>();
+  /** Whether fetchers wait for the disk: false, and also true once a durable partition has been followed. */
+  private readonly kinds = new Set([false]);
   /** Includes every partition that lags. */
   private readonly lagging = new Set<PartitionRow>();
   private readonly onLag = ({ identity }: Partition): void => void this.lagging.add(identity.row);
@@ -85,7 +88,9 @@ export class ReplicaFetchers implements Followers {
     const { leaderEpoch } = partition;
     const known = this.following.get(row);
     const index = partition.identity.partition % this.options.fetchersPerLeader();
-    const group = leader < 0 ? undefined : groupOf(leader, index, isInIsr);
+    const waitsForDisk = isDurable(partition.logConfig);
+    this.kinds.add(waitsForDisk);
+    const group = leader < 0 ? undefined : groupOf(leader, index, isInIsr, waitsForDisk);
     const isSame = known?.log.partition === partition && known.log.leaderEpoch === leaderEpoch && known.group === group;
     if (isSame || this.isClosed) return;
     // The leader admits only a replica that has every committed record.
@@ -116,7 +121,7 @@ export class ReplicaFetchers implements Followers {
     });
   }
 
-  /** Redistributes partitions if the number of fetchers has changed. Runs in `Slices`. */
+  /** Redistributes partitions if the number of fetchers or a topic's `flush.messages` has changed. Runs in `Slices`. */
   *configChanged(): Generator<void> {
     for (const following of [...this.following.values()]) {
       const { leader, isInIsr } = following;
@@ -137,9 +142,11 @@ export class ReplicaFetchers implements Followers {
     for (const leader of leaders) {
       for (let index = 0; index < this.options.fetchersPerLeader(); index++) {
         for (let directory = 0; directory < directoryCount; directory++) {
-          const key = `${groupOf(leader, index, true)}/0/${directory}`;
-          this.kept.add(key);
-          this.fetcherOf(key, leader).keepAlive();
+          for (const waitsForDisk of this.kinds) {
+            const key = `${groupOf(leader, index, true, waitsForDisk)}/0/${directory}`;
+            this.kept.add(key);
+            this.fetcherOf(key, leader).keepAlive();
+          }
         }
       }
     }
@@ -216,6 +223,6 @@ export class ReplicaFetchers implements Followers {
   }
 }
 
-function groupOf(leader: NodeId, index: number, isInIsr: boolean): string {
-  return `${leader}/${index}/${isInIsr ? 'in sync' : 'behind'}`;
+function groupOf(leader: NodeId, index: number, isInIsr: boolean, waitsForDisk: boolean): string {
+  return `${leader}/${index}/${isInIsr ? 'in sync' : 'behind'}${waitsForDisk ? ', durable' : ''}`;
 }

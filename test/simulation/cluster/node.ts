@@ -17,6 +17,7 @@ import type { RaftRequest, RaftResponse } from '#engine/raft/types.ts';
 import { ownIdentity } from '#engine/security/identity.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { ObservedNode } from '../checkers/checker.ts';
+import { countJournalPaths } from '../durability/durable-setup.ts';
 import type { ThreadOptions } from '../handoffs/several-shards.ts';
 import { ThreadLife } from '../handoffs/thread-life.ts';
 import { codecsOf } from '../workload/codecs.ts';
@@ -335,6 +336,7 @@ export class SimulatedNode {
 
   /** Cuts the power. The page cache is lost, and the machine stops responding. */
   powerOff(): void {
+    countJournalPaths(this, this.#world.coverage);
     this.#network.powerOff(this.id);
     this.kill();
     this.markedEpoch = -1;

@@ -7,6 +7,7 @@ import {
   DirectoryAssignments,
   type DirectoryAssignmentsOptions,
 } from '#engine/controller-access/channel/directory-assignments.ts';
+import { DirectoryJournals } from '#engine/coordinator/directory-journals.ts';
 import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
 import { markCleanShutdown, type NodeDirectory, removeCleanShutdown } from '#engine/coordinator/log-directories.ts';
 import { LogFinder } from '#engine/coordinator/log-finder.ts';
@@ -17,6 +18,7 @@ import { Publisher } from '#engine/publisher/publisher.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { isOutdated } from '#engine/replica/recovery/unclean-recovery.ts';
 import type { ForwardMessage } from '#engine/threads/forwarding.ts';
+import { checksum } from '#native/checksum.ts';
 import { SeveralShards, type ThreadOptions } from '../handoffs/several-shards.ts';
 import type { TierWorld } from '../tier/tier-world.ts';
 import type { NodeClock } from '../world/node-clock.ts';
@@ -68,6 +70,8 @@ export class ShardPart {
   readonly #shared: SharedMetadataWriter;
   readonly #directory: NodeDirectory;
   readonly #checkpoints: LogCheckpoints;
+  /** Only in runs with durable topics. */
+  readonly #journals: DirectoryJournals | undefined;
   readonly #stale: StaleCheckpoints;
 
   constructor(environment: ShardEnvironment) {
@@ -80,7 +84,9 @@ export class ShardPart {
     this.columns = new SharedMetadata(this.#shared.describe());
     this.#checkpoints = new LogCheckpoints([this.#directory], this.columns, logger);
     this.#stale = new StaleCheckpoints((topics) => this.#checkpoints.write(undefined, topics));
+    this.#journals = this.#makeJournals();
     const coordinator = {
+      journals: this.#journals,
       environment,
       shared: this.#shared,
       directory: this.#directory,
@@ -100,6 +106,7 @@ export class ShardPart {
     });
     this.publisher.start();
     await published;
+    if (this.#journals !== undefined) await this.#journals.recover();
     if (this.#environment.directory !== undefined) await removeCleanShutdown(this.#directory);
     let next = 0;
     const hex = (): string => String(next++).padStart(32, '0');
@@ -141,7 +148,9 @@ export class ShardPart {
       this.threads.shards.map((shard) => new Promise<ReadonlySet<number>>((resolve) => shard.close(resolve))),
     );
     await this.#checkpoints.write();
-    if (failed.some(({ size }) => size > 0)) return false;
+    const areFlushed = failed.every(({ size }) => size === 0);
+    if (this.#journals !== undefined) await this.#journals.close(areFlushed);
+    if (!areFlushed) return false;
     await markCleanShutdown(this.#directory, brokerEpoch);
     return true;
   }
@@ -182,6 +191,14 @@ export class ShardPart {
 
   publish(changes: ImageChanges): void {
     this.publisher.publish(changes);
+  }
+
+  #makeJournals(): DirectoryJournals | undefined {
+    const { clock, random, logger, properties } = this.#environment;
+    const journalBytes = Number(properties.get('millrace.journal.bytes') ?? 0);
+    if (journalBytes === 0) return undefined;
+    const options = { clock, random, checksum, logger, journalBytes, rewritten: async () => {} };
+    return new DirectoryJournals({ ...options, directory: this.#directory, usableBytes: async () => 2 ** 30 });
   }
 
   #makePublisher(): Publisher {

@@ -2,6 +2,7 @@ import type { DirectoryId } from '#engine/base/brands.ts';
 import type { Disk } from '#engine/base/disk.ts';
 import { arenaLimitsFor, ringLimitsFor } from '#engine/base/limits.ts';
 import type { Transport, TransportEvents } from '#engine/base/transport.ts';
+import type { DirectoryJournals } from '#engine/coordinator/directory-journals.ts';
 import type { NodeDirectory } from '#engine/coordinator/log-directories.ts';
 import type { SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import { builtInProperties } from '#engine/metadata/config/broker-config.ts';
@@ -31,6 +32,7 @@ export interface Coordinator {
   readonly environment: ShardEnvironment;
   readonly shared: SharedMetadataWriter;
   readonly directory: NodeDirectory;
+  readonly journals: DirectoryJournals | undefined;
   publisher(): Publisher;
   writeCheckpoints(): Promise<void>;
 }
@@ -89,7 +91,7 @@ export class ShardFactory {
   }
 
   make({ index, clock, disk, ...ofThread }: ThreadEnvironment): Shard {
-    const { environment, shared, directory } = this.#coordinator;
+    const { environment, shared, directory, journals } = this.#coordinator;
     const { nodeId, random, logger, failed } = environment;
     const start = {
       nodeId,
@@ -115,6 +117,10 @@ export class ShardFactory {
       directories: [
         { disk, isClean: directory.isClean, crash: crashOf(directory), logs: new Int32Array(directory.logsWord) },
       ],
+      ...(journals && {
+        createJournal: (_, done) =>
+          void journals.create(index).then((journal) => clock.schedule(turnMs, () => done(journal)), failed),
+      }),
       fatal: failed,
       ...(this.#tier && { tier: this.#tier(index, clock) }),
     });

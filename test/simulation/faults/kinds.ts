@@ -17,6 +17,10 @@ function anyUp(cluster: Cluster, random: SeededRandom): SimulatedNode | null {
   return node.isUp ? node : null;
 }
 
+function mayLoseRecords({ hasData, setup }: Cluster): boolean {
+  return hasData && setup.isDurable !== true;
+}
+
 /** Cuts the links, and returns a function that heals them. */
 export function cutLinks(cluster: Cluster, links: readonly (readonly [number, number])[]): HealFault {
   const { network } = cluster;
@@ -39,13 +43,13 @@ const begins = {
   'power failure': (cluster, random) => {
     const node = anyUp(cluster, random);
     // Records are acknowledged before they are flushed, so a power failure may lose those on no other ISR member.
-    if (node === null || (cluster.hasData && !cluster.isSettled)) return null;
+    if (node === null || (mayLoseRecords(cluster) && !cluster.isSettled)) return null;
     if (!cluster.hasData && random.oneIn(2)) return powerFailureAfterKill(cluster, node, random.below(4));
     node.powerOff();
     return () => node.start();
   },
   'power failure of all': (cluster) => {
-    if (cluster.hasData) return null;
+    if (mayLoseRecords(cluster)) return null;
     for (const node of cluster.nodes) node.powerOff();
     return () => cluster.start();
   },

@@ -31,14 +31,17 @@ export function drawPlan(random: SeededRandom, setup: Setup): Fault[] {
   return faults;
 }
 
+const powerFailures: readonly FaultKind[] = ['power failure of all', 'power failure'];
 /** Faults that end a process but preserve its unflushed data. */
 const endings: readonly FaultKind[] = ['kill', 'stop', 'disk full', 'disk error'];
 
 /**
  * Records are acknowledged before they are flushed. With min.insync.replicas=2, one replica at a time may lose
- * unflushed data, provided that no other fails meanwhile (KIP-966). Anything more can legitimately lose records.
+ * unflushed data, provided that no other fails meanwhile (KIP-966). Anything more can legitimately lose records,
+ * unless the topics are durable: then a third of all faults are power failures.
  */
-function boundedLoss(kinds: readonly FaultKind[], { hasDamage }: Setup): readonly FaultKind[] {
+function boundedLoss(kinds: readonly FaultKind[], { hasDamage, isDurable }: Setup): readonly FaultKind[] {
+  if (isDurable === true) return [...kinds, ...kinds.flatMap((_, index) => powerFailures[index % 4] ?? [])];
   if (hasDamage === true) return kinds.filter((kind) => kind !== 'power failure' && !endings.includes(kind));
   return kinds.includes('power failure') ? kinds.filter((kind) => !endings.includes(kind)) : kinds;
 }

@@ -193,6 +193,7 @@ export class SeveralShards implements ShardThreads {
     CleanerSlots.forget(counters.cleanerSlots, index);
     MoveShares.forget(counters.moveShares, index);
     this.#coordinator.directory.isClean = false;
+    this.#coordinator.journals?.shardDied(index).catch(this.#coordinator.environment.failed);
     memory.renew(index);
     this.handoffs.died(index);
     this.#start(index);

@@ -44,7 +44,9 @@ export function kindOf({
   withHosts,
   withDamage,
   withHandoffs,
+  withDurability,
 }: Mutation): string[] {
+  if (withDurability === true) return withTransactions === true ? ['--durable', '--transactions'] : ['--durable'];
   if (withHandoffs === true) return ['--handoffs'];
   if (withDamage === true) return ['--damage'];
   if (withHosts === true) return ['--hosts'];

@@ -1,3 +1,4 @@
+import { durabilityMutations } from '../durability/mutations.ts';
 import { damageMutations } from '../faults/damage-mutations.ts';
 import { handoffMutations } from '../handoffs/mutations.ts';
 import { hostMutations } from '../hosts/mutations.ts';
@@ -29,6 +30,7 @@ export interface Mutation {
   /** Uses seeds in which the files of replicas are damaged. */
   readonly withDamage?: boolean;
   readonly withHandoffs?: boolean;
+  readonly withDurability?: boolean;
 }
 
 export const mutations: readonly Mutation[] = [
@@ -477,4 +479,5 @@ export const mutations: readonly Mutation[] = [
   ...fetchSessionMutations,
   ...damageMutations,
   ...handoffMutations,
+  ...durabilityMutations,
 ];

@@ -31,6 +31,7 @@ function tested(title: string, kind: SeedKind, { fresh, within, paths }: Counts)
 const data = { withData: true };
 const transactions = { ...data, withTransactions: true };
 const handoffs = { ...data, withHandoffs: true };
+const durable = { ...data, withDurability: true };
 const tier = { ...data, withTier: true };
 
 /** The quorum, records, groups and transactions under process, network and power faults. */
@@ -92,6 +93,10 @@ export const handoffKinds: readonly TestedKind[] = [
 ];
 
 export const hardwareKinds: readonly TestedKind[] = [
+  tested('durable records and offsets survive power failures of all nodes', durable, { fresh: 6, within: 60 }),
+  tested('durable transactions survive power failures of all nodes', { ...durable, ...transactions }, { fresh: 4 }),
+  tested('durable share state survives power failures of all nodes', { ...durable, withShares: true }, { fresh: 1 }),
+  tested('durable records survive handoffs and power failures', { ...durable, ...handoffs }, { fresh: 2 }),
   tested(
     "nothing acknowledged is lost when one replica's files are damaged",
     { ...data, withDamage: true },

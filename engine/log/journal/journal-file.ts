@@ -1,0 +1,104 @@
+/** Creates and reads the file of a journal. */
+import type { Checksum } from '../../base/codec.ts';
+import type { Disk, SynchronousFile } from '../../base/disk.ts';
+import { journalLimits } from '../../base/io-limits.ts';
+import { completed, promised } from '../../base/promised.ts';
+import type { Random } from '../../base/random.ts';
+import { inOrder } from '../continuation.ts';
+import { parseOffsetFileName, randomDirectoryId } from '../file-names.ts';
+import { TolerantReader } from '../loss-evidence.ts';
+import { entriesOf, FrameBuilder, FrameChecksum, findFrames, type JournalEntry } from './frames.ts';
+
+const prefix = 'millrace-journal-';
+const journalName = /^millrace-journal-[0-9a-f]{16}$/;
+const segmentPath = /^[\w.-]+-\d+\/(\d+\.log)$/;
+
+/** A journal that has no entries yet. */
+export interface NewJournal {
+  readonly name: string;
+  readonly sizeBytes: number;
+}
+
+export interface JournalContents {
+  /** The intact entries whose segments may not have been synced, oldest first. */
+  readonly entries: readonly JournalEntry[];
+  /** Null unless acknowledged entries may be missing. */
+  readonly damage: string | null;
+}
+
+export function isJournalName(name: string): boolean {
+  return journalName.test(name);
+}
+
+/** Uses a write and an fsync on a disk that has nothing better. */
+export function openSynchronous(disk: Disk, path: string): SynchronousFile {
+  if (disk.openSynchronous !== undefined) return disk.openSynchronous(path);
+  const file = disk.file(path);
+  return {
+    allocate: (bytes) => new Uint8Array(bytes),
+    write: (positionBytes, bytes, done) =>
+      disk.write(file, positionBytes, [bytes], (error) => (error === null ? disk.sync(file, done) : done(error))),
+    close: (done) => disk.close(file, done),
+  };
+}
+
+/**
+ * Writes every block, so that later writes change no metadata of the file system. The first frame tells the journal
+ * from one that was zeroed. The caller syncs the directory. Throws DiskError.
+ */
+export async function createJournal(disk: Disk, sizeBytes: number, random: Random, checksum: Checksum) {
+  const name = prefix + randomDirectoryId(random).slice(0, 16);
+  const file = openSynchronous(disk, name);
+  try {
+    const zeros = file.allocate(Math.min(sizeBytes, journalLimits.preallocationBytes));
+    for (let at = 0; at < sizeBytes; at += zeros.length) {
+      await completed((done) => file.write(at, zeros.subarray(0, sizeBytes - at), done));
+    }
+    const place = { journalBytes: sizeBytes, position: 0, previousEnd: 0, tail: 0 };
+    const first = new FrameBuilder(zeros).finish(place, new FrameChecksum(checksum, name));
+    await completed((done) => file.write(0, first, done));
+  } catch (error) {
+    // The first error is the cause, and the next start removes what is left.
+    await new Promise((ended) => inOrder([(next) => file.close(next), (next) => disk.remove(name, next)], ended));
+    throw error;
+  }
+  await completed((done) => file.close(done));
+  return { name, sizeBytes } satisfies NewJournal;
+}
+
+/** A bad sector counts as damage. Throws DiskError. */
+export async function readJournal(disk: Disk, name: string, checksum: Checksum): Promise<JournalContents> {
+  const sizeBytes = await promised<number>((done) => disk.size(name, done));
+  if (sizeBytes < 0) return { entries: [], damage: 'it is missing' };
+  const bytes = new Uint8Array(Math.min(sizeBytes, journalLimits.maxBytes));
+  const file = disk.file(name);
+  try {
+    await completed((done) => new TolerantReader(disk).read(file, 0, bytes, false, done));
+  } finally {
+    await completed((done) => disk.close(file, done));
+  }
+  return decodeJournal(bytes, new FrameChecksum(checksum, name));
+}
+
+/** The newest intact frame is the last one that was acknowledged, and its tail says which others are needed. */
+export function decodeJournal(bytes: Uint8Array, checksum: FrameChecksum): JournalContents {
+  const frames = findFrames(bytes, checksum);
+  const head = frames.at(-1);
+  if (head === undefined) return { entries: [], damage: 'it has no intact frame' };
+  const entries: JournalEntry[] = [];
+  let damage = bytes.length < head.journalBytes ? `it has ${bytes.length} bytes instead of ${head.journalBytes}` : null;
+  let end = head.tail;
+  for (const frame of frames) {
+    if (frame.end <= head.tail) continue;
+    const found = entriesOf(frame);
+    const isIntact = found?.every(isOfSegment) === true;
+    if (frame.previousEnd !== end || !isIntact) damage ??= `it is corrupt at byte ${end % head.journalBytes}`;
+    if (isIntact) for (const entry of found) entries.push(entry);
+    end = frame.end;
+  }
+  return { entries, damage };
+}
+
+function isOfSegment({ path }: JournalEntry): boolean {
+  return parseOffsetFileName(segmentPath.exec(path)?.[1] ?? '') !== null;
+}

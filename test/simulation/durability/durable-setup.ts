@@ -1,0 +1,36 @@
+/** Every topic has `flush.messages=1`, so any number of nodes may lose power at any time (docs/decisions/0068). */
+import { isJournalName } from '#engine/log/journal/journal-file.ts';
+import { Metrics } from '#engine/metrics/metrics.ts';
+import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import type { SimulatedNode } from '../cluster/node.ts';
+import type { Setup } from '../cluster/setup.ts';
+import type { Coverage } from '../coverage.ts';
+
+export const durablePaths = [
+  'power failure',
+  'power failure of all',
+  'a power failure leaves a journal',
+  'a journal is checkpointed',
+  'a journal overflows',
+  'a replica is truncated',
+] as const;
+
+/** The journals hold so few frames that they wrap around and fill up within a run. */
+export function withDurability(setup: Setup, random: SeededRandom): Setup {
+  const properties = new Map([
+    ...setup.properties,
+    ['log.flush.interval.messages', '1'],
+    ['millrace.journal.bytes', String(32_768 << random.below(4))],
+    ['millrace.unclean.recovery.timeout.ms', String([0, 1_000, 10_000][random.below(3)])],
+  ]);
+  return { ...setup, isDurable: true, writesCheckpoints: true, properties };
+}
+
+/** Counts what the journals of a node have been through, before it loses power. */
+export function countJournalPaths({ data, disk }: SimulatedNode, coverage: Coverage): void {
+  if (data === null || !disk.names.some(isJournalName)) return;
+  const counters = Metrics.total(data.threads.shards.map(({ metrics }) => metrics.cells.buffer as SharedArrayBuffer));
+  coverage.count('a power failure leaves a journal');
+  coverage.count('a journal is checkpointed', counters.journalCheckpoints);
+  coverage.count('a journal overflows', counters.journalOverflows);
+}

@@ -210,6 +210,15 @@ export const alerts: readonly Alert[] = [
     action: 'Run `millrace status` to see whether the replica was rebuilt, and find out what changed its files.',
   },
   {
+    name: 'MillraceJournalLost',
+    severity: 'critical',
+    // A loss is found only at startup, so the counter never increases between two scrapes.
+    expression: 'millrace_journal_losses_total > 0 unless millrace_journal_losses_total offset 10m > 0',
+    forMinutes: 0,
+    summary: 'A journal on {{ $labels.instance }} was missing or damaged after a system crash.',
+    action: 'Read the log of its start. Durable topics without other replicas may have lost their last records.',
+  },
+  {
     name: 'MillraceRecordsAbandoned',
     severity: 'critical',
     // A partition usually goes on before the first scrape.

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { checkpointFileNames, parseCleanShutdown, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
 import { parseEpochs } from '#engine/log/epoch-checkpoint.ts';
 import { partitionDirectoryName } from '#engine/log/file-names.ts';
+import { parseJournalId } from '#engine/log/journal/journal-id.ts';
 import { parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
 import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
 import { decodeQuorumState } from '#engine/quorum/quorum-state-file.ts';
@@ -24,6 +25,7 @@ export function assertReplacedFilesAreWhole(files: Files): void {
     else if (name === '.kafka_cleanshutdown') assert.notEqual(parseCleanShutdown(bytes), -1, `${path} is whole`);
     else if (name === 'leader-epoch-checkpoint') assert.ok(parseEpochs(bytes) !== null, `${path} is whole`);
     else if (name === 'partition.metadata') assert.ok(parsePartitionMetadata(bytes) !== null, `${path} is whole`);
+    else if (name === 'journal.id') assert.ok(parseJournalId(bytes) !== null, `${path} is whole`);
     else if (name === 'meta.properties') decodeMetaProperties(bytes);
     else if (name === 'quorum-state') decodeQuorumState(bytes);
     else if (/^\d{20}\.snapshot$/.test(name)) ProducerModel.read(bytes, path);

@@ -1,4 +1,5 @@
 import type { CrashWorkload } from './crash-life.ts';
+import { journalWorkload } from './journal-workload.ts';
 import { logWorkload } from './log-workload.ts';
 import { metadataWorkload } from './metadata-workload.ts';
 import { movesWorkload } from './moves-workload.ts';
@@ -20,6 +21,10 @@ export const lives: readonly {
   {
     name: 'logs that are moved between two directories',
     life: movesWorkload as CrashWorkload<never>,
+  },
+  {
+    name: 'durable logs that share journals',
+    life: journalWorkload as CrashWorkload<never>,
   },
   {
     name: 'topics that are made, deleted and made again',

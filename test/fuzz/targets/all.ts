@@ -1,6 +1,7 @@
 import type { FuzzTarget } from '../support/target.ts';
 import { batchesTarget } from './batches.ts';
 import { fetchResponsesTarget } from './fetch-responses.ts';
+import { journalsTarget } from './journals.ts';
 import { logFilesTarget } from './log-files.ts';
 import { metadataFilesTarget } from './metadata-files.ts';
 import { recordFormatsTarget } from './record-formats.ts';
@@ -18,4 +19,5 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   logFilesTarget,
   metadataFilesTarget,
   recordFormatsTarget,
+  journalsTarget,
 ];

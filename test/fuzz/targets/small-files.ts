@@ -126,7 +126,12 @@ const metaProperties: FileKind = {
   name: 'meta.properties',
   make: (random) =>
     encodeMetaProperties(
-      { clusterId: pick(random, uuids), nodeId: random.below(9), directoryId: pick(random, uuids) },
+      {
+        clusterId: pick(random, uuids),
+        nodeId: random.below(9),
+        directoryId: pick(random, uuids),
+        journals: random.oneIn(3) ? ['millrace-journal-0123456789abcdef'] : [],
+      },
       0,
     ),
   read: (bytes) => orUndefined(MetaPropertiesError, () => decodeMetaProperties(bytes)),

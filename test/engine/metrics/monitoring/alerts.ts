@@ -203,6 +203,7 @@ test('each alert fires on its fault, and resolves after the repair', async (t) =
     'MillraceMirrorLagging',
     'MillraceMirrorFailed',
     'MillraceLogDamaged',
+    'MillraceJournalLost',
     'MillraceRecordsAbandoned',
     'MillraceMetadataLost',
     'MillracePartitionsWaiting',

@@ -33,13 +33,19 @@ test('the alerts for lost records fire when their metrics rise, and then resolve
     `# TYPE millrace_tier_unlisted_offsets gauge\nmillrace_tier_unlisted_offsets{topic="orders"} ${unlisted}\n` +
     `# TYPE millrace_schema_topic_refused gauge\nmillrace_schema_topic_refused ${Math.sign(unlisted)}\n` +
     `# TYPE millrace_unrepaired_ranges gauge\nmillrace_unrepaired_ranges ${unlisted}\n` +
-    ['millrace_damaged_logs_total', 'millrace_corrupt_ranges_total', 'millrace_refused_truncations_total']
+    [
+      'millrace_damaged_logs_total',
+      'millrace_journal_losses_total',
+      'millrace_corrupt_ranges_total',
+      'millrace_refused_truncations_total',
+    ]
       .map((name) => `# TYPE ${name} counter\n${name} ${count}\n`)
       .join('');
   const phases = [page(0, 0), page(7, 1), page(0, 1)].map((text) => ({ 1: new Scrape(text) }));
   const names = [
     'MillraceCorruptionFound',
     'MillraceCorruptionUnrepaired',
+    'MillraceJournalLost',
     'MillraceLeaderLostRecords',
     'MillraceLogDamaged',
     'MillraceSchemaTopicRefused',

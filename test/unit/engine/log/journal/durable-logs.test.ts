@@ -1,0 +1,173 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { journalLimits } from '#engine/base/io-limits.ts';
+import { completed } from '#engine/base/promised.ts';
+import { defaultLogConfig } from '#engine/log/config.ts';
+import { isJournalName } from '#engine/log/journal/journal-file.ts';
+import { claimDirectory, type LoadedStorage } from '#engine/quorum/kraft-storage.ts';
+import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
+import {
+  formattedFiles,
+  shardWithJournal,
+  type TestJournalOptions,
+  testJournals,
+} from '../../../../support/worlds/journal-fixture.ts';
+import { appendTo, logFixture, openTestLog, testBatch, testTopicId } from '../../../../support/worlds/log-fixture.ts';
+import { type DiskOperation, SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
+
+const config = { flushMessages: 1 };
+const segment = 'topic-0/00000000000000000000.log';
+const turn = () => new Promise(setImmediate);
+type Files = Record<string, Uint8Array>;
+
+/** A durable log with one flushed record. Syncs of the paths that match `holds` wait until they are released. */
+async function setUp() {
+  const syncs: string[] = [];
+  const held: (() => void)[] = [];
+  const gate = { holds: /^$/ };
+  const defer = ({ kind, path }: DiskOperation, run: () => void) => {
+    if (kind === 'sync') syncs.push(isJournalName(path) ? 'journal' : path);
+    if (kind === 'sync' && gate.holds.test(path)) held.push(run);
+    else run();
+  };
+  const disk = new SimulatedDisk({ files: formattedFiles, defer });
+  const fixture = logFixture();
+  const journals = testJournals(disk, fixture, { journalBytes: 4 << 20 });
+  const log = await openTestLog(disk, await shardWithJournal(disk, fixture, journals), { config });
+  await appendTo(log);
+  syncs.length = 0;
+  return { disk, fixture, journals, log, syncs, held, gate };
+}
+
+/** The files after a power failure that has left four records only in the journal. */
+async function crashedFiles(): Promise<{ files: Files; journal: string }> {
+  const { disk, log } = await setUp();
+  for (let count = 0; count < 4; count++) await appendTo(log);
+  const files = { ...disk.crashImage({ survives: () => false }).files };
+  assert.equal(files[segment].length, testBatch().length);
+  return { files, journal: Object.keys(files).find(isJournalName)! };
+}
+
+async function recover(files: Files, options: TestJournalOptions = {}, disk = new SimulatedDisk({ files })) {
+  const fixture = logFixture();
+  const journals = testJournals(disk, fixture, options);
+  await journals.recover();
+  const names = Object.keys(disk.contents()).filter((name) => name.startsWith('millrace-journal'));
+  assert.equal(decodeMetaProperties(disk.contents()['meta.properties']).journals, undefined);
+  const { logEndOffset, expectedEnd } = await openTestLog(disk, fixture, { config, cleanShutdown: false });
+  return { logEndOffset, isInDoubt: expectedEnd !== null, lossCount: journals.lossCount, names };
+}
+
+test('a small append syncs only the journal, and a large one only its segment', async () => {
+  const { log, syncs } = await setUp();
+  await appendTo(log);
+  await appendTo(log, { valueBytes: journalLimits.largeAppendBytes });
+  await appendTo(log);
+  assert.deepEqual(syncs, ['journal', segment, 'journal']);
+  assert.deepEqual([log.flushedOffset, log.recoveryPoint], [4, 3]);
+});
+
+test('a batch can be replicated before it is durable, but not committed', async () => {
+  const { log, gate, held } = await setUp();
+  gate.holds = /journal/;
+  const bytes = testBatch({ baseOffset: 1, partitionLeaderEpoch: 0 });
+  log.stage(bytes, 0, bytes.length);
+  await completed((done) => log.write(done));
+  await turn();
+  log.setHighWatermark(2);
+  assert.deepEqual([log.logEndOffset, log.committableOffset, log.highWatermark, log.isIdle], [2, 1, 1, false]);
+  held.pop()!();
+  log.setHighWatermark(2);
+  assert.deepEqual([log.committableOffset, log.highWatermark, log.isIdle], [2, 2, true]);
+});
+
+test('a journaled append is not acknowledged before the flush of an earlier one', async () => {
+  const { log, gate, held, syncs } = await setUp();
+  gate.holds = /\.log$/;
+  const acknowledged: number[] = [];
+  void appendTo(log, { valueBytes: journalLimits.largeAppendBytes }).then((offset) => acknowledged.push(offset));
+  // The simulated disk would make the next write wait for the fsync of the same file.
+  log.setConfig({ ...defaultLogConfig, ...config, segmentBytes: 1000 });
+  void appendTo(log).then((offset) => acknowledged.push(offset));
+  await turn();
+  assert.deepEqual([syncs.includes('journal'), acknowledged, log.flushedOffset], [true, [], 1]);
+  gate.holds = /^$/;
+  held.pop()!();
+  await turn();
+  assert.deepEqual([acknowledged, log.flushedOffset], [[1, 2], 3]);
+});
+
+test('turning the setting on flushes the records before the next append', async () => {
+  const { log, disk, syncs } = await setUp();
+  log.setConfig(defaultLogConfig);
+  await appendTo(log);
+  assert.deepEqual(syncs, []);
+  log.setConfig({ ...defaultLogConfig, ...config });
+  await appendTo(log);
+  assert.equal((await recover({ ...disk.crashImage({ survives: () => false }).files })).logEndOffset, 3);
+});
+
+test('recovery restores the records, and leaves a directory that any broker opens', async () => {
+  const { files } = await crashedFiles();
+  assert.match(Buffer.from(files['meta.properties']).toString(), /^version=journal-needs-millrace-0.7.0-or-later$/m);
+  assert.deepEqual(await recover(files), { logEndOffset: 5, isInDoubt: false, lossCount: 0, names: [] });
+});
+
+const losses: Record<string, (files: Files, journal: string) => unknown> = {
+  'a missing journal': (files, journal) => delete files[journal],
+  'a journal that is corrupt in the middle': (files, journal) => files[journal].fill(0, 8192, 8200),
+  'a journal that meta.properties does not list': (files) => Object.assign(files, formattedFiles),
+  'a corrupt journal.id': (files) => (files['topic-0/journal.id'][4] ^= 1),
+};
+
+for (const [name, damage] of Object.entries(losses)) {
+  test(`${name} is evidence of a loss, unless only the process has died`, async () => {
+    const { files, journal } = await crashedFiles();
+    damage(files, journal);
+    const names = journal in files ? [`${journal}.stray`] : [];
+    const logEndOffset = name.includes('middle') ? 2 : 1;
+    assert.deepEqual(await recover(files), { logEndOffset, isInDoubt: true, lossCount: 1, names });
+    const afterKill = await recover(files, { previousBrokerEpoch: 5 });
+    assert.deepEqual(afterKill, { logEndOffset, isInDoubt: false, lossCount: 0, names });
+  });
+}
+
+test('an older copy of a journal does not overwrite what has replaced its records', async () => {
+  const { disk, log } = await setUp();
+  for (let count = 0; count < 4; count++) await appendTo(log, { valueBytes: 50 });
+  const journal = Object.keys(disk.contents()).find(isJournalName)!;
+  const copy = disk.contents()[journal];
+  await completed((done) => log.truncateTo(2, done));
+  await appendTo(log, { valueBytes: 7 });
+  const restored = new SimulatedDisk({ files: { ...disk.contents(), [journal]: copy } });
+  assert.equal((await recover({}, {}, restored)).logEndOffset, 3);
+  assert.deepEqual(restored.contents()[segment], disk.contents()[segment]);
+});
+
+test('a directory that gets a new meta.properties keeps its journal', async () => {
+  const { 'meta.properties': _lost, ...files } = (await crashedFiles()).files;
+  const disk = new SimulatedDisk({ files });
+  const storage = { clusterId: testTopicId, nodeId: 1, directoryIds: new Map([[disk.root, testTopicId]]) };
+  await claimDirectory(disk, storage as unknown as LoadedStorage, logFixture().clock);
+  assert.equal((await recover({}, {}, disk)).logEndOffset, 5);
+});
+
+test('a journal takes at most a sixteenth of the free space, and none is created without room', async () => {
+  const create = (disk: SimulatedDisk, usableBytes: number | undefined) =>
+    testJournals(disk, logFixture(), { journalBytes: 1 << 20, usableBytes: async () => usableBytes }).create(0);
+  assert.equal((await create(new SimulatedDisk({ files: formattedFiles }), 1 << 20))?.sizeBytes, 65_536);
+  for (const usableBytes of [100_000, undefined, 1 << 30]) {
+    const disk = new SimulatedDisk({ files: formattedFiles, capacityBytes: 100_000 });
+    assert.equal(await create(disk, usableBytes), null);
+    assert.deepEqual([disk.isOnline(), disk.contents()], [true, formattedFiles]);
+  }
+});
+
+test('a shutdown that could not close all logs still syncs and removes the journals', async () => {
+  const { disk, log, journals } = await setUp();
+  await appendTo(log);
+  await journals.close(false);
+  const { files } = disk.crashImage({ survives: () => false });
+  assert.equal(decodeMetaProperties(files['meta.properties']).journals, undefined);
+  assert.equal(files[segment].length, 2 * testBatch().length);
+});

@@ -1,7 +1,7 @@
-/** The published tables. The README has some of the results page's rows, with the verdicts of `millrace bench`. */
+/** The published tables. The results page has every detail, and the README a few of its rows in a short form. */
 
 import { formatNumber, lowerIsBetter, unitOf } from '#bench/harness/results/figures.ts';
-import { advantageOf, verdictText, verdictTexts } from '#bench/harness/results/verdict.ts';
+import { advantageOf, verdictText } from '#bench/harness/results/verdict.ts';
 import { type Reports, type Result, reportsOf, resultsOf, warmUpOf } from './results.ts';
 import { kafkaRows, type ResultRow } from './rows.ts';
 
@@ -10,8 +10,9 @@ type Language = 'english' | 'chinese';
 const words = {
   english: {
     workload: 'workload',
-    verdict: 'Millrace is (99% interval)',
-    verdicts: { ...verdictTexts, about: 'about', to: 'to' },
+    verdict: 'Millrace is',
+    verdicts: { better: 'better', worse: 'worse', same: 'about the same' },
+    undecided: { better: 'possibly better', worse: 'possibly worse' },
     missing: 'not measured',
     withheld: 'withheld: it contradicts a fixed rate',
     generator: 'limited by the generator',
@@ -23,8 +24,9 @@ const words = {
   },
   chinese: {
     workload: '负载',
-    verdict: 'Millrace 的表现（99% 置信区间）',
-    verdicts: { better: '领先', worse: '落后', same: '在噪声范围内', unclear: '无法判定', about: '约', to: '至' },
+    verdict: 'Millrace 的表现',
+    verdicts: { better: '领先', worse: '落后', same: '基本持平' },
+    undecided: { better: '可能领先', worse: '可能落后' },
     missing: '未测量',
     withheld: '与固定速率的结果矛盾，不予发布',
     generator: '受负载生成器限制',
@@ -41,30 +43,63 @@ const blamesGenerator = (warning: string): boolean => /\bthe generator\b/i.test(
 const marked = (warning: string): string => (blamesGenerator(warning) ? warning : `† ${warning}`);
 const hasDagger = ({ warnings }: Result): boolean => !warnings.every(blamesGenerator);
 
-function cellsOf(result: Result, language: Language): string[] {
-  const { row, values, nodeCpuSeconds, judged, warnings, contradictions } = result;
-  const { verdicts, missing, withheld, generator, behind, confluent } = words[language];
-  if (contradictions.length > 0) return ['', '', withheld];
-  const [ours, peer] = [values[0], values[1]].map((value) => (value === undefined ? missing : formatNumber(value)));
+/** The last cell of a row: the verdict, if there is one, and whatever qualifies it. */
+function remarksOf(result: Result, verdict: string | null, language: Language): string {
+  const { generator, behind } = words[language];
   const remarks = [
-    ...(judged === null ? [] : [verdictText(judged, verdicts)]),
+    ...(verdict === null ? [] : [verdict]),
     ...result.behind.map((cluster) => `${cluster} ${behind}`),
-    ...(warnings.some(blamesGenerator) ? [generator] : []),
+    ...(result.warnings.some(blamesGenerator) ? [generator] : []),
   ];
-  return [
-    nodeCpuSeconds.length === 0 ? ours : `${ours} (CPU ${nodeCpuSeconds.map(formatNumber).join(' + ')})`,
-    row.confluentSeconds === undefined ? peer : `${row.confluentSeconds} (${confluent})`,
-    `${remarks.join('; ')}${hasDagger(result) ? ' †' : ''}`,
-  ];
+  return `${remarks.join('; ')}${hasDagger(result) ? ' †' : ''}`;
 }
 
-function tableOf(results: readonly Result[], reports: Reports, peer: string, language: Language): string[] {
-  const { workload, verdict, commit, steal } = words[language];
-  const lines = results.map((result) => {
-    const { row } = result;
-    return `| ${[`${row[language]} (${unitOf(row.figure)})`, ...cellsOf(result, language)].join(' | ')} |`;
-  });
-  const table = [`| ${workload} | Millrace | ${peer} | ${verdict} |`, '| --- | ---: | ---: | --- |', ...lines];
+/** Millrace's value and the peer's, each followed by `suffix`. */
+function valuesOf({ row, values }: Result, suffix: string, language: Language): string[] {
+  const { missing, confluent } = words[language];
+  const [ours, peer] = [values[0], values[1]].map((each) =>
+    each === undefined ? missing : formatNumber(each) + suffix,
+  );
+  return [ours, row.confluentSeconds === undefined ? peer : `${row.confluentSeconds}${suffix} (${confluent})`];
+}
+
+/** A row of the results page, with the verdict of `millrace bench` and its interval. */
+function detailedCellsOf(result: Result): string[] {
+  const { row, nodeCpuSeconds, judged, contradictions } = result;
+  const label = `${row.english} (${unitOf(row.figure)})`;
+  if (contradictions.length > 0) return [label, '', '', words.english.withheld];
+  const [ours, peer] = valuesOf(result, '', 'english');
+  const cpu = nodeCpuSeconds.length === 0 ? '' : ` (CPU ${nodeCpuSeconds.map(formatNumber).join(' + ')})`;
+  return [label, ours + cpu, peer, remarksOf(result, judged && verdictText(judged), 'english')];
+}
+
+/**
+ * A factor is the quotient of the row's two values, so that a reader can check it, and appears only if the rounds
+ * prove the difference. Otherwise the less favourable of the two ratios gives the direction.
+ */
+function shortVerdictOf(result: Result, language: Language): string | null {
+  const { judged } = result;
+  const { verdicts, undecided } = words[language];
+  if (judged === null) return null;
+  if (judged.verdict === 'same') return verdicts.same;
+  if (judged.verdict === 'unclear') return undecided[lowestAdvantageOf(result) < 1 ? 'worse' : 'better'];
+  const factor = Math.max(judged.ratio, 1 / judged.ratio);
+  if (!Number.isFinite(factor)) return verdicts[judged.verdict];
+  const text = factor < 10 ? factor.toFixed(factor < 1.1 ? 2 : 1) : formatNumber(Math.round(factor));
+  return `${text}× ${verdicts[judged.verdict]}`;
+}
+
+/** A row of the README: two values with their unit, and a few words. */
+function shortCellsOf(result: Result, language: Language): string[] {
+  const { row, contradictions } = result;
+  if (contradictions.length > 0) return [row[language], '', '', words[language].withheld];
+  const values = valuesOf(result, ` ${unitOf(row.figure)}`, language);
+  return [row[language], ...values, remarksOf(result, shortVerdictOf(result, language), language)];
+}
+
+function tableOf(head: string[], rows: string[][], reports: Reports, language: Language): string[] {
+  const { commit, steal } = words[language];
+  const table = [head, ['---', '---:', '---:', '---'], ...rows].map((cells) => `| ${cells.join(' | ')} |`);
   const [report] = reports.values();
   if (report === undefined) return table;
   const listed = [...reports.values()].flatMap(({ measurements }) => measurements.filter(({ isTrial }) => !isTrial));
@@ -91,7 +126,8 @@ export function renderResults(rows: readonly ResultRow[], all: Reports, peer: st
       ...remarks.map((text) => `  - ${text}`),
     ];
   });
-  return [...tableOf(results, reports, peer, 'english'), '', ...notes].join('\n').trimEnd();
+  const head = [words.english.workload, 'Millrace', peer, `${words.english.verdict} (99% interval)`];
+  return [...tableOf(head, results.map(detailedCellsOf), reports, 'english'), '', ...notes].join('\n').trimEnd();
 }
 
 /** The lower of a row's ratio and the quotient of its two values. They differ most if a single round stalled. */
@@ -108,5 +144,7 @@ export function renderHeadlines(all: Reports, language: Language): string {
     .sort((a, b) => lowestAdvantageOf(a) - lowestAdvantageOf(b));
   const shown = results.filter((each) => each === worst || each.row.isHeadline);
   const mark = shown.some(hasDagger) ? [words[language].mark] : [];
-  return [...tableOf(shown, reports, 'Apache Kafka', language), ...mark].join('\n');
+  const head = [words[language].workload, 'Millrace', 'Apache Kafka', words[language].verdict];
+  const rows = shown.map((each) => shortCellsOf(each, language));
+  return [...tableOf(head, rows, reports, language), ...mark].join('\n');
 }

@@ -41,6 +41,27 @@ function stored(
   return [run, { ...origin, clusters, measurements, timelines: [], warnings: [], failures: [] }];
 }
 
+const cellsOf = (line: string): string[] => line.slice(2, -2).split(' | ');
+
+/** The README's row must have the label, unit, values, verdict and remarks of a row of the results page. */
+function assertIsShortFormOf(line: string, page: readonly string[]): void {
+  const [label, ...cells] = cellsOf(line);
+  const detailed = page.find((each) => each.startsWith(`| ${label} (`));
+  assert.ok(detailed !== undefined, line);
+  const [fullLabel, ours, peer, verdict] = cellsOf(detailed);
+  const unit = fullLabel.slice(label.length + 2, -1);
+  const values = [ours, peer].map((value) => value.replace(/^[\d.,]+/, `$& ${unit}`));
+  const short = verdict
+    .replace(/^about .*?\)|^within noise/, 'about the same')
+    .replace(/ \(.*?\)/, '')
+    .replace(/^inconclusive/, Number(ours) < Number(peer) ? 'possibly worse' : 'possibly better');
+  const factor = /^[\d.]+(?=×)/;
+  assert.deepEqual(cells.with(2, cells[2].replace(factor, '')), [...values, short.replace(factor, '')]);
+  if (!factor.test(short)) return;
+  const quotient = Math.max(Number(ours) / Number(peer), Number(peer) / Number(ours));
+  assert.ok(Math.abs(Number.parseFloat(cells[2]) / quotient - 1) < 0.05, line);
+}
+
 test('the figures in the docs match the stored results', () => {
   for (const [path, text] of freshFiles())
     assert.equal(readSource(path), text, `${path}: run node tools/figures/main.ts`);
@@ -65,7 +86,11 @@ test("the README's figures match the full results page, in both languages", () =
           renderHeadlines(new Map(reports), each),
         );
         const page = pageOf(...reports).split('\n');
-        for (const line of english.split('\n')) assert.ok(line.startsWith('†') || page.includes(line), line);
+        const [, , ...lines] = english.split('\n');
+        for (const line of lines) {
+          if (line.startsWith('|')) assertIsShortFormOf(line, page);
+          else assert.ok(line.startsWith('†') || page.includes(line), line);
+        }
         assert.deepEqual(chinese.match(/\d+|†/g)!.sort(), english.match(/\d+|†/g)!.sort());
         const missing = kafkaRows.filter((row) => !all.some(([run]) => run === row.run));
         assert.equal(page.filter((line) => /^\|[^|]+\| not measured \|/.test(line)).length, missing.length);
@@ -87,7 +112,7 @@ test('the README has eight rows: the keyed load first, and the worst with its ma
   assert.equal(lines.length, 8);
   assert.match(
     lines.join('\n'),
-    /^\| Keyed.*CPU.*\n\| Keyed.*throughput.*\| Java producer[^\n]* 50 \| 100 \| 2\.0× worse \(2\.0–2\.0\) † \|\n/s,
+    /^\| Keyed.*CPU.*\n\| Keyed.*throughput.*\| Java producer[^\n]* 50 records\/s \| 100 records\/s \| 2\.0× worse † \|\n/s,
   );
 });
 
@@ -104,14 +129,28 @@ test('the worst result may be a stall that the ratio over the pairs of rounds ha
     latency: { endToEnd: bucketsOf(1000), produce: bucketsOf(1000) },
   };
   const reports = new Map([stored('java-producer', 50), [run, { ...report, measurements: [stalled, peer] }]]);
-  assert.match(renderHeadlines(reports, 'english'), /^\| Latency.*p99.* \| about 1\.6× worse/m);
+  assert.match(pageOf(...reports), /^\| Latency.*p99.* \| about 1\.6× worse/m);
+  assert.match(renderHeadlines(reports, 'english'), /^\| Latency.*p99 \| [\d,]+ ms \| 100 ms \| possibly worse \|$/m);
+  assert.match(renderHeadlines(reports, 'chinese'), /^\| 延迟.*p99 \| [\d,]+ ms \| 100 ms \| 可能落后 \|$/m);
+});
+
+test("a factor in the README is the quotient of its row's values, although the ratio over the rounds differs", () => {
+  const [run, report] = stored('start', 10);
+  const [ours, peer] = report.measurements;
+  const rounds = [10, 10, 10, 20, 20].map((ms) => ({ ...ours.rounds[0], figures: { 'warm ms': ms } }));
+  const reports = new Map([[run, { ...report, measurements: [{ ...ours, rounds }, peer] }]]);
+  assert.match(pageOf(...reports), /^\| Startup.* \| 10 \| 100 \| 7\.6× better \(/m);
+  assert.match(renderHeadlines(reports, 'english'), /^\| Startup.* \| 10 ms \| 100 ms \| 10× better \|$/m);
 });
 
 test('the first row counts CPU time per record, and names a broker that did not sustain its rate', () => {
   const [run, report] = stored('keyed', 50);
   const measurements = report.measurements.with(1, { ...report.measurements[1], warnings: [unsustainedWarning] });
   const [, , first, second] = renderHeadlines(new Map([[run, { ...report, measurements }]]), 'english').split('\n');
-  assert.match(first, /5,000\/s: CPU time \(µs\/record\).*\); Apache Kafka did not sustain the rate † \|$/);
+  assert.match(
+    first,
+    /5,000\/s: CPU time \| 50 µs\/record \|.* 2\.0× better; Apache Kafka did not sustain the rate † \|$/,
+  );
   assert.doesNotMatch(second, /sustain/);
 });
 

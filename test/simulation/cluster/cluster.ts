@@ -5,6 +5,7 @@ import { formatStorage } from '#engine/quorum/kraft-storage.ts';
 import { checksum } from '#native/checksum.ts';
 import { metadataCodec } from '../../support/worlds/metadata-log-fixture.ts';
 import { SteppedClock } from '../../support/worlds/stepped-clock.ts';
+import { checkCommittedIsDurable } from '../durability/durable-setup.ts';
 import { dataTopic, topicOf } from '../workload/records.ts';
 import { Network } from '../world/network.ts';
 import type { World } from '../world/world.ts';
@@ -77,6 +78,7 @@ export class Cluster {
     this.world.throwFailure();
     for (const node of this.nodes) node.look();
     this.world.handoffs?.look();
+    if (this.setup.isDurable === true) checkCommittedIsDurable(this);
   }
 
   /** Clears all faults. */

@@ -2,6 +2,8 @@
 import { isJournalName } from '#engine/log/journal/journal-file.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
+import { InvariantViolated } from '../checkers/checker.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 import type { Setup } from '../cluster/setup.ts';
 import type { Coverage } from '../coverage.ts';
@@ -33,4 +35,26 @@ export function countJournalPaths({ data, disk }: SimulatedNode, coverage: Cover
   coverage.count('a power failure leaves a journal');
   coverage.count('a journal is checkpointed', counters.journalCheckpoints);
   coverage.count('a journal overflows', counters.journalOverflows);
+}
+
+/**
+ * Whatever is committed must be on disk on the leader and on every in-sync follower. A power failure reveals a breach
+ * only if it comes during the sync, so this is checked after every event.
+ */
+export function checkCommittedIsDurable({ brokers }: Cluster): void {
+  const replicas = brokers.flatMap(({ data }) => data?.live() ?? []).filter(({ isOnline }) => isOnline);
+  for (const leader of replicas) {
+    if (leader.role !== 'leader') continue;
+    const { highWatermark, logStartOffset, logEndOffset } = leader.log;
+    // The high watermark of a new leader comes from an earlier ISR.
+    if (highWatermark <= Math.max(logStartOffset, leader.leadership?.epochStartOffset ?? logEndOffset)) continue;
+    for (const { name, log, leaderEpoch, host } of replicas) {
+      const isInSync = leader.leadership!.isr.includes(host.replication.nodeId);
+      if (name !== leader.name || leaderEpoch !== leader.leaderEpoch || !isInSync) continue;
+      // A replica that has restarted may have lost records, and is about to leave the ISR.
+      if (log.flushedOffset >= Math.min(highWatermark, log.logEndOffset)) continue;
+      const detail = `${name} is committed up to ${highWatermark}, and flushed up to ${log.flushedOffset} on ${host.replication.nodeId}`;
+      throw new InvariantViolated('committed records are durable', detail);
+    }
+  }
 }

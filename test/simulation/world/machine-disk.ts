@@ -29,7 +29,7 @@ function isChecked(path: string): boolean {
 }
 
 function isReplicaPath(path: string): boolean {
-  return /^[^/]+-\d+/.test(path) && !path.startsWith('__cluster_metadata-0');
+  return /^([^/]+-\d+|millrace-journal-)/.test(path) && !path.startsWith('__cluster_metadata-0');
 }
 
 /** A machine's disk, which keeps durable data across process restarts. */

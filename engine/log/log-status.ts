@@ -1,3 +1,4 @@
+import { isDurable } from '../base/log-config.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
 import type { ExpectedEnd } from './expected-end.ts';
 import type { EpochEndOffset } from './leader-epochs.ts';
@@ -56,6 +57,11 @@ export class LogStatus {
   /** The records below this offset may be acknowledged and committed, as far as this replica is concerned. */
   get committableOffset(): number {
     return this.state.committableOffset;
+  }
+
+  /** Whether a log that has just been opened had `flush.messages=1` before, as far as its files show. */
+  get wasDurable(): boolean {
+    return this.state.hasJournalIdFile && isDurable(this.state.config);
   }
 
   /** For the recovery point checkpoint: equal to `flushedOffset` or a little below. */

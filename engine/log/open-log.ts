@@ -1,7 +1,7 @@
 import type { Uuid } from '../base/brands.ts';
 import type { DirectoryEntry, Disk, DiskError, Done } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
-import type { LogConfig } from '../base/log-config.ts';
+import { isDurable, type LogConfig } from '../base/log-config.ts';
 import { batchLastOffset } from '../protocol/records/batch-view.ts';
 import { writeActiveIndexes } from './active-indexes.ts';
 import { scanBatches } from './batch-scanner.ts';
@@ -357,7 +357,8 @@ class LogLoader {
         Math.max(this.#options.highWatermark, state.localLogStartOffset),
         state.logEndOffset,
       );
-      state.flushedOffset = recovered;
+      // The recovery point stays just below the end of the active segment, where the high watermark must not stop.
+      state.flushedOffset = this.#options.cleanShutdown && isDurable(state.config) ? state.logEndOffset : recovered;
       const count = state.segments.length;
       for (let i = 0; i + 1 < count; i++) {
         const segment = state.segments[i];

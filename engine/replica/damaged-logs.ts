@@ -89,8 +89,11 @@ export class DamagedLogs {
     const committedOffset = runtime.highWatermark(row);
     // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power failure may
     // have lost those beyond the recovery point.
+    const isSoleAndDurable = partitions.replicaCount(row) === 1 && log.wasDurable;
     const flushedOffset =
-      isFirstOpen && !wasClosedCleanly ? Math.min(committedOffset, runtime.recoveryPoint(row)) : committedOffset;
+      isFirstOpen && !wasClosedCleanly && !isSoleAndDurable
+        ? Math.min(committedOffset, runtime.recoveryPoint(row))
+        : committedOffset;
     const missing = describeLoss(log, flushedOffset, wasClosedCleanly ? runtime.sizeBytes(row) : 0);
     const mayCompare = isFirstOpen && partitions.replicaCount(row) > 1 && host.uncleanRecovery !== undefined;
     if (missing === null) return mayCompare ? this.checkUnflushed(partition, log, directory, done) : done(null);
@@ -111,7 +114,10 @@ export class DamagedLogs {
     return log.expectEnd(committedOffset, flushedOffset, done);
   }
 
-  /** A system crash may lose any record that was not flushed. If only the process has died, such a loss is damage. */
+  /**
+   * A system crash may lose any record that was not flushed. If only the process has died, or the log was durable, such
+   * a loss is damage.
+   */
   private checkUnflushed(partition: Partition, log: PartitionLog, { crash }: LogDirectory, done: Finished) {
     const { metadata, host } = this.options;
     const committedOffset = metadata.runtime.highWatermark(partition.identity.row);
@@ -120,7 +126,7 @@ export class DamagedLogs {
     if (crash === 'system') host.uncleanRecovery?.recoveredAfterCrash();
     const missing = describeLoss(log, committedOffset, 0);
     if (missing === null) return done(null);
-    if (crash === 'process') {
+    if (crash === 'process' || log.wasDurable) {
       host.replication.countLoss('damagedLogs');
       host.logger.error({ partition: partition.name, missing }, lostRecordsMessage);
     }

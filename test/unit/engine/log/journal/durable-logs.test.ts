@@ -107,6 +107,15 @@ test('turning the setting on flushes the records before the next append', async 
   assert.equal((await recover({ ...disk.crashImage({ survives: () => false }).files })).logEndOffset, 3);
 });
 
+test('a log that was closed properly can commit its last record without another append', async () => {
+  const { log, disk, fixture } = await setUp();
+  await completed((done) => log.flushForClose(done));
+  await completed((done) => log.close(done));
+  const reopened = await openTestLog(disk, fixture, { config, recoveryPoint: log.recoveryPoint });
+  reopened.setHighWatermark(1);
+  assert.equal(reopened.highWatermark, 1);
+});
+
 test('recovery restores the records, and leaves a directory that any broker opens', async () => {
   const { files } = await crashedFiles();
   assert.match(Buffer.from(files['meta.properties']).toString(), /^version=journal-needs-millrace-0.7.0-or-later$/m);

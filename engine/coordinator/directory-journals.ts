@@ -6,8 +6,8 @@ import { journalLimits } from '../base/io-limits.ts';
 import type { Logger } from '../base/logger.ts';
 import { completed, promised } from '../base/promised.ts';
 import type { Random } from '../base/random.ts';
-import { doubtJournaledLogs } from '../log/journal/doubt.ts';
 import { createJournal, isJournalName, type NewJournal, readJournal } from '../log/journal/journal-file.ts';
+import { doubtJournaledLogs, syncJournaledLogs } from '../log/journal/lost-journal.ts';
 import { JournalReplay, syncSegmentsOf } from '../log/journal/replay.ts';
 import { KraftStorageError, listJournals, readMetaProperties } from '../quorum/kraft-storage.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';
@@ -30,6 +30,9 @@ export interface DirectoryJournalsOptions {
 const retiredSuffix = '.deleted';
 /** A journal that could not be replayed completely, and is left to the operator. */
 const straySuffix = '.stray';
+
+const lossMessage =
+  'a journal is unusable, so logs may have lost acknowledged records; those with other replicas do not lead before they have compared themselves with them';
 
 /** A disk error takes the directory offline, and the next start goes on from there. */
 export class DirectoryJournals {
@@ -57,10 +60,17 @@ export class DirectoryJournals {
       const retired = [...names].filter((name) => name.endsWith(retiredSuffix));
       const live = this.#listed.filter((name) => !names.has(name + retiredSuffix));
       const unlisted = [...names].filter((name) => isJournalName(name) && !live.includes(name));
-      const unusable = await this.#replay(live, unlisted);
-      for (const name of unusable.filter((each) => names.has(each))) await this.#rename(name, straySuffix);
-      const usable = [...live, ...unlisted].filter((name) => !unusable.includes(name));
-      if (live.length + retired.length + usable.length > 0) await this.#remove(usable, [], retired);
+      if (live.length + unlisted.length + retired.length === 0) return;
+      const { directory, clock, logger } = this.#options;
+      const startedMs = clock.monotonicMs();
+      const replay = new JournalReplay(this.#disk);
+      const problems = await this.#replay(replay, live, unlisted);
+      if (problems.size > 0) await this.#setAside(problems, names);
+      const usable = [...live, ...unlisted].filter((name) => !problems.has(name));
+      await this.#remove(usable, [], retired);
+      const ms = Math.round(clock.monotonicMs() - startedMs);
+      const fields = { directory: directory.path, journals: live.length, bytes: replay.replayedBytes, ms };
+      logger.info(fields, 'journals were replayed');
     });
   }
 
@@ -108,11 +118,9 @@ export class DirectoryJournals {
     });
   }
 
-  /** Returns the journals that may hold, or may have held, records that are not in their segments. */
-  async #replay(live: readonly string[], unlisted: readonly string[]): Promise<string[]> {
-    const { directory, checksum, logger, clock } = this.#options;
-    const startedMs = clock.monotonicMs();
-    const replay = new JournalReplay(this.#disk);
+  /** Returns why each journal may hold, or may have held, records that are not in their segments. */
+  async #replay(replay: JournalReplay, live: readonly string[], unlisted: readonly string[]) {
+    const { checksum } = this.#options;
     const problems = new Map<string, string>();
     for (const name of live) {
       const { entries, damage } = await readJournal(this.#disk, name, checksum);
@@ -127,29 +135,23 @@ export class DirectoryJournals {
       const { entries } = await readJournal(this.#disk, name, checksum);
       if (entries.length > 0) problems.set(name, 'meta.properties does not list it');
     }
-    const ms = Math.round(clock.monotonicMs() - startedMs);
-    const fields = { directory: directory.path, journals: live.length, bytes: replay.replayedBytes, ms };
-    if (live.length > 0) logger.info(fields, 'journals were replayed');
-    if (problems.size > 0) await this.#report(problems);
-    return [...problems.keys()];
+    return problems;
   }
 
   /** After a clean shutdown or the death of a process, the segments have everything that a journal had. */
-  async #report(problems: ReadonlyMap<string, string>): Promise<void> {
+  async #setAside(problems: ReadonlyMap<string, string>, present: ReadonlySet<string>): Promise<void> {
     const { directory, logger } = this.#options;
     const isLoss = !directory.isClean && directory.previousBrokerEpoch < 0;
     const logs = isLoss ? await doubtJournaledLogs(this.#disk) : 0;
-    for (const [journal, problem] of problems) {
-      const fields = { directory: directory.path, journal, problem, stray: journal + straySuffix };
-      if (!isLoss) logger.warn(fields, 'a journal is unusable, but its records are in their segments');
-      else {
-        logger.error(
-          { ...fields, logs },
-          'a journal is unusable, so logs may have lost acknowledged records; they do not lead before they have compared themselves with their other replicas',
-        );
-      }
-    }
     if (isLoss) this.lossCount += problems.size;
+    else if (!directory.isClean) await syncJournaledLogs(this.#disk);
+    for (const [journal, problem] of problems) {
+      const stray = present.has(journal) && { stray: journal + straySuffix };
+      if (stray) await this.#rename(journal, straySuffix);
+      const fields = { directory: directory.path, journal, problem, ...stray };
+      if (isLoss) logger.error({ ...fields, logs }, lossMessage);
+      else logger.warn(fields, 'a journal is unusable, but its records are in their segments');
+    }
   }
 
   async #retire(names: readonly string[], areLogsFlushed: boolean): Promise<void> {
@@ -171,10 +173,15 @@ export class DirectoryJournals {
   /** The renames come first, so that a crash leaves neither a listed journal missing nor an unlisted one present. */
   async #remove(names: readonly string[], remaining: readonly string[], retired: readonly string[] = []) {
     for (const name of names) await this.#rename(name, retiredSuffix);
-    await this.#list(remaining);
-    for (const path of [...names.map((name) => name + retiredSuffix), ...retired]) {
-      await completed((done) => this.#disk.remove(path, done));
+    const paths = [...names.map((name) => name + retiredSuffix), ...retired];
+    // A full volume needs their space for meta.properties.
+    for (const path of paths) {
+      const file = this.#disk.file(path);
+      await completed((done) => this.#disk.truncate(file, 0, done));
+      await completed((done) => this.#disk.close(file, done));
     }
+    await this.#list(remaining);
+    for (const path of paths) await completed((done) => this.#disk.remove(path, done));
   }
 
   #rename(name: string, suffix: string): Promise<void> {

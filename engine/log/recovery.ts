@@ -14,6 +14,7 @@ import { storeExpectedEnd } from './expected-end.ts';
 import { fileSuffix } from './file-names.ts';
 import { persistIndexes } from './index-files.ts';
 import { loadFirstTimestamp, loadIndexes, loadKnownEndOffset } from './index-loader.ts';
+import { revokeJournalEntries } from './journal/journal-id.ts';
 import { type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { findIntactBatch, isIndexedBeyond, TolerantReader } from './loss-evidence.ts';
@@ -100,6 +101,7 @@ function removeFrom(recovery: Recovery, at: number, done: Finished) {
   inOrder(
     [
       (next) => (isLoss ? expectEnd(recovery, removed.at(-1)!.baseOffset, next) : next(null)),
+      (next) => (isLoss ? revokeJournalEntries(state, next) : next(null)),
       (next) => removeDurably(state, removed, next, isLoss ? recovery.stray : null),
     ],
     done,
@@ -255,6 +257,8 @@ function truncateSegment(recovery: Recovery, segment: Segment, endBytes: number,
   return inOrder(
     [
       (next) => setAsideRest(recovery, segment, endBytes, next),
+      // After the crash of a shard, the journals of the others may still have entries for these bytes.
+      (next) => (outcome === 'corrupt' ? revokeJournalEntries(state, next) : next(null)),
       truncate,
       (next) => state.disk.sync(segment.file, next),
     ],

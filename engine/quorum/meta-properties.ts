@@ -22,8 +22,8 @@ export class MetaPropertiesError extends Error {
   override readonly name = 'MetaPropertiesError';
 }
 
-/** A file longer than this must have been edited by hand. */
-const maxWrittenBytes = 512;
+/** A file longer than this has been edited by hand, or lists too many journals to search for a flipped bit. */
+const maxWrittenBytes = 2048;
 
 /** Every other broker rejects this version, and prints it (docs/decisions/0068). */
 const journalVersion = 'journal-needs-millrace-0.7.0-or-later';

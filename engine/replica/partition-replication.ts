@@ -120,6 +120,7 @@ export class PartitionReplication {
     log.assignEpoch(this.epoch);
     this.followers?.assign(this.assignment, log.nextOffset, host.clock.monotonicMs());
     this.advanceHighWatermark();
+    this.awaitFlush();
   }
 
   /** Returns whether the role or the epoch is new. */
@@ -220,6 +221,8 @@ export class PartitionReplication {
       else if (offlineCode !== 0) append.fail(offlineCode);
       else if (needsReplicas) this.unreplicated.add(append);
       else {
+        // As in Apache Kafka, the timeout of a request covers only replication.
+        append.timeoutMs = Number.POSITIVE_INFINITY;
         this.unflushed ??= new WaitingAppends(partition.host.clock);
         this.unflushed.add(append);
       }

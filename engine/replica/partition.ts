@@ -236,7 +236,6 @@ export class Partition implements AppendTarget {
       // This comes last, because a leader must know its followers before it wakes.
       this.logChanged(change);
       this.sleepState.check();
-      this.replication.awaitFlush();
     }
     this.gate.open();
   }

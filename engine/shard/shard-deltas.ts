@@ -3,6 +3,7 @@ import type { Slices } from '../base/slices.ts';
 import type { ProducerIds } from '../broker/producer-ids.ts';
 import type { Connections } from '../connections/connections.ts';
 import type { ShardDelta } from '../metadata/delta.ts';
+import type { Partition } from '../replica/partition.ts';
 import type { ShardReplicas } from '../replica/shard-replicas.ts';
 import type { CredentialTable } from '../security/sasl/credential-table.ts';
 import type { ShardTopics } from './groups/shard-topics.ts';
@@ -81,7 +82,7 @@ function* applyDelta(parts: DeltaTargets, delta: ShardDelta): Generator<void> {
     config.setDynamic(delta.brokerConfigs);
     configChanged(parts);
     for (const partition of replicas.live()) {
-      partition.reconfigure();
+      reconfigure(parts, partition);
       yield;
     }
   }
@@ -89,18 +90,20 @@ function* applyDelta(parts: DeltaTargets, delta: ShardDelta): Generator<void> {
   if (changed.size > 0) {
     configChanged(parts);
     for (const partition of replicas.live()) {
-      if (changed.has(partition.identity.topicRow)) partition.reconfigure();
+      if (changed.has(partition.identity.topicRow)) reconfigure(parts, partition);
       yield;
     }
   }
   // A check that ran between the slices may have cached a result from a log's old config.
-  if (delta.brokerConfigs !== null || changed.size > 0) {
-    configChanged(parts);
-    if (parts.replication.fetchers !== undefined) yield* parts.replication.fetchers.configChanged();
-  }
+  if (delta.brokerConfigs !== null || changed.size > 0) configChanged(parts);
   yield* applyRows(parts, delta);
   if (delta.quotas !== null) parts.connections.quotasChanged();
   for (const applied of parts.handlers.applied) applied(delta);
+}
+
+function reconfigure({ replication }: DeltaTargets, partition: Partition): void {
+  partition.reconfigure();
+  replication.fetchers?.configChanged(partition);
 }
 
 function configChanged({ handlers }: DeltaTargets): void {

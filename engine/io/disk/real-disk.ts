@@ -281,7 +281,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   readonly openSynchronous = (path: string) =>
-    new RealSynchronousFile(this.root, names.checked(path), (operation, done, run) =>
+    new RealSynchronousFile(this.root, names.checked(path), this.#descriptors, (operation, done, run) =>
       this.#poolByName(lane.journal, operation, path, nothing, done, run),
     );
 

@@ -2,6 +2,7 @@ import fs from 'node:fs';
 import { addressOf } from '#native/descriptors.ts';
 import { DiskError, type Done, type SynchronousFile } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
+import type { DescriptorCache } from './descriptor-cache.ts';
 import { errnoOf, toDiskError } from './errors.ts';
 
 const { O_CREAT, O_WRONLY, O_DIRECT, O_DSYNC } = fs.constants;
@@ -18,13 +19,15 @@ export type RunPooled = (operation: string, done: Done<void>, run: (finish: Done
 export class RealSynchronousFile implements SynchronousFile {
   readonly #root: string;
   readonly #path: string;
+  readonly #descriptors: DescriptorCache;
   readonly #pooled: RunPooled;
   #isDirect = O_DIRECT !== undefined && addressOf !== null;
   #fd = -1;
 
-  constructor(root: string, path: string, pooled: RunPooled) {
+  constructor(root: string, path: string, descriptors: DescriptorCache, pooled: RunPooled) {
     this.#root = root;
     this.#path = path;
+    this.#descriptors = descriptors;
     this.#pooled = pooled;
   }
 
@@ -74,7 +77,9 @@ export class RealSynchronousFile implements SynchronousFile {
     const flags = O_CREAT | O_WRONLY | (O_DSYNC ?? 0) | (this.#isDirect ? O_DIRECT : 0);
     fs.open(`${this.#root}/${this.#path}`, flags, 0o644, (error, fd) => {
       if (error === null) this.#fd = fd;
-      done(error);
+      const isExhausted = errnoOf(error) === 'EMFILE' || errnoOf(error) === 'ENFILE';
+      if (isExhausted && this.#descriptors.evictOne()) this.#open(done);
+      else done(error);
     });
   }
 }

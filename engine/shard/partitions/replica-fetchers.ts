@@ -121,14 +121,10 @@ export class ReplicaFetchers implements Followers {
     });
   }
 
-  /** Redistributes partitions if the number of fetchers or a topic's `flush.messages` has changed. Runs in `Slices`. */
-  *configChanged(): Generator<void> {
-    for (const following of [...this.following.values()]) {
-      const { leader, isInIsr } = following;
-      const { partition } = following.log;
-      if (this.following.get(partition.identity.row) === following) this.follow(partition, leader, isInIsr);
-      yield;
-    }
+  /** Moves a partition to another fetcher if the number of fetchers or its topic's `flush.messages` has changed. */
+  configChanged(partition: Partition): void {
+    const known = this.following.get(partition.identity.row);
+    if (known?.log.partition === partition) this.follow(partition, known.leader, known.isInIsr);
   }
 
   /**

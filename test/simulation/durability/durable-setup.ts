@@ -45,11 +45,11 @@ export function checkCommittedIsDurable({ brokers }: Cluster): void {
   const replicas = brokers.flatMap(({ data }) => data?.live() ?? []).filter(({ isOnline }) => isOnline);
   for (const leader of replicas) {
     if (leader.role !== 'leader') continue;
-    const { highWatermark, logStartOffset, logEndOffset } = leader.log;
+    const { highWatermark, logStartOffset } = leader.log;
     // The high watermark of a new leader comes from an earlier ISR.
-    if (highWatermark <= Math.max(logStartOffset, leader.leadership?.epochStartOffset ?? logEndOffset)) continue;
+    if (highWatermark <= Math.max(logStartOffset, leader.leadership?.epochStartOffset ?? 0)) continue;
     for (const { name, log, leaderEpoch, host } of replicas) {
-      const isInSync = leader.leadership!.isr.includes(host.replication.nodeId);
+      const isInSync = leader.leadership?.isr.includes(host.replication.nodeId) ?? host === leader.host;
       if (name !== leader.name || leaderEpoch !== leader.leaderEpoch || !isInSync) continue;
       // A replica that has restarted may have lost records, and is about to leave the ISR.
       if (log.flushedOffset >= Math.min(highWatermark, log.logEndOffset)) continue;

@@ -141,6 +141,22 @@ for (const [name, damage] of Object.entries(losses)) {
   });
 }
 
+test('after the death of a process, the segments of a missing journal are synced', async () => {
+  const { disk, log } = await setUp();
+  await appendTo(log);
+  await completed((done) => disk.remove(Object.keys(disk.contents()).find(isJournalName)!, done));
+  await testJournals(disk, logFixture(), { previousBrokerEpoch: 5 }).recover();
+  assert.equal(disk.crashImage({ survives: () => false }).files[segment].length, 2 * testBatch().length);
+});
+
+test('recovery revokes the entries of the records that it truncates', async () => {
+  const { disk, log, fixture } = await setUp();
+  for (let count = 0; count < 2; count++) await appendTo(log);
+  await completed((done) => disk.write(disk.file(segment), testBatch().length + 40, [Uint8Array.of(255)], done));
+  assert.equal((await openTestLog(disk, fixture, { cleanShutdown: false })).logEndOffset, 1);
+  assert.equal((await recover(disk.contents())).logEndOffset, 1);
+});
+
 test('an older copy of a journal does not overwrite what has replaced its records', async () => {
   const { disk, log } = await setUp();
   for (let count = 0; count < 4; count++) await appendTo(log, { valueBytes: 50 });

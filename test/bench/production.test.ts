@@ -4,7 +4,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
 import { LocalNodes } from '#bench/harness/cluster/local-nodes.ts';
 import { connectTarget } from '#bench/harness/cluster/target.ts';
@@ -104,6 +104,21 @@ test('the fleet benchmark reports broker CPU and memory for both compared instal
   );
   for (const figures of measurements.map(summaryOf))
     assert.ok(figures['broker CPU cores'] >= 0 && figures['broker memory MB'] > 0);
+});
+
+test('the durable benchmark makes every broker of a given cluster sync its records', async () => {
+  const journals = () => globSync('**/millrace-journal-*', { cwd: nodes.directory });
+  assert.deepEqual(journals(), []);
+  const { measurements } = await reportOf(`durable --partitions 6 --rate 200 --max-disk 100MB ${server} ${brief}`);
+  assert.deepEqual(
+    measurements.map(({ name }) => name),
+    ['Durable keyed records at 200 records/s', 'Durable keyed records at the highest rate'],
+  );
+  for (const each of measurements) {
+    assert.match(JSON.stringify(each), /with keys.*3 replicas.*flush\.messages=1/);
+    assert.ok(summaryOf(each)['records/s'] > 0, each.name);
+  }
+  await until(() => new Set(journals().map(dirname)).size === 3, 'each broker has a journal');
 });
 
 test('the neighbours benchmark runs every tenant load, and warns of loads that had no effect', async () => {

@@ -11,13 +11,18 @@ const defaults = { partitions: 100, isKeyed: true, hasSessions: true, batchBytes
 
 /** Throws CommandError. */
 export function keyedWorkload({ rate = defaults.rate, ...flags }: WorkloadFlags & TimingFlags): Workload {
-  if (flags.startAt !== undefined) throw new CommandError('--start-at cannot be used with `keyed`');
+  if (flags.startAt !== undefined) throw new CommandError('--start-at cannot be used with `keyed` or `durable`');
   return workloadOf({ ...flags, rate }, defaults);
 }
 
+/** The same load on a topic whose records are on disk before they are acknowledged. Throws CommandError. */
+export function durableWorkload(flags: WorkloadFlags & TimingFlags): Workload {
+  return { ...keyedWorkload(flags), topicConfigs: { 'flush.messages': '1' } };
+}
+
 /** The fixed rate comes first, because its many small requests need the longer warm-up. */
-export async function measureKeyed(runner: Runner, workload: Workload): Promise<void> {
+export async function measureKeyed(runner: Runner, workload: Workload, records = 'Keyed records'): Promise<void> {
   const kind = 'end-to-end';
-  await runner.add({ name: `Keyed records at ${formatNumber(workload.rate!)} records/s`, kind, workload });
-  await runner.add({ name: 'Keyed records at the highest rate', kind, workload: { ...workload, rate: null } });
+  await runner.add({ name: `${records} at ${formatNumber(workload.rate!)} records/s`, kind, workload });
+  await runner.add({ name: `${records} at the highest rate`, kind, workload: { ...workload, rate: null } });
 }

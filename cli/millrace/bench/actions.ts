@@ -10,7 +10,7 @@ import { verdictText } from '#bench/harness/results/verdict.ts';
 import { defaultBacklog, measureBacklog } from '#bench/harness/scenarios/backlog.ts';
 import { claimsMatching, measureClaims } from '#bench/harness/scenarios/claims.ts';
 import { type FleetFlags, fleetWorkload, measureFleet } from '#bench/harness/scenarios/fleet.ts';
-import { keyedWorkload, measureKeyed } from '#bench/harness/scenarios/keyed.ts';
+import { durableWorkload, keyedWorkload, measureKeyed } from '#bench/harness/scenarios/keyed.ts';
 import { measureLatency } from '#bench/harness/scenarios/latency.ts';
 import { measureNeighbours, type NeighbourFlags } from '#bench/harness/scenarios/neighbours.ts';
 import { readWorkloadFile } from '#bench/harness/scenarios/openmessaging.ts';
@@ -74,6 +74,14 @@ export async function keyed(context: Context, command: Command): Promise<void> {
   const workload = keyedWorkload(flags);
   await inSession(context, command, { nodes: 3 }, (session) =>
     measureKeyed(new Runner(session, timingOf(flags)), workload),
+  );
+}
+
+export async function durable(context: Context, command: Command): Promise<void> {
+  const flags = command.optsWithGlobals<LoadFlags>();
+  const workload = durableWorkload(flags);
+  await inSession(context, command, { nodes: 3 }, (session) =>
+    measureKeyed(new Runner(session, timingOf(flags)), workload, 'Durable keyed records'),
   );
 }
 

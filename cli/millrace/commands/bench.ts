@@ -56,9 +56,14 @@ export function addBench(program: Command, context: Context): void {
 
 function addProductionLoads(bench: Command, context: Context): void {
   const secured = (name: string) => withSecurityOption(withClusterOptions(bench.command(name), 3), 'tls');
-  withKeyedOptions(withTimingOptions(withSecurityOption(withClusterOptions(bench.command('keyed'), 3), 'none')))
+  const keyed = (name: string) =>
+    withKeyedOptions(withTimingOptions(withSecurityOption(withClusterOptions(bench.command(name), 3), 'none')));
+  keyed('keyed')
     .description('measure keyed records on 100 replicated partitions, at a fixed rate and at the highest rate')
     .action(async (_, command: Command) => (await actions()).keyed(context, command));
+  keyed('durable')
+    .description('measure the keyed load with flush.messages=1, so that every acknowledged record is on disk')
+    .action(async (_, command: Command) => (await actions()).durable(context, command));
   withFleetOptions(withTimingOptions(secured('fleet'), fleetTiming))
     .description('measure an ordinary cluster: many topics, small keyed batches, and consumer groups')
     .action(async (_, command: Command) => (await actions()).fleet(context, command));

@@ -123,6 +123,10 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace bench consume': ['millrace bench consume --consumers 8 --partitions 24'],
   'millrace bench latency': ['millrace bench latency --rate 10000', 'millrace bench latency --slo p99.9=50ms'],
   'millrace bench keyed': ['millrace bench keyed --against-home /opt/kafka --against-warm-up 180 --max-time 120'],
+  'millrace bench durable': [
+    'millrace bench durable --server b1:9092',
+    'millrace bench durable --rate 20000 --against-home /opt/kafka --against-warm-up 180',
+  ],
   'millrace bench fleet': [
     'millrace bench fleet --server b1:9092',
     'millrace bench fleet --rate 300,3000 --partitions 300',

@@ -1,7 +1,7 @@
 /*
- * An LD_PRELOAD library that holds file operations on segments whose path contains HOLD_PATH. An operation of the kind
- * `write`, `sync`, `open` or `unlink` sleeps while the directory HOLD_GATES has a file of that name. It first appends a
- * byte to that file, whose size is therefore the number of operations that it has held.
+ * An LD_PRELOAD library that holds file operations on segments and journals whose path contains HOLD_PATH. An operation
+ * of the kind `write`, `sync`, `open` or `unlink` sleeps while the directory HOLD_GATES has a file of that name. It first
+ * appends a byte to that file, whose size is therefore the number of operations that it has held.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -18,7 +18,7 @@
 static void hold_path(const char *kind, const char *path) {
   const char *gates = getenv("HOLD_GATES"), *part = getenv("HOLD_PATH");
   const char *rest = gates == NULL || part == NULL ? NULL : strstr(path, part);
-  if (rest == NULL || strstr(rest, ".log") == NULL) return;
+  if (rest == NULL || (strstr(rest, ".log") == NULL && strstr(rest, "/millrace-journal-") == NULL)) return;
   char gate[4096];
   int error = errno;
   snprintf(gate, sizeof gate, "%s/%s", gates, kind);

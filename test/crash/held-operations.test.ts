@@ -1,96 +1,19 @@
 /** A file operation that the kernel holds up on one partition delays no other partition. */
 import assert from 'node:assert/strict';
-import { rmSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
-import { compileLibrary } from '#bench/compile.ts';
-import { fetch, NodeClient, produce, readAll } from '../support/clients/calls.ts';
+import { test } from 'node:test';
+import { fetch, NodeClient, readAll } from '../support/clients/calls.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { batchOf } from '../support/clients/messages.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
-import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
+import { create, Gates, largeBytes, others, smallBytes, useOthers, write } from './gates.ts';
 
 const onLinux = { skip: process.platform !== 'linux' };
-/** Some of these share each log directory with a held partition. */
-const others = [0, 1, 2, 3];
 /** Each large batch rolls a segment, which is then synced, renamed and unlinked. */
-const [smallBytes, largeBytes] = [100, 600_000];
 const rolling = { 'segment.bytes': String(1 << 20), 'retention.bytes': '1', 'file.delete.delay.ms': '0' };
-
-/** The gates of one node (bench/stall/hold.c), for the topics whose names begin with `held`. */
-class Gates {
-  private readonly home: string;
-
-  constructor(t: TestContext) {
-    this.home = tempDirFor(t, 'millrace-held-');
-  }
-
-  /** With two log directories a shard never writes by itself, which would block it once (docs/decisions/0021). */
-  member(id: number) {
-    const { home } = this;
-    const behind = ['env', `LD_PRELOAD=${compileLibrary('stall/hold.c')}`, `HOLD_GATES=${home}`, 'HOLD_PATH=/held'];
-    const properties = {
-      'log.dirs': `${home}/a,${home}/b`,
-      'num.io.threads': '1',
-      'log.retention.check.interval.ms': '100',
-      'log.initial.task.delay.ms': '0',
-      // Neither a new leader nor a smaller ISR may come to the aid of the other partitions.
-      'millrace.log.dir.timeout.ms': '3600000',
-      'replica.lag.time.max.ms': '3600000',
-    };
-    return { id, behind, properties };
-  }
-
-  /** Runs `during` while at least `count` operations that `cause` has begun are held. */
-  async hold(kind: string, cause: () => Promise<unknown>, during: () => Promise<void>, count = 1): Promise<void> {
-    const gate = join(this.home, kind);
-    writeFileSync(gate, '');
-    const caused = cause();
-    try {
-      await until(() => statSync(gate).size >= count, `${count} operations of the kind ${kind} are held`);
-      await during();
-    } finally {
-      rmSync(gate);
-      await caused;
-    }
-  }
-}
-
-/** Returns the base offsets. */
-async function write(client: NodeClient, topic: string, partitions: readonly number[], bytes: number) {
-  const records = batchOf([new Uint8Array(bytes)]);
-  const { responses } = await produce(
-    client.wire,
-    partitions.map((partition) => ({ topic, partition, records })),
-  );
-  const results = responses[0].partitionResponses;
-  assert.deepEqual(
-    results.map(({ errorCode }) => errorCode),
-    partitions.map(() => 0),
-  );
-  return results.map(({ baseOffset }) => Number(baseOffset));
-}
-
-async function create(client: NodeClient, topic: string, replicas: number[][], configs: Record<string, string>) {
-  await client.createTopic(topic, replicas.length, { replicas, configs });
-  for (const partition of replicas.keys())
-    await until(async () => (await client.produce(topic, partition)).errorCode === 0);
-}
-
-/** Writes to the other partitions, and reads each record. Five large requests are a bulk load. */
-async function useOthers(producer: NodeClient, consumer: NodeClient, topic = 'other'): Promise<void> {
-  for (const bytes of [smallBytes, ...Array<number>(5).fill(largeBytes), smallBytes]) {
-    const offsets = new Map((await write(producer, topic, others, bytes)).entries());
-    await until(async () => {
-      const { responses } = await fetch(consumer.wire, topic, offsets);
-      return responses[0].partitions.every(({ records }) => records!.length > bytes);
-    }, 'the consumer has the records');
-  }
-}
 
 test('other partitions go on while a file operation is held on a leader or a follower', onLinux, async (t) => {
   if (findProgram('cc') === null) return void skipForWant(t, 'cc');

@@ -133,6 +133,11 @@ export class ClusterNode {
     return (this.theirs ?? this.running).pid;
   }
 
+  /** Both standard streams of either implementation so far. */
+  output(): string {
+    return (this.theirs ?? this.running).output();
+  }
+
   /** Formats the node like our `kafka-storage.sh format`, and takes the same flags. */
   async format(flags: readonly string[] = []): Promise<void> {
     await formatNode(

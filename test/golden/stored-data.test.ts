@@ -1,8 +1,10 @@
 /** Data compatibility: a data directory of every format version opens without loss. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { JournalEntry } from '#engine/log/journal/frames.ts';
+import { entriesIn, isWithoutJournal } from '../support/nodes/journals.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { scrubBroker } from '../support/nodes/scrub.ts';
@@ -13,9 +15,11 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 const stored = join(import.meta.dirname, 'stored-data');
 const page = readFileSync(join(import.meta.dirname, '../../docs/reference/compatibility.md'), 'utf8');
 /** The commits in the table of format versions, and the releases that changed no format. */
-const versions = [...page.matchAll(/^\| \d+ \| `([0-9a-f]{7})` \|/gm)].map(([, commit]) => commit!);
+const versions = [...page.matchAll(/^\| \d+ \| `([0-9a-f]{7})[0-9a-f]*` \|/gm)].map(([, commit]) => commit!);
 const commits = [...versions, 'f2bcebd', '05d2930', 'a2cd035', '48777d5'];
 const withDelays = commits.slice(2);
+/** The example of format version 4, whose last records are only in its journal. */
+const withJournal = `${versions[3]}-killed`;
 
 test('every format version in the docs has its commit and its stored examples', () => {
   assert.ok(versions.length > 0);
@@ -35,7 +39,11 @@ for (const name of commits.flatMap((commit) => [`${commit}-clean`, `${commit}-ki
       'log.retention.ms': '-1',
       'offsets.retention.minutes': '99999999',
     };
-    const node = await startMillrace({ directory: join(home, 'data'), properties }, t);
+    const directory = join(home, 'data');
+    const isBeyondSegment = ({ path, positionBytes }: JournalEntry) =>
+      path.startsWith('codec-none') && statSync(join(directory, path)).size <= positionBytes;
+    assert.equal(entriesIn(directory).some(isBeyondSegment), name === withJournal);
+    const node = await startMillrace({ directory, properties }, t);
     const expected: unknown = JSON.parse(readFileSync(join(stored, `${name}.json`), 'utf8'));
     assert.deepEqual(await readStored(node.port, t), expected);
     assert.deepEqual(await scrubBroker(node.port), []);
@@ -47,5 +55,6 @@ for (const name of commits.flatMap((commit) => [`${commit}-clean`, `${commit}-ki
     await node.restart();
     assert.deepEqual(await readStored(node.port, t), expected);
     await node.stop();
+    assert.ok(isWithoutJournal(directory));
   });
 }

@@ -2,14 +2,18 @@
  * Writes the example of a format version: `node test/golden/write-stored-data.ts COMMIT CHECKOUT`, where CHECKOUT is a
  * work tree of that commit after `npm ci`. That release fills two data directories, one ending in a clean shutdown and
  * one in a kill. They are stored in test/golden/stored-data, along with what a client read. Requires kcat and tar.
+ * With `--durable` after CHECKOUT, the node has a journal, and the kill is a power failure that leaves the last records
+ * only there.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { runKcat } from '../support/clients/kcat.ts';
+import { NumberedTopic } from '../support/clients/numbered-topic.ts';
 import { readKeyed } from '../support/clients/read-partition.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
+import { losePower } from '../support/nodes/journals.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { codecs, readStored, storedGroups } from '../support/nodes/stored-data.ts';
@@ -17,7 +21,9 @@ import { storeDelays } from '../support/nodes/stored-delays.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
-const [commit, checkout] = process.argv.slice(2) as [string, string];
+const [commit, checkout, flag] = process.argv.slice(2);
+const isDurable = flag === '--durable';
+const smallJournal = { 'log.flush.interval.messages': '1', 'millrace.journal.bytes': '32768', 'num.io.threads': '1' };
 const target = join(import.meta.dirname, 'stored-data');
 mkdirSync(target, { recursive: true });
 for (const end of ['clean', 'killed'] as const) await write(end);
@@ -30,15 +36,18 @@ async function write(end: 'clean' | 'killed'): Promise<void> {
     'offsets.topic.replication.factor': '1',
     'log.cleaner.backoff.ms': '100',
     'num.partitions': '1',
+    ...(isDurable ? smallJournal : {}),
   };
   const program = join(resolve(checkout), 'bin/millrace.js');
   const node = await startMillrace({ program, directory: join(home, 'data'), properties });
   try {
     await storeDelays(node.bootstrap);
     await fill(node);
+    if (isDurable) await new NumberedTopic('codec-none', 1).writeUntilJournaled(node.bootstrap, [node.directory]);
     const contents = await readStored(node.port);
     if (end === 'clean') await node.stop();
     else await node.kill();
+    if (end === 'killed' && isDurable) losePower(node.directory);
     const name = join(target, `${commit}-${end}`);
     writeFileSync(`${name}.json`, `${JSON.stringify(contents)}\n`);
     const packed = await runCommand('tar', ['-czSf', `${name}.tar.gz`, '-C', home, 'data']);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { findProgram } from '../../support/nodes/find-program.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
+import { skipForWant } from '../../support/nodes/skip.ts';
 import { unmount } from '../../support/nodes/small-file-system.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
@@ -22,17 +23,14 @@ export class Ext4Image {
 
   /** Returns null, and skips the test, if the machine does not allow it. */
   static async mount(t: TestContext): Promise<Ext4Image | null> {
-    const skipped = (reason: string): null => {
-      t.skip(`no ext4 image can be mounted here: ${reason}`);
-      return null;
-    };
-    if (process.platform !== 'linux' || findProgram('mkfs.ext4') === null) return skipped('there is no mkfs.ext4');
+    const skipped = (want: string): null => skipForWant(t, want) || null;
+    if (process.platform !== 'linux' || findProgram('mkfs.ext4') === null) return skipped('mkfs.ext4 on Linux');
     const image = new Ext4Image();
     writeFileSync(image.file, '');
     truncateSync(image.file, sizeBytes);
     await run('mkfs.ext4', '-q', '-b', '4096', '-E', 'lazy_itable_init=0', image.file);
     const { code, stderr } = await runCommand('mount', ['-o', 'loop', image.file, image.mountPoint]);
-    if (code !== 0) return skipped(stderr.trim());
+    if (code !== 0) return skipped(`a system that lets us mount a loop device (${stderr.trim()})`);
     t.after(() => unmount(image.mountPoint));
     return image;
   }

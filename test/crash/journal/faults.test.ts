@@ -12,6 +12,7 @@ import { NumberedTopic } from '../../support/clients/numbered-topic.ts';
 import { ClusterNode, freeNodePorts, startAll } from '../../support/nodes/cluster.ts';
 import { durable, entriesIn, isWithoutJournal, journalsIn, losePower } from '../../support/nodes/journals.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
+import { skipForWant } from '../../support/nodes/skip.ts';
 import { mountSmall, unmount } from '../../support/nodes/small-file-system.ts';
 import { makeTempDir, tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
@@ -85,7 +86,7 @@ for (const rejected of ['open', 'write'] as const) {
 test('a volume without room for a journal syncs each partition', async (t) => {
   if (!canObserveSyncs(t)) return;
   const volume = makeTempDir();
-  if (!(await mountSmall(volume, 4 << 20))) return t.skip('this user cannot mount a small file system');
+  if (!(await mountSmall(volume, 4 << 20))) return void skipForWant(t, 'a system that lets us mount a file system');
   t.after(() => unmount(volume));
   const switches = new SyncSwitches(t, '/durable-');
   const node = await startMillrace({ behind: switches.behind, directory: join(volume, 'data') }, t);

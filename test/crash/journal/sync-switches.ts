@@ -10,9 +10,7 @@ type Switch = 'trace' | 'fail' | 'reject-open' | 'reject-write';
 
 /** Skips the test otherwise. */
 export function canObserveSyncs(t: TestContext): boolean {
-  if (process.platform === 'linux') return findProgram('cc') !== null || skipForWant(t, 'cc');
-  t.skip('only Linux preloads the library that observes syncs');
-  return false;
+  return (process.platform === 'linux' && findProgram('cc') !== null) || skipForWant(t, 'cc on Linux');
 }
 
 /** The switches of one node (bench/stall/syncs.c). */

@@ -1,10 +1,12 @@
 /** Inspects the journals of a log directory, and takes from it what a power failure could (docs/decisions/0068). */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { runningMarkerName } from '#engine/coordinator/running-marker.ts';
+import { journalIdFileName } from '#engine/log/file-names.ts';
 import { FrameChecksum, findFrames, type JournalEntry, type JournalFrame } from '#engine/log/journal/frames.ts';
 import { decodeJournal, isJournalName } from '#engine/log/journal/journal-file.ts';
+import { parseJournalId } from '#engine/log/journal/journal-id.ts';
 import { checksum } from '#native/checksum.ts';
 
 export const durable = { 'flush.messages': '1' };
@@ -35,6 +37,11 @@ export function entriesIn(directory: string, journals = journalsIn(directory)): 
   );
 }
 
+function journalIdOf(log: string): number | null {
+  const path = join(log, journalIdFileName);
+  return existsSync(path) ? parseJournalId(readFileSync(path)) : null;
+}
+
 /** The marker names the boot of the system, so it counts for nothing after a power failure. */
 export function endBoot(directory: string): void {
   rmSync(join(directory, runningMarkerName), { force: true });
@@ -47,7 +54,9 @@ export function endBoot(directory: string): void {
 export function losePower(directory: string): string[] {
   endBoot(directory);
   const truncated: string[] = [];
-  for (const [path, entries] of Map.groupBy(entriesIn(directory), ({ path }) => path)) {
+  // The records of a revoked entry were synced in their segment.
+  const current = entriesIn(directory).filter(({ id, path }) => id === journalIdOf(join(directory, dirname(path))));
+  for (const [path, entries] of Map.groupBy(current, ({ path }) => path)) {
     const sizeBytes = readFileSync(join(directory, path)).length;
     let endBytes = sizeBytes;
     for (const { positionBytes, bytes } of entries.toSorted((a, b) => b.positionBytes - a.positionBytes))

@@ -2,6 +2,7 @@ import { statSync } from 'node:fs';
 
 /** The subcommands of `millrace` (cli/millrace/main.ts). `start` introduces a node's command line. */
 export const commandWords = new Set([
+  'app',
   'apply',
   'backup',
   'balance',
@@ -19,6 +20,7 @@ export const commandWords = new Set([
   'gateway',
   'group',
   'help',
+  'init',
   'mirror',
   'node',
   'produce',

@@ -5,6 +5,7 @@ import { durationIn } from '#features/common/text/units.ts';
 import { addDlq } from '#features/dead-letters/command.ts';
 import manifest from '#package.json' with { type: 'json' };
 import type { Command } from '../kit/command.ts';
+import { addApp } from './commands/app.ts';
 import { addBackup } from './commands/backup.ts';
 import { addBalance } from './commands/balance.ts';
 import { addBench } from './commands/bench.ts';
@@ -19,6 +20,7 @@ import { addDoctor } from './commands/doctor.ts';
 import { addExamples } from './commands/examples.ts';
 import { addGateway } from './commands/gateway.ts';
 import { addGroup } from './commands/group.ts';
+import { addInit } from './commands/init.ts';
 import { addMirror } from './commands/mirror.ts';
 import { addNodeCommands } from './commands/node-life.ts';
 import { addNodes } from './commands/nodes.ts';
@@ -58,12 +60,14 @@ export function makeProgram(context: Context): Commander {
         'how long to wait for a broker to start listening (default: 10 on a terminal, 60 in scripts)',
       ).argParser(durationIn('s', 0, 86_400)),
     )
-    .option('--command-config <file>', 'a file of client properties')
+    .addOption(new Option('--command-config <file>', 'a file of client properties').env('MILLRACE_COMMAND_CONFIG'))
     .addOption(new Option('--format <format>', 'the output format').choices(['table', 'json']).default('table'))
+    .hook('preAction', ignoreEmptyVariable)
     .showHelpAfterError('(run with --help for usage)')
     .configureHelp({ showGlobalOptions: true });
   for (const add of [
     addNodes,
+    addInit,
     addNodeCommands,
     addBalance,
     addStatus,
@@ -74,6 +78,7 @@ export function makeProgram(context: Context): Commander {
     addDlq,
     addConfig,
     addDeclare,
+    addApp,
     addBackup,
     addMirror,
     addRemote,
@@ -92,6 +97,13 @@ export function makeProgram(context: Context): Commander {
   addExamples(program);
   prepare(program, context);
   return program;
+}
+
+/** `MILLRACE_COMMAND_CONFIG= millrace …` runs one command without the file. */
+function ignoreEmptyVariable(program: Commander): void {
+  if (program.getOptionValueSource('commandConfig') === 'env' && program.getOptionValue('commandConfig') === '') {
+    program.setOptionValue('commandConfig', undefined);
+  }
 }
 
 /** Makes commands write to the injected streams, and throw instead of exiting the process. */

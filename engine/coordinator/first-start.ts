@@ -1,6 +1,6 @@
 /** Decides whether a node with no formatted log directories formats them itself, and otherwise explains what to do. */
-import { readdirSync } from 'node:fs';
-import { isAbsolute, join, resolve } from 'node:path';
+import { existsSync, readdirSync } from 'node:fs';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Uuid } from '../base/brands.ts';
 import { errnoOf } from '../io/disk/errors.ts';
 import { cleanShutdownFileName } from '../log/checkpoints.ts';
@@ -107,6 +107,10 @@ function relativeHint({ logDirs, metadataLogDir }: BrokerConfig): string {
 
 /** In a multi-node cluster, suggest only the command to join, because a new cluster would hide the existing one. */
 function formatAdvice(config: BrokerConfig, file: string): string {
+  // `millrace init` wrote this folder, and its IDs and first user.
+  if (existsSync(join(dirname(file), 'format.properties'))) {
+    return `To format it, run: millrace node bootstrap ${quoted(dirname(file))}, with --systemd for the service`;
+  }
   if (isStandalone(config)) {
     const quorum = config.voters.length === 0 ? '--standalone ' : '';
     return `To format a new node, run: ${tool} format ${quorum}-t $(${tool} random-uuid) -c ${quoted(file)}`;
@@ -146,7 +150,8 @@ function namesIn(path: string): string[] | null {
   }
 }
 
-function dataIn(path: string, names: readonly string[]): string[] {
+/** Those of a directory's entries that may be data, which a format must leave alone. */
+export function dataIn(path: string, names: readonly string[]): string[] {
   return names.filter((name) => {
     if (name !== metadataLogDirectory) return !namesWithoutData.has(name);
     const inLog = namesIn(join(path, name));

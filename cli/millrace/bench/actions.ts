@@ -196,6 +196,10 @@ async function inSession(
   work: (session: Session) => Promise<void>,
 ): Promise<void> {
   const flags = command.optsWithGlobals<TargetFlags & TimingFlags>();
+  // The variable belongs to the server, and a broker that the benchmark starts needs no file.
+  if (!hasServer(command) && command.getOptionValueSourceWithGlobals('commandConfig') === 'env') {
+    Object.assign(flags, { commandConfig: undefined });
+  }
   const options = sessionOptionsOf({ flags, hasServer: hasServer(command), defaults }, context.streams.stderr);
   const base = baseFor(flags.out);
   using signals = new CommandSignals();

@@ -51,7 +51,7 @@ export async function apply(
   const irreversibleCount = changes.filter(({ isIrreversible }) => isIrreversible).length;
   if (irreversibleCount > 0) tell(`Listed first: ${pluralize(irreversibleCount, 'change')} that cannot be undone.`);
   if (options.format === 'json') context.say(JSON.stringify(changes, null, 2));
-  else for (const change of changes) show(change, context);
+  else for (const change of changes) showChange(change, context);
   if (!options.prune && removalCount > 0) {
     planning.note(`the cluster has ${pluralize(removalCount, 'thing')} that the files lack; see --prune --dry-run`);
   }
@@ -79,7 +79,7 @@ export async function apply(
   tell(`${pluralize(changes.length, 'change')} made.`);
 }
 
-function show({ action, kind, name, details }: Difference, context: Context): void {
+export function showChange({ action, kind, name, details }: Difference, context: Context): void {
   const [sign, color] = ({ add: ['+', 'green'], change: ['~', 'yellow'], remove: ['-', 'red'] } as const)[action];
   context.say(context.style(color, `${sign} ${kind} ${printable(name)}`));
   for (const detail of details) context.say(`    ${printable(detail)}`);

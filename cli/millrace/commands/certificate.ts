@@ -3,7 +3,10 @@ import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type Credentials, makeAuthority, makeCertificate } from '#features/common/certificates/issue.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import type { Context } from '../context.ts';
+import type { CommonOptions, Context } from '../context.ts';
+import type { AuthorityFlags } from '../init/authority.ts';
+import { defaults } from '../init/names.ts';
+import { withAuthorityOptions } from './init.ts';
 
 interface CertificateOptions {
   readonly directory: string;
@@ -15,12 +18,12 @@ const readableByOwner = 0o600;
 export function addCertificate(program: Command, context: Context): void {
   const group = program
     .command('certificate')
-    .description('create a CA and node and client certificates for testing TLS')
+    .description('renew the certificates of a cluster, or create a CA and certificates for testing TLS')
     .option('-d, --directory <directory>', 'the directory for the certificates and their CA', 'certificates')
     .configureHelp({ showGlobalOptions: false })
     .addHelpText(
       'after',
-      '\nThe CA is created with the first certificate. Both commands print the properties to configure.',
+      '\nThe CA is created with the first certificate. `node` and `client` print the properties to configure.',
     );
   group
     .command('node <hosts...>')
@@ -36,6 +39,17 @@ export function addCertificate(program: Command, context: Context): void {
       const files = issue(command.optsWithGlobals<CertificateOptions>().directory, name, []);
       context.say(`# for --command-config and other clients; the user is User:CN=${name}\nsecurity.protocol=SSL`);
       context.say(settings(files));
+    });
+  withAuthorityOptions(group.command('renew'))
+    .description(
+      `replace the node certificates that \`millrace init\` wrote to --directory (default: ${defaults.directory})`,
+    )
+    .action(async (flags: AuthorityFlags, command: Command) => {
+      const { renewCertificates } = await import('../init/write-cluster.ts');
+      const { directory, format } = command.optsWithGlobals<CertificateOptions & CommonOptions>();
+      const isGiven = group.getOptionValueSource('directory') !== 'default';
+      context.print(await renewCertificates(isGiven ? directory : defaults.directory, flags), format);
+      context.streams.stderr.write('\nCopy each file over the one on its host. The node loads it without a restart.\n');
     });
 }
 

@@ -20,6 +20,12 @@ const examples: Readonly<Record<string, readonly string[]>> = {
     'millrace cluster --nodes 3',
     'millrace cluster --nodes 3 --controllers 3 --dir /tmp/six --base-port 19092 --clean',
   ],
+  'millrace init': [
+    'millrace init host1 host2 host3',
+    'millrace init host1 host2 host3 --racks a,b,c --ca-cert company-ca.pem --ca-key company-ca.key',
+    'millrace init --add host4',
+  ],
+  'millrace node bootstrap': ['millrace node bootstrap --systemd', 'millrace node bootstrap /opt/millrace/config'],
   'millrace node accept-metadata-loss': ['millrace node accept-metadata-loss /var/lib/millrace'],
   'millrace node add': ['millrace node add config/server.properties --server host1:9092', 'millrace node add 4'],
   'millrace node drain': ['millrace node drain 4', 'millrace node drain 4 --remove --throttle 200MB'],
@@ -70,6 +76,10 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace dlq purge': ['millrace dlq purge dlq.billing --replayed'],
   'millrace config': ['millrace config topic orders --set retention.ms=86400000', 'millrace config broker 1 --all'],
   'millrace apply': ['millrace apply cluster.yaml --dry-run', 'millrace apply cluster.yaml teams/ --prune'],
+  'millrace app add': [
+    'millrace app add shop --produce orders --consume payments',
+    "millrace app add billing --consume 'orders.*' --group 'billing-*' --out secrets/billing",
+  ],
   'millrace export': ['millrace export --registry http://127.0.0.1:8081 > cluster.yaml'],
   'millrace backup create': [
     'millrace backup create --to s3://backups/prod --every 15m --metrics 0.0.0.0:9405',
@@ -112,6 +122,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace mirror delete': ['millrace mirror delete old', 'millrace mirror delete drill --delete-topics'],
   'millrace certificate node': ['millrace certificate node broker1.example.com 10.0.0.1'],
   'millrace certificate client': ['millrace certificate client alice'],
+  'millrace certificate renew': ['millrace certificate renew', 'millrace certificate renew --ca-key /mnt/vault/ca.key'],
   'millrace top': ['millrace top', 'millrace top --once --rows 20 --format json'],
   'millrace bench run': [
     'millrace bench --server b1:9092,b2:9092 --command-config client.properties',

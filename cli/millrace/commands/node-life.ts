@@ -1,10 +1,12 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { type NodeFlags, NodeOperation } from '#features/balance/nodes/node-operation.ts';
 import { type MoveFlags, runSettings, warnOfOwnThrottles } from '#features/balance/session.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { durationIn } from '#features/common/text/units.ts';
 import { type Context, wholeNumber } from '../context.ts';
 import { addDeprecatedFlag } from '../deprecated-flags.ts';
+import { defaults } from '../init/names.ts';
+import type { BootstrapFlags } from '../node/bootstrap.ts';
 import { withMoveOptions, withTolerance } from './balance.ts';
 import { withCluster } from './with-cluster.ts';
 
@@ -35,12 +37,19 @@ function underLease(context: Context, command: Command, steps: (work: NodeOperat
   );
 }
 
-/** The steps are loaded on demand, because they import the storage formatting code. */
-export function addNodeCommands(program: Command, context: Context): void {
-  const node = program.command('node').description('safely add, decommission, replace and restart nodes');
-  const say = (line: string): void => context.say(line);
-  const withWork = (command: Command, steps: (work: NodeOperation) => Promise<void>) =>
-    underLease(context, command, steps);
+/** These commands do not connect to the cluster. */
+function addLocalCommands(node: Command, say: (line: string) => void): void {
+  node
+    .command('bootstrap')
+    .configureHelp({ showGlobalOptions: false })
+    .description('format and start the node on this machine, from the folder that `millrace init` wrote for it')
+    .argument('[directory]', "the node's folder", defaults.configDir)
+    .addOption(new Option('--systemd', 'enable and start the systemd unit').conflicts('startWith'))
+    .option(...startWith)
+    .option('--replace', 'format the node again, because its disk was replaced')
+    .action(async (directory: string, flags: BootstrapFlags) =>
+      (await import('../node/bootstrap.ts')).bootstrapNode(directory, flags, say),
+    );
 
   node
     .command('accept-metadata-loss <directory>')
@@ -50,6 +59,16 @@ export function addNodeCommands(program: Command, context: Context): void {
       const { acceptMetadataLoss } = await import('../node/metadata-loss.ts');
       say(acceptMetadataLoss(directory));
     });
+}
+
+/** The steps are loaded on demand, because they import the storage formatting code. */
+export function addNodeCommands(program: Command, context: Context): void {
+  const node = program.command('node').description('safely add, decommission, replace and restart nodes');
+  const say = (line: string): void => context.say(line);
+  const withWork = (command: Command, steps: (work: NodeOperation) => Promise<void>) =>
+    underLease(context, command, steps);
+
+  addLocalCommands(node, say);
 
   const add = withTolerance(withMoveOptions(node.command('add')))
     .description('format and start a new node, add a controller to the quorum, and reassign partitions to a broker')

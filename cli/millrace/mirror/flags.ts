@@ -74,7 +74,9 @@ export async function newMirrorOf(command: Command, context: Context): Promise<N
  */
 async function claimCommandConfig(command: Command, context: Context): Promise<string | undefined> {
   const { commandConfig, server } = command.optsWithGlobals<CommonOptions>();
-  if (commandConfig === undefined) return undefined;
+  // The variable was not set for this command, so its credentials must not be sent to another cluster.
+  if (commandConfig === undefined || command.getOptionValueSourceWithGlobals('commandConfig') === 'env')
+    return undefined;
   try {
     await (await connect({ bootstrap: server, clientId: 'millrace-cli', requestTimeoutMs: 10_000 })).close();
   } catch (error) {

@@ -11,8 +11,8 @@ import { CommandError } from '#features/common/command-error.ts';
 import { readBrokerConfig } from '#features/common/properties-file.ts';
 import { formatNode } from '#features/common/storage/format-node.ts';
 import { runningNodes } from '../../kit/server/stop-nodes.ts';
-import { asOwnerOf, type OwnDirectory, readDirectories } from './directories.ts';
-import { runShell, startLocally } from './switches.ts';
+import { asOwnerOf, type OwnDirectory, readDirectories, requireOwnDirectories } from './directories.ts';
+import { advertisedHost, runShell, startLocally } from './switches.ts';
 import { addVoterFor, mayChangeVoters } from './votes.ts';
 
 /** The initial state of the local node and the cluster. */
@@ -30,11 +30,7 @@ async function inspectNode(work: NodeOperation, file: string): Promise<JoiningNo
   const config = readBrokerConfig(file);
   const { nodeId: id } = config;
   const [directories, survey, members] = [await readDirectories(config), await work.survey(), await work.members()];
-  for (const { path, meta } of directories) {
-    if (meta === null || (meta.clusterId === survey.clusterId && meta.nodeId === id)) continue;
-    const owner = `node ${meta.nodeId} of cluster ${meta.clusterId}`;
-    throw new CommandError(`${path} belongs to ${owner}, and this is node ${id} of cluster ${survey.clusterId}.`);
-  }
+  requireOwnDirectories(directories, id, survey.clusterId);
   const voter = votersIn(members).find((each) => each.id === id);
   if (config.isController && voter === undefined && !mayChangeVoters(members)) {
     throw new CommandError(
@@ -64,10 +60,6 @@ async function bringUp(work: NodeOperation, { file, config, empty, survey, runs 
   const own = (await readDirectories(config)).find(({ path }) => path === resolve(config.metadataLogDir));
   await addVoterFor(work, id, own!.meta!.directoryId, config.originals);
   work.say(`Node ${id} is a voter.`);
-}
-
-function advertisedHost({ advertisedBrokerListeners, advertisedControllerListeners }: BrokerConfig): string {
-  return [...advertisedBrokerListeners, ...advertisedControllerListeners][0]?.host || 'localhost';
 }
 
 /** Adds a node and moves partitions onto it. If `fill` is null, no partitions are moved. */

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { resolve } from 'node:path';
+import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { workFolder } from '#features/common/installation.ts';
@@ -18,8 +19,17 @@ export interface NodeControl {
   start(): Promise<void>;
 }
 
+export function advertisedHost({ advertisedBrokerListeners, advertisedControllerListeners }: BrokerConfig): string {
+  return [...advertisedBrokerListeners, ...advertisedControllerListeners][0]?.host || 'localhost';
+}
+
 /** The host comes from the cluster, so it is passed as a variable and never becomes part of the command. */
-export async function runShell(work: NodeOperation, command: string, id: number, host: string): Promise<void> {
+export async function runShell(
+  work: Pick<NodeOperation, 'say'>,
+  command: string,
+  id: number,
+  host: string,
+): Promise<void> {
   work.say(`Running for node ${id}: ${command}`);
   const env = { ...process.env, NODE_ID: String(id), NODE_HOST: host };
   const [code, signal] = await once(spawn(command, { shell: true, stdio: 'inherit', env }), 'exit');
@@ -27,7 +37,11 @@ export async function runShell(work: NodeOperation, command: string, id: number,
 }
 
 /** Throws CommandError. */
-export async function startLocally(work: NodeOperation, id: number, words: readonly string[]): Promise<void> {
+export async function startLocally(
+  work: Pick<NodeOperation, 'say'>,
+  id: number,
+  words: readonly string[],
+): Promise<void> {
   work.say(`Starting node ${id} in the background.`);
   await startDaemon(words);
 }

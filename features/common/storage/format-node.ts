@@ -2,7 +2,7 @@ import { readBrokerConfig } from '../properties-file.ts';
 import { format, type RunAs } from './format.ts';
 import { type FormatFlags, planFormat } from './format-plan.ts';
 
-const defaults: Omit<FormatFlags, 'clusterId'> = {
+export const formatDefaults: Omit<FormatFlags, 'clusterId'> = {
   scram: [],
   release: undefined,
   features: [],
@@ -19,5 +19,5 @@ export async function formatNode(
   runAs?: RunAs,
 ): Promise<void> {
   const config = readBrokerConfig(file);
-  await format(config, planFormat(config, { ...defaults, ...options, clusterId }), true, () => {}, runAs);
+  await format(config, planFormat(config, { ...formatDefaults, ...options, clusterId }), true, () => {}, runAs);
 }

@@ -29,19 +29,28 @@ export function protectionByAcls(
   };
 }
 
-/** @param users all users with SCRAM credentials. */
-export async function protectionOfUsers(planning: PlanContext, users: readonly string[]): Promise<UserProtection> {
+/**
+ * @param users all users with SCRAM credentials.
+ * @param protectsIfUnsure whether a user is also protected if it only may be a super user or that of the brokers.
+ */
+export async function protectionOfUsers(
+  planning: PlanContext,
+  users: readonly string[],
+  protectsIfUnsure = true,
+): Promise<UserProtection> {
   if (planning.prunesProtected) return () => undefined;
   const rules = (await describeAcls(planning.client)) ?? [];
   const byRules = protectionByAcls(planning, rules);
   const asBroker = protectionByAcls({ ...planning, ownUser: undefined }, rules);
   const brokers = await readBrokers(planning);
+  if (brokers === null && !protectsIfUnsure) return byRules;
   if (brokers === null) return (principal) => byRules(principal) ?? 'super.users cannot be read, and may name it';
   const { superUsers, usesScram } = brokers;
   const mayBeBroker = (user: string): boolean =>
     superUsers.has(`User:${user}`) || asBroker(`User:${user}`) !== undefined;
   // The inter-broker login is hidden, so without an authorizer it could be any user.
-  const otherwise = usesScram && !users.some(mayBeBroker) ? 'the brokers may authenticate as that user' : undefined;
+  const otherwise =
+    protectsIfUnsure && usesScram && !users.some(mayBeBroker) ? 'the brokers may authenticate as that user' : undefined;
   return (principal) => byRules(principal) ?? (superUsers.has(principal) ? 'it is in super.users' : otherwise);
 }
 

@@ -1,4 +1,5 @@
 import { loggerOf } from '../base/logger.ts';
+import type { LogEnvironment } from '../log/log-state.ts';
 import { plainRecordWalk } from '../log/validation/walk-records.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { isCordoned } from '../metadata/config/cordoned.ts';
@@ -45,7 +46,7 @@ export interface ReplicaParts {
 export function shardReplicas(parts: ReplicaParts): ShardReplicas {
   const { start, environment, metadata, config, metrics, replication, checkpoints } = parts;
   const { self } = start.memory.mesh;
-  const { clock, random, logger, clientLog, checksum, compression, jobs, directories } = environment;
+  const { clock, logger, clientLog, checksum, compression, jobs, directories } = environment;
   const { recordWalk = plainRecordWalk } = environment;
   const uncleanRecovery =
     parts.recoveryCalls &&
@@ -60,19 +61,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
     nodeId: start.nodeId,
     shard: self,
     metadata,
-    environment: {
-      clock,
-      random,
-      logger: loggerOf(logger, 'org.apache.kafka.storage.internals.log'),
-      checksum,
-      compression,
-      loadedIndexes: parts.logMemory.indexes,
-      tailCache: parts.logMemory.tailCache,
-      producerBudget: parts.logMemory.producers,
-      journalOf: (root) => parts.journals.journalOf(root),
-      flushed: (ms) => metrics.countFlush(ms),
-      suspectLog: parts.suspectLog,
-    },
+    environment: logEnvironment(parts),
     directories,
     ...(replication.fetchers === undefined ? {} : { followers: replication.fetchers }),
     ...(replication.sleep === undefined ? {} : { sleep: replication.sleep }),
@@ -114,4 +103,21 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
     },
   });
   return replicas;
+}
+
+function logEnvironment(parts: ReplicaParts): LogEnvironment {
+  const { clock, random, logger, checksum, compression } = parts.environment;
+  return {
+    clock,
+    random,
+    logger: loggerOf(logger, 'org.apache.kafka.storage.internals.log'),
+    checksum,
+    compression,
+    loadedIndexes: parts.logMemory.indexes,
+    tailCache: parts.logMemory.tailCache,
+    producerBudget: parts.logMemory.producers,
+    journalOf: (root) => parts.journals.journalOf(root),
+    flushed: (ms) => parts.metrics.countFlush(ms),
+    suspectLog: parts.suspectLog,
+  };
 }

@@ -76,7 +76,8 @@ export class JournalReplay {
     const file = disk.file(path);
     try {
       for (const { positionBytes, buffers } of contiguousRuns(entries)) {
-        this.replayedBytes += await promised<number>((done) => disk.write(file, positionBytes, buffers, done));
+        const writtenBytes = await promised<number>((done) => disk.write(file, positionBytes, buffers, done));
+        this.replayedBytes += writtenBytes;
       }
       await completed((done) => disk.sync(file, done));
     } finally {

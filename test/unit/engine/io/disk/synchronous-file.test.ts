@@ -3,8 +3,8 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
-import { realDisk } from '../../../support/worlds/real-disk.ts';
+import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
+import { realDisk } from '../../../../support/worlds/real-disk.ts';
 
 const { O_DIRECT, O_DSYNC } = fs.constants;
 

@@ -42,13 +42,15 @@ static int sync_descriptor(int fd) {
   return failed < 0 ? -errno : 0;
 }
 
-static int sync_directory(const char *path) {
-  int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+static int sync_path(const char *path, int flags) {
+  int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
   if (fd < 0) return errno;
   int outcome = sync_descriptor(fd);
   close(fd);
   return outcome;
 }
+
+static int sync_directory(const char *path) { return sync_path(path, O_DIRECTORY); }
 
 /* Calls `run` with the directory that contains `path`. */
 static int in_parent(char *path, int (*run)(char *)) {
@@ -89,6 +91,8 @@ static int write_all(int fd, const char *bytes, size_t length) {
 static int run_make_directory(struct task *task) { return make_directory(task->path); }
 
 static int run_sync_directory(struct task *task) { return sync_directory(task->path); }
+
+static int run_sync_file(struct task *task) { return sync_path(task->path, 0); }
 
 static int run_replace_file(struct task *task) {
   char *temporary;
@@ -250,6 +254,7 @@ static napi_value call(napi_env env, napi_callback_info info) {
 static struct function functions[] = {
     {"makeDirectory", run_make_directory, 0},
     {"syncDirectory", run_sync_directory, 0},
+    {"syncFile", run_sync_file, 0},
     {"removeDirectory", run_remove_directory, 0},
     {"replaceFile", run_replace_file, 1},
     {"writeFiles", run_write_files, 1},

@@ -8,6 +8,7 @@ export interface DurableNames {
   /** Creates missing parents too. All names are durable afterwards, even if the directory existed. */
   makeDirectory(path: string): Promise<number>;
   syncDirectory(path: string): Promise<number>;
+  syncFile(path: string): Promise<number>;
   /** Removes the directory and its contents; a missing one counts as removed. */
   removeDirectory(path: string): Promise<number>;
   /**

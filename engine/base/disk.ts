@@ -47,6 +47,8 @@ export interface Disk {
    * request waits for it, so it may queue behind other slow operations.
    */
   sync(file: DiskFile, done: Done<void>, inBackground?: boolean): void;
+  /** Opens, syncs and closes a file in a single background operation. Absent if unsupported. */
+  readonly syncFile?: ((path: string, done: Done<void>) => void) | undefined;
   /** Opens or creates a file whose writes are durable. Absent if that is no faster than a write and an fsync. */
   readonly openSynchronous?: ((path: string) => SynchronousFile) | undefined;
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void;

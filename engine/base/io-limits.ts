@@ -70,11 +70,11 @@ export const journalLimits = {
   /** A journal takes at most this share of its volume's free space. */
   freeSpaceShare: 1 / 16,
   /** The largest frame. A journal keeps two in memory. */
-  frameBytes: 4 * mib,
+  frameBytes: 8 * mib,
   /** For an append of this size, an fsync of its own segment is cheaper than writing it twice. */
   largeAppendBytes: 256 * 1024,
   /** How many segments a checkpoint syncs at a time. */
-  syncsAtOnce: 4,
+  syncsAtOnce: 6,
   logsReplayedAtOnce: 8,
   preallocationBytes: mib,
   /** How often recovery may checksum a journal's size in all. */

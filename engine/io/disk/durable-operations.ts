@@ -100,6 +100,10 @@ export const writeFiles =
     : async (path: string, writes: readonly SmallWrite[]): Promise<void> =>
         check(await durableNames!.writeFiles(path, packFiles(writes)), 'open', path);
 
+/** Opens, fsyncs and closes a file as one task of libuv's pool; null if this system has no such operation. */
+export const syncFile =
+  durableNames && (async (path: string): Promise<void> => check(await durableNames!.syncFile(path), 'open', path));
+
 /** Throws the error for an outcome other than 0. */
 function check(outcome: number, operation: string, path: string): void {
   if (outcome === 0) return;

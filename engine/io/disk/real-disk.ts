@@ -18,7 +18,7 @@ import { OperationWatch } from '../../base/operation-watch.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
 import { DirectTransfers } from './direct-transfers.ts';
 import type { DirectoryState } from './directory-state.ts';
-import { durableOperations as durable, SyncFailure, syncRename, writeFiles } from './durable-operations.ts';
+import { durableOperations as durable, SyncFailure, syncFile, syncRename, writeFiles } from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
 import { FileNames } from './file-names.ts';
 import { FileOpener } from './file-opener.ts';
@@ -279,6 +279,11 @@ export class RealDisk implements Disk, DescriptorOwner {
     if (real.changing) this.#operations.hold(real, start);
     else start();
   }
+
+  readonly syncFile: Disk['syncFile'] =
+    syncFile === null
+      ? undefined
+      : (path, done) => this.#byName(lane.backgroundSync, 'sync', path, nothing, done, syncFile!);
 
   readonly openSynchronous = (path: string) =>
     new RealSynchronousFile(this.root, names.checked(path), this.#descriptors, (operation, done, run) =>

@@ -1,6 +1,8 @@
 import type { Disk, DiskError } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 
+type Synced = (error: DiskError | null) => void;
+
 /** A segment with journal entries that no fsync of its own covers. */
 interface DirtySegment {
   /** The journal is needed from this position on. */
@@ -17,14 +19,14 @@ const urgentShare = 3 / 4;
 export class Checkpointer {
   readonly #disk: Disk;
   readonly #journalBytes: number;
-  readonly #synced: (error: DiskError | null) => void;
+  readonly #synced: Synced;
   /** By path, oldest first. */
   readonly #dirty = new Map<string, DirtySegment>();
   readonly #syncing = new Set<DirtySegment>();
   /** How many syncs the journal's growth has called for. */
   #credit = 0;
 
-  constructor(disk: Disk, journalBytes: number, synced: (error: DiskError | null) => void) {
+  constructor(disk: Disk, journalBytes: number, synced: Synced) {
     this.#disk = disk;
     this.#journalBytes = journalBytes;
     this.#synced = synced;
@@ -76,20 +78,25 @@ export class Checkpointer {
  * Syncs a segment by its name, whichever thread has its log open. If it is gone, its deletion is synced instead, because
  * a crash could otherwise bring it back without its last records.
  */
-export function syncSegment(disk: Disk, path: string, isNew: boolean, done: (error: DiskError | null) => void): void {
-  const file = disk.file(path);
+export function syncSegment(disk: Disk, path: string, isNew: boolean, done: Synced): void {
   const syncNames = (directory: string): void =>
     disk.syncDirectory(
       directory,
       (error) => (error?.code === 'ENOENT' && directory !== '.' ? syncNames('.') : done(error)),
       true,
     );
-  const synced = (error: DiskError | null): void =>
-    disk.close(file, (closeError) => {
-      const isGone = error?.code === 'ENOENT';
-      const failure = (isGone ? null : error) ?? closeError;
-      if (failure === null && (isNew || isGone)) syncNames(path.slice(0, path.indexOf('/')));
-      else done(failure);
-    });
-  disk.sync(file, synced, true);
+  syncFile(disk, path, (error) => {
+    if (error === null ? isNew : error.code === 'ENOENT') syncNames(path.slice(0, path.indexOf('/')));
+    else done(error);
+  });
+}
+
+/** On a busy shard each operation takes a turn, and three of them would not keep up with the journal. */
+function syncFile(disk: Disk, path: string, done: Synced): void {
+  if (disk.syncFile !== undefined) disk.syncFile(path, done);
+  else {
+    const file = disk.file(path);
+    const synced: Synced = (error) => disk.close(file, (closeError) => done(error ?? closeError));
+    disk.sync(file, synced, true);
+  }
 }

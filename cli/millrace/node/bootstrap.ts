@@ -39,7 +39,10 @@ export async function bootstrapNode(directory: string, flags: BootstrapFlags, sa
   const isRunning = runningNodes().some((each) => each.file === file);
   const empty = await emptyDirectories(config, initial.clusterId);
   if (empty.length > 0 && isRunning) throw new CommandError(`Node ${config.nodeId} is running. Stop it first.`);
-  if (empty.length > 0 && !isFirst) requireReplacement(empty, config, initial, marker, flags);
+  // A new machine has no marker, so only the flag shows that its node has existed.
+  if (empty.length > 0 && (!isFirst || flags.replace)) {
+    requireReplacement(empty, config, initial, isFirst ? '--replace' : marker, flags);
+  }
   protectFiles(directory, startWith === undefined ? null : config.metadataLogDir);
   if (empty.length > 0) {
     say(`Formatting ${empty.join(', ')} for cluster ${initial.clusterId}.`);
@@ -83,10 +86,10 @@ function requireReplacement(
   empty: readonly string[],
   config: BrokerConfig,
   { voterCount }: InitialFormat,
-  marker: string,
+  evidence: string,
   { replace }: BootstrapFlags,
 ): void {
-  const found = `${marker} shows that node ${config.nodeId} was formatted, but ${empty.join(', ')} is empty.`;
+  const found = `${evidence} shows that node ${config.nodeId} was formatted, but ${empty.join(', ')} is empty.`;
   const check = `${found} Check that its disk is mounted.`;
   if (voterCount === 1 && empty.includes(resolve(config.metadataLogDir))) {
     const advice = 'If the disk is lost, create a new cluster with `millrace init`, and restore a backup into it.';

@@ -60,6 +60,13 @@ test('the only controller is never formatted again', async (t) => {
   assert.ok(!existsSync(data));
 });
 
+test('--replace does not format the only controller on a new machine, which has a fresh copy of its folder', async (t) => {
+  const { config, data, bootstrap } = await deployed(t, 'a');
+  await fails(/would start an empty cluster.*restore a backup/, ...bootstrap, '--replace');
+  assert.ok(!existsSync(data) && !existsSync(join(config, 'formatted')));
+  assert.match(await succeeds(...bootstrap), /^Formatting/);
+});
+
 test('files and the directories of other nodes are never formatted', async (t) => {
   const { directory, config, data, second, bootstrap } = await deployed(t, 'a', 'b', 'c');
   mkdirSync(join(second, 'orders-0'), { recursive: true });

@@ -4,6 +4,7 @@ import { PropertiesError, parseOverride } from '#engine/metadata/config/properti
 import { CommandError } from '#features/common/command-error.ts';
 import type { AuthorityFlags } from './authority.ts';
 import { parseHosts } from './hosts.ts';
+import { superUsers } from './names.ts';
 import type { ClusterPlan, PlannedNode } from './plan.ts';
 
 export interface InitFlags extends AuthorityFlags {
@@ -68,8 +69,14 @@ function overrideOf(word: string): [key: string, value: string] {
     const [key, value] = parseOverride(word);
     if (!/^[\w.-]+$/.test(key)) throw new CommandError(`--override: ${JSON.stringify(key)} is not a property name.`);
     if (reservedKeys.has(key)) throw new CommandError(`--override: ${key} follows from ${reservedKeys.get(key)}.`);
-    return [key, value];
+    return [key, key === 'super.users' ? withOwnSuperUsers(value) : value];
   } catch (error) {
     throw error instanceof PropertiesError ? new CommandError(error.message) : error;
   }
+}
+
+/** Without its own super users, the cluster could neither form a quorum nor be administered. */
+function withOwnSuperUsers(value: string): string {
+  const given = value.split(';').map((each) => each.trim());
+  return [...new Set([...superUsers, ...given])].filter((each) => each !== '').join(';');
 }

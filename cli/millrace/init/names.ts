@@ -30,8 +30,8 @@ export const adminFiles = {
 /** The keys of `format.properties`, named after the flags of `kafka-storage.sh format`. */
 export const formatKeys = { clusterId: 'cluster-id', voters: 'initial-controllers', scram: 'add-scram' } as const;
 
-/** Both are super users. */
 export const users = { node: 'millrace-node', admin: 'admin' } as const;
+export const superUsers = Object.values(users).map((name) => `User:${name}`);
 export const clientMechanism = 'SCRAM-SHA-512';
 
 /** scp would take a colon for the end of a host name. */

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { hostAndPort } from '#engine/base/host-address.ts';
 import { propertyLines } from '#features/common/text/properties-text.ts';
-import { clientMechanism, nodeFiles, users } from './names.ts';
+import { clientMechanism, nodeFiles, superUsers, users } from './names.ts';
 import type { ClusterPlan, PlannedNode } from './plan.ts';
 
 type Section = readonly [comment: string, properties: Readonly<Record<string, string | number>>];
@@ -103,7 +103,7 @@ function security({ nodePassword }: ClusterPlan): Section[] {
       'Other users can do only what their ACLs allow.',
       {
         'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-        'super.users': `User:${users.node};User:${users.admin}`,
+        'super.users': superUsers.join(';'),
       },
     ],
   ];

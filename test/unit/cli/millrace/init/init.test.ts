@@ -81,6 +81,11 @@ test('bad input is named, and nothing is written', async (t) => {
   assert.ok(!existsSync(directory));
 });
 
+test('further super users do not displace those of the nodes and the administrator', async (t) => {
+  const directory = await initialized(t, 'a', '--override', 'super.users=User:alice; User:admin;');
+  assert.equal(propertiesOf(directory, 'a').get('super.users'), 'User:millrace-node;User:admin;User:alice');
+});
+
 test('an existing directory is left as it is', async (t) => {
   const directory = await initialized(t, 'a');
   const before = filesIn(directory);

@@ -1,5 +1,6 @@
 /** The CA that signs the certificates of a cluster's nodes. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { duplexPair } from 'node:stream';
 import { connect, TLSSocket } from 'node:tls';
@@ -7,7 +8,7 @@ import { pemBlocks } from '#engine/io/tls/pem.ts';
 import { type Credentials, makeAuthority, makeCertificate, signsWith } from '#features/common/certificates/issue.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { readTextFile } from '../secret-files.ts';
-import { adminFiles, adminFolder } from './names.ts';
+import { adminFiles, adminFolder, folderOf, nodeFiles } from './names.ts';
 import type { ClusterPlan, PlannedNode } from './plan.ts';
 
 const passwordVariable = 'MILLRACE_CA_PASSWORD';
@@ -37,10 +38,11 @@ export function authorityOf(directory: string, plan: ClusterPlan, { caCert, caKe
     key: join(directory, adminFolder, adminFiles.authorityKey),
   };
   const authority = readAuthority(caCert ?? files.certificate, caKey ?? files.key);
-  if (!readCertificates(trustStore).some((each) => String(each) === authority.root)) {
-    throw new CommandError(
-      `The root CA of ${caCert ?? files.certificate} is not in ${trustStore}, which the nodes trust.`,
-    );
+  // An operator may have put certificates of another CA into the nodes' folders, or moved the folders to their hosts.
+  const ofNodes = plan.nodes.map(({ host }) => join(directory, folderOf(host), nodeFiles.trustStore));
+  for (const path of [trustStore, ...ofNodes.filter(existsSync)]) {
+    if (readCertificates(path).some((each) => String(each) === authority.root)) continue;
+    throw new CommandError(`The root CA of ${caCert ?? files.certificate} is not in ${path}, which the nodes trust.`);
   }
   return authority;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { readBrokerConfig, readPropertiesFile } from '#features/common/properties-file.ts';
@@ -149,6 +149,19 @@ test('a renewal replaces only the keys and certificates of the nodes', async (t)
   assert.deepEqual([renewed.subject, renewed.subjectAltName], [subject, subjectAltName]);
   assert.ok(renewed.verify(certificateOf(directory, 'admin/authority.pem').publicKey));
   assert.equal(statSync(join(directory, 'b/node.pem')).mode & 0o777, 0o600);
+});
+
+test('certificates that the operator has put in from another CA are neither renewed nor mixed with ours', async (t) => {
+  const [directory, other] = [await initialized(t, 'a'), await initialized(t, 'a')];
+  for (const name of ['a/node.pem', 'a/authority.pem']) cpSync(join(other, name), join(directory, name));
+  const before = filesIn(directory);
+  for (const words of [
+    ['certificate', 'renew'],
+    ['init', '--add', 'b'],
+  ]) {
+    await fails(/is not in .*a\/authority.pem, which the nodes trust/, ...words, '-d', directory);
+  }
+  assert.deepEqual(filesIn(directory), before);
 });
 
 test('a damaged record of the cluster is an error that quotes no secret', async (t) => {

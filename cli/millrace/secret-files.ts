@@ -10,6 +10,9 @@ export type Files = Readonly<Record<string, string>>;
 
 export const ownerOnly = { file: 0o600, folder: 0o700 } as const;
 
+/** A folder of secrets is often written inside a repository, where `git add .` would take it. */
+export const ignoredByGit: Files = { '.gitignore': '*\n' };
+
 /** Hexadecimal digits need no quotes in any file or shell. */
 export function randomPassword(): string {
   return randomBytes(24).toString('hex');

@@ -39,6 +39,7 @@ test('an application gets a user, ACLs and settings', async (t) => {
       assert.ok(stdout.includes(readFileSync(join(cwd, 'shop', name), 'utf8')));
       assert.equal(statSync(join(cwd, 'shop', name)).mode & 0o777, 0o600);
     }
+    assert.equal(readFileSync(join(cwd, 'shop/.gitignore'), 'utf8'), '*\n');
     await millrace('produce orders', 0, asShop);
     await refuses('consume orders', /authoriz/i, asShop);
   });

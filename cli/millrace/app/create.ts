@@ -19,7 +19,7 @@ import type { PlanContext } from '#features/declare/steps.ts';
 import { describeCluster } from '../../kit/describe-cluster.ts';
 import { showChange, sourcesOf } from '../commands/apply.ts';
 import { type CommonOptions, Context } from '../context.ts';
-import { randomPassword, writeNewFolder } from '../secret-files.ts';
+import { ignoredByGit, randomPassword, writeNewFolder } from '../secret-files.ts';
 import { type ClientAccess, javaSettings, kafkajsSettings, librdkafkaSettings } from './client-texts.ts';
 import type { GrantFlags } from './grants.ts';
 
@@ -136,7 +136,8 @@ async function withSettings(
     'kafkajs.json': kafkajsSettings(access),
   };
   const trusted = access.tls?.trusted;
-  writeNewFolder(folder, { ...settings, ...(trusted && { [trustStoreName]: trusted }) }, 'Choose another with --out.');
+  const contents = { ...ignoredByGit, ...settings, ...(trusted && { [trustStoreName]: trusted }) };
+  writeNewFolder(folder, contents, 'Choose another with --out.');
   try {
     await work();
   } catch (error) {

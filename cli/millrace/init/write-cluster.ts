@@ -5,7 +5,7 @@ import { SystemRandom } from '#engine/io/random.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import type { Row } from '../context.ts';
-import { type Files, randomPassword, replaceFile, writeNewFolder } from '../secret-files.ts';
+import { type Files, ignoredByGit, randomPassword, replaceFile, writeNewFolder } from '../secret-files.ts';
 import { type AuthorityFlags, authorityOf, expiryOf, keyStoreFor, newAuthority, readAuthority } from './authority.ts';
 import { type InitFlags, layoutOf, nodesOf } from './flags.ts';
 import { administratorFolder, controllerFormat, nodeFolder } from './folders.ts';
@@ -44,7 +44,7 @@ export async function createCluster(hosts: readonly string[], flags: InitFlags):
     files.push(...inFolder(folderOf(node.host), own));
   }
   const advice = 'Use --add for a further node of that cluster, or --directory for another cluster.';
-  writeNewFolder(directory, Object.fromEntries(files), advice);
+  writeNewFolder(directory, { ...ignoredByGit, ...Object.fromEntries(files) }, advice);
   return { plan, nodes };
 }
 

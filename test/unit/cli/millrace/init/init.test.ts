@@ -14,7 +14,8 @@ const certificateOf = (directory: string, file: string) => new X509Certificate(r
 
 test('each host gets a folder that only the owner reads, and the first three are controllers', async (t) => {
   const directory = await initialized(t, 'A.example.com', '10.0.0.2', '[fd00::3]', 'd', '--racks', 'x,y,z,x');
-  assert.deepEqual(readdirSync(directory).sort(), ['10.0.0.2', 'a.example.com', 'admin', 'd', 'fd00__3']);
+  assert.deepEqual(readdirSync(directory).sort(), ['.gitignore', '10.0.0.2', 'a.example.com', 'admin', 'd', 'fd00__3']);
+  assert.equal(readFileSync(join(directory, '.gitignore'), 'utf8'), '*\n');
   for (const name of ['.', ...readdirSync(directory, { recursive: true, encoding: 'utf8' })]) {
     assert.equal(statSync(join(directory, name)).mode & 0o077, 0, name);
   }

@@ -6,6 +6,7 @@ import { shellWord } from '../shell-word.ts';
 import type { InitFlags } from './flags.ts';
 import { adminFiles, adminFolder, defaults, folderOf } from './names.ts';
 import { addressOf, isController } from './server-properties.ts';
+import { unitNotes } from './unit-notes.ts';
 import type { WrittenNodes } from './write-cluster.ts';
 
 export function nodeRows({ plan, nodes }: WrittenNodes, directory: string): Row[] {
@@ -17,15 +18,36 @@ export function nodeRows({ plan, nodes }: WrittenNodes, directory: string): Row[
   }));
 }
 
+/** What would otherwise surprise the operator after the start. */
+function notes({ plan, nodes }: WrittenNodes): string[] {
+  const cases: [applies: boolean, text: string][] = [
+    [
+      nodes.some(({ host }) => isIPv6(host)),
+      'kafkajs and some releases of librdkafka need host names instead of IPv6 addresses.',
+    ],
+    [
+      plan.controllerCount === 2,
+      'two controllers stop when either fails, so `millrace status --check` fails until --add gives them a third.',
+    ],
+    [
+      plan.replicationFactor < Math.min(plan.nodes.length, 3),
+      `the replication factor stays ${plan.replicationFactor}. Raise it in each server.properties, and for existing topics.`,
+    ],
+    [plan.controllerCount === 1 && plan.nodes.length > 1, `${plan.nodes[0].host} remains the only controller.`],
+  ];
+  return cases.filter(([applies]) => applies).map(([, text]) => `Note: ${text}`);
+}
+
 export function nextSteps({ plan, nodes }: WrittenNodes, { directory, add }: InitFlags): string[] {
   const [{ id, host }] = nodes;
   // A relative path must look neither like an option nor like a remote file.
   const local = (...names: string[]) => shellWord(join(directory, ...names).replace(/^(?=-|[^/]*:)/, './'));
   const target = `root@${isIPv6(host) ? `[${host}]` : host}:${join(plan.configDir, '/')}`;
-  const how = plan.configDir === defaults.configDir ? '--systemd' : shellWord(shellWord(plan.configDir));
-  const note = 'Note: kafkajs and some releases of librdkafka need host names instead of IPv6 addresses.';
+  const usesUnit = plan.configDir === defaults.configDir;
+  const how = usesUnit ? '--systemd' : shellWord(shellWord(plan.configDir));
   return [
-    ...(nodes.some((node) => isIPv6(node.host)) ? [note] : []),
+    ...notes({ plan, nodes }),
+    ...(usesUnit ? unitNotes(plan.logDirs.split(',').map((path) => path.trim())) : []),
     `Copy each folder to its host, and start its node. For ${host}:`,
     `  scp -p ${local(folderOf(host))}/* ${shellWord(target)}`,
     `  ssh root@${host} millrace node bootstrap ${how}`,

@@ -11,6 +11,7 @@ import type { PrintLine } from '#features/common/print-line.ts';
 import { readBrokerConfig } from '#features/common/properties-file.ts';
 import { runningNodes } from '../../kit/server/stop-nodes.ts';
 import { defaults, nodeFiles } from '../init/names.ts';
+import { unitNotes } from '../init/unit-notes.ts';
 import { ownerOnly, replaceFile, withFileErrors } from '../secret-files.ts';
 import { shellWord } from '../shell-word.ts';
 import { asOwnerOf, ownerOf } from './directories.ts';
@@ -50,6 +51,7 @@ export async function bootstrapNode(directory: string, flags: BootstrapFlags, sa
     await formatFirst(config, initial, empty, (work) => (startWith === undefined ? work() : asOwnerOf(empty[0], work)));
   }
   if (isFirst) replaceFile(marker, markerText(config));
+  if (flags.systemd && isFirst) for (const note of unitNotes([config.metadataLogDir, ...config.logDirs])) say(note);
   if (isRunning) say(`Node ${config.nodeId} is already running.`);
   else if (startWith === undefined) await startLocally({ say }, config.nodeId, [file]);
   else await runShell({ say }, startWith, config.nodeId, advertisedHost(config));

@@ -14,6 +14,13 @@ export async function succeeds(...words: string[]): Promise<string> {
   return stdout;
 }
 
+/** The notes of a command that must succeed. */
+export async function notesOf(...words: string[]): Promise<string> {
+  const { code, stderr } = await runOurs(run, words);
+  assert.equal(code, 0, stderr);
+  return (stderr.match(/^Note: .*/gm) ?? []).join('\n');
+}
+
 export async function fails(expected: RegExp, ...words: string[]): Promise<void> {
   const { code, stderr } = await runOurs(run, words);
   assert.equal(code, 1, words.join(' '));

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { readBrokerConfig, readPropertiesFile } from '#features/common/properties-file.ts';
 import { runCommand } from '../../../../support/nodes/run-command.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
-import { fails, filesIn, initialized, succeeds } from './commands.ts';
+import { fails, filesIn, initialized, notesOf, succeeds } from './commands.ts';
 
 const propertiesOf = (directory: string, folder: string) =>
   readPropertiesFile(join(directory, folder, 'server.properties'));
@@ -134,6 +134,20 @@ test('--add writes a folder for the same cluster, and changes no other', async (
   );
   const [first, third] = ['a', 'c'].map((folder) => readPropertiesFile(join(directory, folder, 'format.properties')));
   assert.deepEqual([...third], [['cluster-id', first.get('cluster-id')]]);
+});
+
+test('init names the limits of small clusters, and the directories that the unit cannot write to', async (t) => {
+  const home = tempDirFor(t);
+  const init = (name: string, ...words: string[]) => notesOf('init', ...words, '-d', join(home, name));
+  assert.equal(await init('one', 'a'), '');
+  assert.match(await init('one', '--add', 'b', 'c'), /factor stays 1\..*\n.* a remains the only controller\.$/);
+  assert.match(await init('two', 'a', 'b'), /^Note: two controllers .*--check` fails[^\n]*$/);
+  assert.match(await init('two', '--add', 'c'), /^Note: the replication factor stays 2\.[^\n]*$/);
+  assert.equal(await init('three', 'a', 'b', 'c'), '');
+  assert.equal(await init('three', '--add', 'd'), '');
+  const disks = ['a', '--log-dirs', '/var/lib/millrace, /mnt/disk 1,/var/lib/millrace2'];
+  assert.match(await init('unit', ...disks), /ReadWritePaths="\/mnt\/disk 1" "\/var\/lib\/millrace2" under/);
+  assert.equal(await init('own', ...disks, '--config-dir', '/opt/node'), '');
 });
 
 test('a renewal replaces only the keys and certificates of the nodes', async (t) => {

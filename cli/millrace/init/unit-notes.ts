@@ -1,0 +1,12 @@
+import { posix } from 'node:path';
+
+/** The `StateDirectory` of the Debian package's unit. */
+const stateDirectory = '/var/lib/millrace/';
+
+/** The unit makes other directories read-only, and nothing waits for its start to report that. */
+export function unitNotes(logDirs: readonly string[]): string[] {
+  const outside = [...new Set(logDirs)].filter((path) => !posix.join(path, '/').startsWith(stateDirectory));
+  if (outside.length === 0) return [];
+  const paths = outside.map((path) => JSON.stringify(path)).join(' ');
+  return [`Note: the service needs ReadWritePaths=${paths} under [Service], which \`systemctl edit millrace\` adds.`];
+}

@@ -75,7 +75,8 @@ function detailedCellsOf(result: Result): string[] {
 
 /**
  * A factor is the quotient of the row's two values, so that a reader can check it, and appears only if the rounds
- * prove the difference. Otherwise the less favourable of the two ratios gives the direction.
+ * prove the difference. If the results page's ratio is over a tenth off, the row shows both as a range. Without proof,
+ * the less favourable of the two gives the direction.
  */
 function shortVerdictOf(result: Result, language: Language): string | null {
   const { judged } = result;
@@ -83,10 +84,15 @@ function shortVerdictOf(result: Result, language: Language): string | null {
   if (judged === null) return null;
   if (judged.verdict === 'same') return verdicts.same;
   if (judged.verdict === 'unclear') return undecided[lowestAdvantageOf(result) < 1 ? 'worse' : 'better'];
-  const factor = Math.max(judged.ratio, 1 / judged.ratio);
-  if (!Number.isFinite(factor)) return verdicts[judged.verdict];
-  const text = factor < 10 ? factor.toFixed(factor < 1.1 ? 2 : 1) : formatNumber(Math.round(factor));
-  return `${text}× ${verdicts[judged.verdict]}`;
+  const [quotient, ofRounds] = [judged.ratio, advantageOf(judged)].map((ratio) => Math.max(ratio, 1 / ratio));
+  if (!Number.isFinite(quotient)) return verdicts[judged.verdict];
+  const [low, high] = [quotient, ofRounds].sort((a, b) => a - b);
+  const factors = Number.isFinite(high) && high > 1.1 * low ? [low, high] : [quotient];
+  return `${factors.map(factorText).join('–')}× ${verdicts[judged.verdict]}`;
+}
+
+function factorText(factor: number): string {
+  return factor < 10 ? factor.toFixed(factor < 1.1 ? 2 : 1) : formatNumber(Math.round(factor));
 }
 
 /** A row of the README: two values with their unit, and a few words. */

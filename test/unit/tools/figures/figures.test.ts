@@ -55,11 +55,14 @@ function assertIsShortFormOf(line: string, page: readonly string[]): void {
     .replace(/^about .*?\)|^within noise/, 'about the same')
     .replace(/ \(.*?\)/, '')
     .replace(/^inconclusive/, Number(ours) < Number(peer) ? 'possibly worse' : 'possibly better');
-  const factor = /^[\d.]+(?=×)/;
+  const factor = /^[\d.–]+(?=×)/;
   assert.deepEqual(cells.with(2, cells[2].replace(factor, '')), [...values, short.replace(factor, '')]);
   if (!factor.test(short)) return;
   const quotient = Math.max(Number(ours) / Number(peer), Number(peer) / Number(ours));
-  assert.ok(Math.abs(Number.parseFloat(cells[2]) / quotient - 1) < 0.05, line);
+  const shown = factor.exec(cells[2])![0].split('–').map(Number);
+  const shows = (value: number, margin: number) => shown.some((each) => Math.abs(each / value - 1) < margin);
+  assert.ok(shows(quotient, 0.05), line);
+  assert.ok(shows(Number.parseFloat(short), 0.15), `${line} contradicts ${detailed}`);
 }
 
 test('the figures in the docs match the stored results', () => {
@@ -134,13 +137,13 @@ test('the worst result may be a stall that the ratio over the pairs of rounds ha
   assert.match(renderHeadlines(reports, 'chinese'), /^\| 延迟.*p99 \| [\d,]+ ms \| 100 ms \| 可能落后 \|$/m);
 });
 
-test("a factor in the README is the quotient of its row's values, although the ratio over the rounds differs", () => {
+test("the README shows both the quotient of a row's values and the ratio over its rounds, if they differ", () => {
   const [run, report] = stored('start', 10);
   const [ours, peer] = report.measurements;
   const rounds = [10, 10, 10, 20, 20].map((ms) => ({ ...ours.rounds[0], figures: { 'warm ms': ms } }));
   const reports = new Map([[run, { ...report, measurements: [{ ...ours, rounds }, peer] }]]);
   assert.match(pageOf(...reports), /^\| Startup.* \| 10 \| 100 \| 7\.6× better \(/m);
-  assert.match(renderHeadlines(reports, 'english'), /^\| Startup.* \| 10 ms \| 100 ms \| 10× better \|$/m);
+  assert.match(renderHeadlines(reports, 'english'), /^\| Startup.* \| 10 ms \| 100 ms \| 7\.6–10× better \|$/m);
 });
 
 test('the first row counts CPU time per record, and names a broker that did not sustain its rate', () => {

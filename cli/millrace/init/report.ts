@@ -51,8 +51,8 @@ export function nextSteps({ plan, nodes }: WrittenNodes, { directory, add }: Ini
     `Copy each folder to its host, and start its node. For ${host}:`,
     `  scp -p ${local(folderOf(host))}/* ${shellWord(target)}`,
     `  ssh root@${host} millrace node bootstrap ${how}`,
-    add ? 'Then give it partitions:' : 'Once all have started:',
+    add ? 'Then give it partitions:' : 'Nodes refuse clients until all controllers have started. Then:',
     `  . ${local(adminFolder, adminFiles.environment)}`,
-    add ? `  millrace node add ${id}` : '  millrace status',
+    add ? `  millrace node add ${id}` : '  millrace status --wait 60',
   ];
 }

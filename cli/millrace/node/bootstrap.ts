@@ -42,7 +42,7 @@ export async function bootstrapNode(directory: string, flags: BootstrapFlags, sa
   if (empty.length > 0 && isRunning) throw new CommandError(`Node ${config.nodeId} is running. Stop it first.`);
   // A new machine has no marker, so only the flag shows that its node has existed.
   if (empty.length > 0 && (!isFirst || flags.replace)) {
-    requireReplacement(empty, config, initial, isFirst ? '--replace' : marker, flags);
+    requireReplacement(empty, config, initial, isFirst ? '--replace says' : `${marker} shows`, flags);
   }
   protectFiles(directory, startWith === undefined ? null : config.metadataLogDir);
   if (empty.length > 0) {
@@ -91,7 +91,7 @@ function requireReplacement(
   evidence: string,
   { replace }: BootstrapFlags,
 ): void {
-  const found = `${evidence} shows that node ${config.nodeId} was formatted, but ${empty.join(', ')} is empty.`;
+  const found = `${evidence} that node ${config.nodeId} was formatted, but ${empty.join(', ')} is empty.`;
   const check = `${found} Check that its disk is mounted.`;
   if (voterCount === 1 && empty.includes(resolve(config.metadataLogDir))) {
     const advice = 'If the disk is lost, create a new cluster with `millrace init`, and restore a backup into it.';

@@ -11,6 +11,7 @@ import type { PrintLine } from '#features/common/print-line.ts';
 import { readBrokerConfig } from '#features/common/properties-file.ts';
 import { runningNodes } from '../../kit/server/stop-nodes.ts';
 import { defaults, nodeFiles } from '../init/names.ts';
+import { unitNotes } from '../init/unit-notes.ts';
 import { ownerOnly, replaceFile, withFileErrors } from '../secret-files.ts';
 import { shellWord } from '../shell-word.ts';
 import { asOwnerOf, ownerOf } from './directories.ts';
@@ -39,7 +40,10 @@ export async function bootstrapNode(directory: string, flags: BootstrapFlags, sa
   const isRunning = runningNodes().some((each) => each.file === file);
   const empty = await emptyDirectories(config, initial.clusterId);
   if (empty.length > 0 && isRunning) throw new CommandError(`Node ${config.nodeId} is running. Stop it first.`);
-  if (empty.length > 0 && !isFirst) requireReplacement(empty, config, initial, marker, flags);
+  // A new machine has no marker, so only the flag shows that its node has existed.
+  if (empty.length > 0 && (!isFirst || flags.replace)) {
+    requireReplacement(empty, config, initial, isFirst ? '--replace says' : `${marker} shows`, flags);
+  }
   protectFiles(directory, startWith === undefined ? null : config.metadataLogDir);
   if (empty.length > 0) {
     say(`Formatting ${empty.join(', ')} for cluster ${initial.clusterId}.`);
@@ -47,6 +51,7 @@ export async function bootstrapNode(directory: string, flags: BootstrapFlags, sa
     await formatFirst(config, initial, empty, (work) => (startWith === undefined ? work() : asOwnerOf(empty[0], work)));
   }
   if (isFirst) replaceFile(marker, markerText(config));
+  if (flags.systemd && isFirst) for (const note of unitNotes([config.metadataLogDir, ...config.logDirs])) say(note);
   if (isRunning) say(`Node ${config.nodeId} is already running.`);
   else if (startWith === undefined) await startLocally({ say }, config.nodeId, [file]);
   else await runShell({ say }, startWith, config.nodeId, advertisedHost(config));
@@ -83,10 +88,10 @@ function requireReplacement(
   empty: readonly string[],
   config: BrokerConfig,
   { voterCount }: InitialFormat,
-  marker: string,
+  evidence: string,
   { replace }: BootstrapFlags,
 ): void {
-  const found = `${marker} shows that node ${config.nodeId} was formatted, but ${empty.join(', ')} is empty.`;
+  const found = `${evidence} that node ${config.nodeId} was formatted, but ${empty.join(', ')} is empty.`;
   const check = `${found} Check that its disk is mounted.`;
   if (voterCount === 1 && empty.includes(resolve(config.metadataLogDir))) {
     const advice = 'If the disk is lost, create a new cluster with `millrace init`, and restore a backup into it.';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { readBrokerConfig, readPropertiesFile } from '#features/common/properties-file.ts';
 import { runCommand } from '../../../../support/nodes/run-command.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
-import { fails, filesIn, initialized, succeeds } from './commands.ts';
+import { fails, filesIn, initialized, notesOf, succeeds } from './commands.ts';
 
 const propertiesOf = (directory: string, folder: string) =>
   readPropertiesFile(join(directory, folder, 'server.properties'));
@@ -14,7 +14,8 @@ const certificateOf = (directory: string, file: string) => new X509Certificate(r
 
 test('each host gets a folder that only the owner reads, and the first three are controllers', async (t) => {
   const directory = await initialized(t, 'A.example.com', '10.0.0.2', '[fd00::3]', 'd', '--racks', 'x,y,z,x');
-  assert.deepEqual(readdirSync(directory).sort(), ['10.0.0.2', 'a.example.com', 'admin', 'd', 'fd00__3']);
+  assert.deepEqual(readdirSync(directory).sort(), ['.gitignore', '10.0.0.2', 'a.example.com', 'admin', 'd', 'fd00__3']);
+  assert.equal(readFileSync(join(directory, '.gitignore'), 'utf8'), '*\n');
   for (const name of ['.', ...readdirSync(directory, { recursive: true, encoding: 'utf8' })]) {
     assert.equal(statSync(join(directory, name)).mode & 0o077, 0, name);
   }
@@ -81,6 +82,11 @@ test('bad input is named, and nothing is written', async (t) => {
   assert.ok(!existsSync(directory));
 });
 
+test('further super users do not displace those of the nodes and the administrator', async (t) => {
+  const directory = await initialized(t, 'a', '--override', 'super.users=User:alice; User:admin;');
+  assert.equal(propertiesOf(directory, 'a').get('super.users'), 'User:millrace-node;User:admin;User:alice');
+});
+
 test('an existing directory is left as it is', async (t) => {
   const directory = await initialized(t, 'a');
   const before = filesIn(directory);
@@ -130,6 +136,20 @@ test('--add writes a folder for the same cluster, and changes no other', async (
   assert.deepEqual([...third], [['cluster-id', first.get('cluster-id')]]);
 });
 
+test('init names the limits of small clusters, and the directories that the unit cannot write to', async (t) => {
+  const home = tempDirFor(t);
+  const init = (name: string, ...words: string[]) => notesOf('init', ...words, '-d', join(home, name));
+  assert.equal(await init('one', 'a'), '');
+  assert.match(await init('one', '--add', 'b', 'c'), /factor stays 1\..*\n.* a remains the only controller\.$/);
+  assert.match(await init('two', 'a', 'b'), /^Note: two controllers .*--check` fails[^\n]*$/);
+  assert.match(await init('two', '--add', 'c'), /^Note: the replication factor stays 2\.[^\n]*$/);
+  assert.equal(await init('three', 'a', 'b', 'c'), '');
+  assert.equal(await init('three', '--add', 'd'), '');
+  const disks = ['a', '--log-dirs', '/var/lib/millrace, /mnt/disk 1,/var/lib/millrace2'];
+  assert.match(await init('unit', ...disks), /ReadWritePaths="\/mnt\/disk 1" "\/var\/lib\/millrace2" under/);
+  assert.equal(await init('own', ...disks, '--config-dir', '/opt/node'), '');
+});
+
 test('a renewal replaces only the keys and certificates of the nodes', async (t) => {
   const directory = await initialized(t, 'a', 'b');
   const before = filesIn(directory);
@@ -144,6 +164,19 @@ test('a renewal replaces only the keys and certificates of the nodes', async (t)
   assert.deepEqual([renewed.subject, renewed.subjectAltName], [subject, subjectAltName]);
   assert.ok(renewed.verify(certificateOf(directory, 'admin/authority.pem').publicKey));
   assert.equal(statSync(join(directory, 'b/node.pem')).mode & 0o777, 0o600);
+});
+
+test('certificates that the operator has put in from another CA are neither renewed nor mixed with ours', async (t) => {
+  const [directory, other] = [await initialized(t, 'a'), await initialized(t, 'a')];
+  for (const name of ['a/node.pem', 'a/authority.pem']) cpSync(join(other, name), join(directory, name));
+  const before = filesIn(directory);
+  for (const words of [
+    ['certificate', 'renew'],
+    ['init', '--add', 'b'],
+  ]) {
+    await fails(/is not in .*a\/authority.pem, which the nodes trust/, ...words, '-d', directory);
+  }
+  assert.deepEqual(filesIn(directory), before);
 });
 
 test('a damaged record of the cluster is an error that quotes no secret', async (t) => {

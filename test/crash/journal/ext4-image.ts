@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { findProgram } from '../../support/nodes/find-program.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
-import { skipForWant } from '../../support/nodes/skip.ts';
+import { skipForDevice, skipForWant } from '../../support/nodes/skip.ts';
 import { unmount } from '../../support/nodes/small-file-system.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
@@ -23,14 +23,14 @@ export class Ext4Image {
 
   /** Returns null, and skips the test, if the machine does not allow it. */
   static async mount(t: TestContext): Promise<Ext4Image | null> {
-    const skipped = (want: string): null => skipForWant(t, want) || null;
-    if (process.platform !== 'linux' || findProgram('mkfs.ext4') === null) return skipped('mkfs.ext4 on Linux');
+    if (process.platform !== 'linux' || findProgram('mkfs.ext4') === null)
+      return skipForWant(t, 'mkfs.ext4 on Linux') || null;
     const image = new Ext4Image();
     writeFileSync(image.file, '');
     truncateSync(image.file, sizeBytes);
     await run('mkfs.ext4', '-q', '-b', '4096', '-E', 'lazy_itable_init=0', image.file);
     const { code, stderr } = await runCommand('mount', ['-o', 'loop', image.file, image.mountPoint]);
-    if (code !== 0) return skipped(`a system that lets us mount a loop device (${stderr.trim()})`);
+    if (code !== 0) return skipForDevice(t, `a loop device (${stderr.trim()})`) || null;
     t.after(() => unmount(image.mountPoint));
     return image;
   }

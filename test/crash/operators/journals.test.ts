@@ -3,7 +3,7 @@
  * files, so these histories have no recorded outcome: no acknowledged record may be lost while one good copy exists.
  */
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Client } from '#client/client.ts';
@@ -40,7 +40,7 @@ const [isMissing, isUnlisted] = [/it is missing/, /meta\.properties does not lis
 
 const actions = {
   'remove the journal': { problems: [isMissing], apply: ({ journal }) => rmSync(journal) },
-  // The older copy is a valid journal. Only the comparison with the other replicas, after every crash, reveals the loss.
+  // The older copy is a valid journal. The other replicas reveal the loss, or else the checkpointed high watermark.
   'restore an older copy of the journal': {
     problems: [],
     apply: ({ journal, backups }) => writeFileSync(journal, backups.recent.journal),
@@ -189,4 +189,32 @@ test("operators' actions on journals lose nothing that another replica has, and 
       }
     });
   }
+});
+
+test('an older copy of a journal is evidence if a sole replica then ends below its high watermark', async (t) => {
+  const [port] = await freePorts(1);
+  const properties = {
+    'num.io.threads': '1',
+    'log.flush.interval.messages': '1',
+    'millrace.journal.bytes': String(4 << 20),
+    'millrace.metrics.listener': `http://127.0.0.1:${port}`,
+    'replica.high.watermark.checkpoint.interval.ms': '100',
+  };
+  const cluster = await TestCluster.start([{ id: 1, properties }], t);
+  const [node] = cluster.nodes;
+  const sole = new NumberedTopic('sole', 1);
+  await createTopic(cluster.portOf(1), sole.name, 1);
+  await sole.writeUntilJournaled(cluster.bootstrap(), [node.directory]);
+  const { name, journal } = backUp(node);
+  await sole.write(cluster.bootstrap(), 5);
+  const checkpoint = join(node.directory, 'replication-offset-checkpoint');
+  const line = `sole 0 ${sole.roundCount}\n`;
+  await until(() => existsSync(checkpoint) && readFileSync(checkpoint, 'utf8').includes(line), 'a checkpoint');
+  await node.kill();
+  losePower(node.directory);
+  writeFileSync(join(node.directory, name), journal);
+  await node.start();
+  await sole.write(cluster.bootstrap(), 1);
+  assert.ok(node.running.lines.some((each) => each.includes('has lost records that no other replica has')));
+  await until(async () => (await scrape(port)).value('millrace_damaged_logs_total') === 1, 'the loss is counted');
 });

@@ -13,3 +13,9 @@ export function skipForWant(t: Skippable, program: string): false {
   t.skip(`${program} is not installed: nothing was checked against it`);
   return false;
 }
+
+/** Skips a test that needs a device, also with MILLRACE_REQUIRE_PEERS=1, because CI cannot install one. */
+export function skipForDevice(t: Skippable, device: string): false {
+  t.skip(`this machine does not allow ${device}: nothing was checked on it`);
+  return false;
+}

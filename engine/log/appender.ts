@@ -155,7 +155,8 @@ export class Appender {
       segment = rollSegment(state, Math.max(state.stagedEndOffset, lastOffset - maxOffsetDelta), nowMs);
     }
     segment.writtenMs = nowMs;
-    if (writes.at(-1)?.segment !== segment) writes.push({ segment, batches: new ByteRanges() });
+    if (writes.at(-1)?.segment !== segment)
+      writes.push({ segment, positionBytes: segment.stagedBytes, batches: new ByteRanges() });
     return writes.at(-1)!;
   }
 
@@ -242,8 +243,8 @@ export class Appender {
     const isAll = this.#gathering === null;
     assert(!isAll || state.logEndOffset === state.stagedEndOffset, 'what is written must be what was staged');
     this.#inFlight = null;
-    if (isDurable(state.config)) this.#durable.commit(group.fromOffset, group.writes);
     state.writes.release();
+    if (isDurable(state.config)) this.#durable.commit(group.fromOffset, group.writes);
     if (this.#isFlushDue()) this.#flusher.flush((error) => group.end(error));
     else {
       if (hasRolled) this.#flusher.flushSealed();

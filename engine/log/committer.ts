@@ -10,6 +10,7 @@ import type { Segment } from './segment.ts';
 /** The batches of one write to one segment. */
 export interface SegmentWrite {
   readonly segment: Segment;
+  readonly positionBytes: number;
   readonly batches: ByteRanges;
 }
 
@@ -58,8 +59,7 @@ export class Committer {
     const commit = this.#begin([]);
     const ended: Finished = (error) => this.#ended(commit, error);
     let isJournaled = journal !== null && journalId !== null && isCovered;
-    for (const { segment, batches } of writes) {
-      const positionBytes = segment.sizeBytes - batches.totalBytes;
+    for (const { segment, positionBytes, batches } of writes) {
       isJournaled &&= journal!.tryAppend(journalId!, segment.file.path, positionBytes, batches, ended);
       if (isJournaled) commit.openCount += 1;
     }

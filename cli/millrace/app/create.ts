@@ -102,10 +102,12 @@ async function connectionOf(
 }
 
 async function noteMissingTopics({ client, declared, note }: PlanContext): Promise<void> {
-  const topics = new Set(await client.admin.topics());
+  const { visible, gaps } = await client.admin.listTopics();
+  const topics = new Set(visible.map(({ name }) => name));
+  const absence = (await gaps()).length === 0 ? 'there is no topic' : 'you can see no topic';
   for (const { resourceType, patternType, resourceName: name } of declared.rules.values()) {
     const isTopic = resourceType === aclResource.Topic && patternType === aclPattern.literal && name !== wildcard;
-    if (isTopic && !topics.has(name)) note(`there is no topic ${name}, and the application may not create it`);
+    if (isTopic && !topics.has(name)) note(`${absence} ${name}, and the application may not create it`);
   }
 }
 

@@ -50,7 +50,7 @@ test('a turn decompresses a limited number of bytes, and offloads further batche
   const inflatedBytes = 8 * 60_000;
   let here = 0;
   let away = 0;
-  const log = { checkProducer: () => 'ok', nextOffset: 0, stage: () => here++, submit: () => undefined };
+  const log = { checkProducer: () => 'ok', nextOffset: 0, stage: () => here++, write: () => undefined };
   const host = {
     clock: { wallMs: () => Date.now() },
     checksum,
@@ -134,7 +134,7 @@ test('batches that need the background pool are not decompressed on the shard fi
       jobs: { checkBatch },
       needsSubmit() {},
     };
-    const log = { checkProducer: () => 'ok', nextOffset: 0, stage: () => staged++, submit() {} };
+    const log = { checkProducer: () => 'ok', nextOffset: 0, stage: () => staged++, write() {} };
     const target = { log, leaderEpoch: 0, validation, appendError: () => 0, countAppended() {} };
     const queue = new AppendQueue(target as unknown as AppendTarget, host as unknown as ReplicaHost);
     const sink = appendSink(() => assert.fail('rejected'));

@@ -43,7 +43,7 @@ export class LeaderLog {
     this.nextOffset = batchNextOffset(batch, 0);
   }
 
-  submit(done: (error: Error | null) => void): void {
+  write(done: (error: Error | null) => void): void {
     done(null);
   }
 

@@ -62,7 +62,8 @@ for (const factor of [10, 200]) {
       const waits = { maxWaitMs: 20_000, minBytes: 1 };
       const request = { ...waits, maxBytes: maxInt, topics: [{ topic: 'large', topicId, partitions: [partition] }] };
       const { responses } = await client.call(apiKey.Fetch, request, { node: 1 });
-      assert.equal(responses[0].partitions[0].records?.length, maxBytes);
+      const { errorCode: code, highWatermark, records } = responses[0].partitions[0];
+      assert.deepEqual([code, highWatermark, records?.length], [0, 3n, maxBytes]);
     }
   });
 }

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import type { DescriptorCache } from './descriptor-cache.ts';
-import { errnoOf } from './errors.ts';
+import { errnoOf, isOutOfDescriptors } from './errors.ts';
 import type { RealFile } from './real-file.ts';
 import type { RenameGate } from './rename-gate.ts';
 
@@ -69,8 +69,8 @@ export class FileOpener {
         this.#openOrEvict(path, flags, again, done);
         return;
       }
-      const exhausted = errnoOf(error) === 'EMFILE' || errnoOf(error) === 'ENFILE';
-      if (exhausted && again && this.#descriptors.evictOne()) this.#openOrEvict(path, flags, false, done);
+      if (isOutOfDescriptors(error) && again && this.#descriptors.evictOne())
+        this.#openOrEvict(path, flags, false, done);
       else done(error, fd);
     });
   }

@@ -3,7 +3,7 @@ import { addressOf } from '#native/descriptors.ts';
 import { DiskError, type Done, type SynchronousFile } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
-import { errnoOf, toDiskError } from './errors.ts';
+import { errnoOf, isOutOfDescriptors, toDiskError } from './errors.ts';
 
 const { O_CREAT, O_WRONLY, O_DIRECT, O_DSYNC } = fs.constants;
 const { blockBytes } = journalLimits;
@@ -77,8 +77,7 @@ export class RealSynchronousFile implements SynchronousFile {
     const flags = O_CREAT | O_WRONLY | (O_DSYNC ?? 0) | (this.#isDirect ? O_DIRECT : 0);
     fs.open(`${this.#root}/${this.#path}`, flags, 0o644, (error, fd) => {
       if (error === null) this.#fd = fd;
-      const isExhausted = errnoOf(error) === 'EMFILE' || errnoOf(error) === 'ENFILE';
-      if (isExhausted && this.#descriptors.evictOne()) this.#open(done);
+      if (isOutOfDescriptors(error) && this.#descriptors.evictOne()) this.#open(done);
       else done(error);
     });
   }

@@ -1,8 +1,9 @@
 /** The record of a cluster in the administrator's folder, from which nodes are added and certificates renewed. */
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { errnoOf } from '#engine/io/disk/errors.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { readTextFile } from '../secret-files.ts';
+import { readTextFile, withFileErrors } from '../secret-files.ts';
 import { parseHosts } from './hosts.ts';
 import { adminFiles, adminFolder } from './names.ts';
 
@@ -61,14 +62,33 @@ export function planText(plan: ClusterPlan): string {
   return `${JSON.stringify(plan, null, 2)}\n`;
 }
 
-/** Throws CommandError. */
-export function readPlan(directory: string): ClusterPlan {
+function existingPlanPath(directory: string): string {
   const path = planPath(directory);
   if (!existsSync(path)) {
     throw new CommandError(
       `${path} is missing or inaccessible. Use --directory for the one that \`millrace init\` wrote.`,
     );
   }
+  return path;
+}
+
+/** Keeps two commands from giving out the same node ID. Throws CommandError. */
+export function lockPlan(directory: string): Disposable {
+  const lock = `${existingPlanPath(directory)}.lock`;
+  withFileErrors(`Cannot write ${lock}`, () => {
+    try {
+      writeFileSync(lock, '', { flag: 'wx' });
+    } catch (error) {
+      if (errnoOf(error) !== 'EEXIST') throw error;
+      throw new CommandError(`Another command is adding nodes. If it was interrupted, remove ${lock}.`);
+    }
+  });
+  return { [Symbol.dispose]: () => rmSync(lock, { force: true }) };
+}
+
+/** Throws CommandError. */
+export function readPlan(directory: string): ClusterPlan {
+  const path = existingPlanPath(directory);
   const plan = parseJson(path);
   const invalid = invalidField(plan, planChecks);
   if (invalid !== undefined) throw new CommandError(`${path} has no valid "${invalid}".`);

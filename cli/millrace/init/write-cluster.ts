@@ -10,7 +10,7 @@ import { type AuthorityFlags, authorityOf, expiryOf, keyStoreFor, newAuthority, 
 import { type InitFlags, layoutOf, nodesOf } from './flags.ts';
 import { administratorFolder, controllerFormat, nodeFolder } from './folders.ts';
 import { adminFolder, folderOf, nodeFiles } from './names.ts';
-import { type ClusterPlan, type PlannedNode, planPath, planText, readPlan } from './plan.ts';
+import { type ClusterPlan, lockPlan, type PlannedNode, planPath, planText, readPlan } from './plan.ts';
 import { isController } from './server-properties.ts';
 
 /** Three controllers and three replicas tolerate the loss of one node. */
@@ -54,6 +54,7 @@ function inFolder(folder: string, files: Files): [path: string, text: string][] 
 
 /** Writes folders for further nodes. Throws CommandError, and then leaves nothing behind. */
 export async function addNodeFolders(hosts: readonly string[], flags: InitFlags): Promise<WrittenNodes> {
+  using _lock = lockPlan(flags.directory);
   const before = readPlan(flags.directory);
   const nodes = nodesOf(hosts, flags.racks, before.nodes);
   // Two voters stop when either fails, so they get a third. All other nodes are only brokers.

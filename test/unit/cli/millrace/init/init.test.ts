@@ -136,6 +136,16 @@ test('--add writes a folder for the same cluster, and changes no other', async (
   assert.deepEqual([...third], [['cluster-id', first.get('cluster-id')]]);
 });
 
+test('of two simultaneous runs of --add, one is refused, so that no node ID is given twice', async (t) => {
+  const directory = await initialized(t, 'a');
+  const runs = await Promise.allSettled(['b', 'c'].map((host) => succeeds('init', '--add', host, '-d', directory)));
+  const refused = runs.filter((run) => run.status === 'rejected');
+  assert.equal(refused.length, 1);
+  assert.match(refused[0].reason.message, /Another command is adding nodes\. .* remove .*cluster\.json\.lock/);
+  await succeeds('init', '--add', runs[0].status === 'rejected' ? 'b' : 'c', '-d', directory);
+  assert.deepEqual(['b', 'c'].map((host) => propertiesOf(directory, host).get('node.id')).sort(), ['2', '3']);
+});
+
 test('init names the limits of small clusters, and the directories that the unit cannot write to', async (t) => {
   const home = tempDirFor(t);
   const init = (name: string, ...words: string[]) => notesOf('init', ...words, '-d', join(home, name));

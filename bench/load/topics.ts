@@ -1,11 +1,11 @@
 /** Creates a run's topics, fills them for fetch loads, and deletes them afterwards. */
 
+import { inParallel } from '#engine/base/in-parallel.ts';
 import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
 import type { DeleteTopicsResponse } from '#engine/protocol/generated/delete-topics-response.js';
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
-import { inParallel } from '#features/common/in-parallel.ts';
 import { TestConnection } from '#test/support/clients/test-connection.ts';
 import type { Batch } from './batches.ts';
 import type { Topic } from './topic.ts';

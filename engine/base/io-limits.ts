@@ -73,7 +73,7 @@ export const journalLimits = {
   frameBytes: 8 * mib,
   /** For an append of this size, an fsync of its own segment is cheaper than writing it twice. */
   largeAppendBytes: 256 * 1024,
-  /** How many segments a checkpoint syncs at a time. */
+  /** How many segments a checkpoint or a revocation syncs at a time. */
   syncsAtOnce: 6,
   logsReplayedAtOnce: 8,
   preallocationBytes: mib,

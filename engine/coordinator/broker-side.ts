@@ -211,11 +211,15 @@ export class BrokerSide {
         this.directoryFailed();
       });
     }
+    const { directories, metadata } = this.options;
+    const isNew = (index: number) => metadata.storage.newDirectories.includes(directories[index].path);
+    const formatted = this.journals.filter((_, index) => !isNew(index));
     // This needs no quorum, so that even a node that finds none leaves a directory that other brokers can open.
-    await Promise.all([caughtUp, this.recoverJournals()]);
+    await Promise.all([caughtUp, ...formatted.map((journals) => journals.recover())]);
     this.monitorDirectories();
     await this.claimNewDirectories();
-    await this.recoverJournals(true);
+    // A directory without meta.properties lists its journals only when it has been claimed.
+    await Promise.all(this.journals.filter((_, index) => isNew(index)).map((journals) => journals.recover()));
     this.isPublishing = true;
     this.publisher.start();
     await Promise.all([first, ...this.options.directories.map(removeCleanShutdown)]);
@@ -227,13 +231,6 @@ export class BrokerSide {
     await unfenced;
     this.checkpoints?.schedule(this.options.node.config.values);
     await this.threads.listen();
-  }
-
-  /** A directory without meta.properties lists its journals only when it has been claimed. */
-  private async recoverJournals(ofNewDirectories = false): Promise<void> {
-    const { directories, metadata } = this.options;
-    const isNew = (index: number) => metadata.storage.newDirectories.includes(directories[index].path);
-    await Promise.all(this.journals.map((journals, index) => isNew(index) === ofNewDirectories && journals.recover()));
   }
 
   private monitorDirectories(): void {

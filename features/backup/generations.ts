@@ -2,7 +2,7 @@
  * A rebuilt cluster may reuse the lost cluster's ID, as it does with the Kubernetes manifests, but its topic IDs are
  * all new. A generation is a sequence of backups with the same cluster and selection that are linked by topic IDs.
  */
-import { requestsAtOnce } from '../common/in-parallel.ts';
+import { requestsAtOnce } from '../common/requests-at-once.ts';
 import type { Manifest } from './format/manifest.ts';
 
 export interface BackupSummary extends Pick<Manifest, 'id' | 'clusterId' | 'selection' | 'takenAtMs'> {

@@ -1,9 +1,10 @@
 /** The groups of a backup: their kinds, configuration and offsets. */
 import { resourceType } from '#client/describe-configs.ts';
 import { throwIfError } from '#client/errors.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { inParallel, requestsAtOnce } from '../common/in-parallel.ts';
+import { requestsAtOnce } from '../common/requests-at-once.ts';
 import type { TopicPoint } from './consistent-point.ts';
 import type { Commit, GroupEntry, GroupOffset, GroupsPart, Manifest } from './format/manifest.ts';
 import { type KnownOffset, OffsetReplay } from './offset-replay.ts';

@@ -2,9 +2,11 @@
  * Deletes backups, then every part and segment that no remaining backup references. Manifests are deleted first, so an
  * interrupted prune leaves no incomplete backup.
  */
+
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { listAll, StoreError } from '#engine/base/object-store.ts';
 import { CommandError } from '../common/command-error.ts';
-import { inParallel, requestsAtOnce } from '../common/in-parallel.ts';
+import { requestsAtOnce } from '../common/requests-at-once.ts';
 import { type BackupDestination, folders } from './format/destination.ts';
 import { DamagedBackup } from './format/documents.ts';
 import { type BackupSummary, summariesOf } from './generations.ts';

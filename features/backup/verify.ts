@@ -1,6 +1,6 @@
 /** Verifies backups by reading them back. Shared segments are read once. */
 
-import { inParallel } from '../common/in-parallel.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { checkSegment } from './check-segment.ts';
 import { type BackupDestination, storedSegment } from './format/destination.ts';
 import { DamagedBackup } from './format/documents.ts';

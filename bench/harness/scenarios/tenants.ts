@@ -2,12 +2,12 @@
 import { allOrError, byTopic } from '#client/call-leaders.ts';
 import { KnownCluster } from '#client/cluster.ts';
 import { listOffsets } from '#client/list-offsets.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { encodeListOffsetsRequest } from '#engine/protocol/generated/list-offsets-request.js';
 import { encodeMetadataRequest } from '#engine/protocol/generated/metadata-request.js';
 import { batchNextOffset } from '#engine/protocol/records/batch-view.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import { inParallel } from '#features/common/in-parallel.ts';
 import { evictTopic } from '../cluster/page-cache.ts';
 import type { TenantName } from '../flags.ts';
 import { initProducerId } from '../load/producer.ts';

@@ -1,4 +1,6 @@
 /** `millrace backup list`, `verify` and `prune`. They need no cluster. */
+
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { isReadOnlyError } from '#engine/base/object-store.ts';
 import { type BackupDestination, folders } from '#features/backup/format/destination.ts';
 import { DamagedBackup } from '#features/backup/format/documents.ts';
@@ -6,7 +8,7 @@ import { Lock } from '#features/backup/locks.ts';
 import { prune as prunePlace } from '#features/backup/prune.ts';
 import { Verifier } from '#features/backup/verify.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { inParallel, requestsAtOnce } from '#features/common/in-parallel.ts';
+import { requestsAtOnce } from '#features/common/requests-at-once.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { printable } from '#features/common/text/printable.ts';
 import { sizeText } from '#features/common/text/size-text.ts';

@@ -10,7 +10,7 @@ import { anyOf } from '#engine/base/mirror-selection.ts';
 import type { SourceActivity } from '#engine/protocol/mirror-report.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
-import { requestsAtOnce } from '#features/common/in-parallel.ts';
+import { requestsAtOnce } from '#features/common/requests-at-once.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { hasOwnNotes } from '#features/dead-letters/copy-notes.ts';

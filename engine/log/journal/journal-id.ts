@@ -1,4 +1,5 @@
 /** `journal.id`: the number that a journal's entries must have to be replayed into a log (docs/decisions/0068). */
+import { journalLimits } from '../../base/io-limits.ts';
 import { textHash } from '../../base/text-hash.ts';
 import { eachConcurrently, inOrder } from '../continuation.ts';
 import { journalIdFileName } from '../file-names.ts';
@@ -7,7 +8,6 @@ import type { LogState } from '../log-state.ts';
 import { encodeText, parseInteger, splitAsciiLines } from '../text-lines.ts';
 
 export const journalIdMaxBytes = 256;
-const syncsAtOnce = 4;
 
 /** A version, the ID and its checksum. */
 function formatJournalId(id: number): Uint8Array {
@@ -51,7 +51,7 @@ export function revokeJournalEntries(state: LogState, done: Finished): void {
       (next) =>
         eachConcurrently(
           dirty,
-          syncsAtOnce,
+          journalLimits.syncsAtOnce,
           // A file that has vanished is found by the next flush.
           ({ file }, synced) => disk.sync(file, (error) => synced(error?.code === 'ENOENT' ? null : error)),
           next,

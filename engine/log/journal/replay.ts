@@ -1,5 +1,6 @@
 /** Writes the entries of journals back into their segments, before any log of the directory is opened. */
 import type { DirectoryEntry, Disk, DiskError } from '../../base/disk.ts';
+import { inParallel } from '../../base/in-parallel.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 import { completed, promised } from '../../base/promised.ts';
 import { eachConcurrently } from '../continuation.ts';
@@ -25,13 +26,8 @@ export class JournalReplay {
 
   /** The entries are durable in their segments afterwards, unless they are revoked or postponed. */
   async apply(entries: readonly JournalEntry[]): Promise<void> {
-    const logs = [...Map.groupBy(entries, ({ path }) => path.slice(0, path.indexOf('/')))];
-    let next = 0;
-    const work = async (): Promise<void> => {
-      while (next < logs.length) await this.#applyToLog(...logs[next++]);
-    };
-    const results = await Promise.allSettled(Array.from({ length: journalLimits.logsReplayedAtOnce }, work));
-    for (const result of results) if (result.status === 'rejected') throw result.reason;
+    const logs = Map.groupBy(entries, ({ path }) => path.slice(0, path.indexOf('/')));
+    await inParallel(logs, journalLimits.logsReplayedAtOnce, (log) => this.#applyToLog(...log));
   }
 
   /** A segment that is still missing was removed by another program, which recovery finds out. */

@@ -1,5 +1,6 @@
 /** Differences caused by the choice of backups. */
-import { inParallel, requestsAtOnce } from '../../common/in-parallel.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
+import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import { abbreviateList } from '../../common/text/names-text.ts';
 import { timeText } from '../../common/text/time.ts';
 import type { ChosenTopic } from './choose.ts';

@@ -3,9 +3,10 @@
  * empty one.
  */
 
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { restoreEpochStep } from '#engine/base/restore.ts';
 import { CommandError } from '../../common/command-error.ts';
-import { inParallel, requestsAtOnce } from '../../common/in-parallel.ts';
+import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import { sizeText } from '../../common/text/size-text.ts';
 import { timeText } from '../../common/text/time.ts';
 import type { BackupDestination } from '../format/destination.ts';

@@ -1,6 +1,7 @@
 /** Finds the segments that a restore cannot use, before it writes anything. */
 
-import { inParallel, requestsAtOnce } from '../../common/in-parallel.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
+import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import { checkSegment } from '../check-segment.ts';
 import type { BackupDestination } from '../format/destination.ts';
 import type { SegmentEntry } from '../format/manifest.ts';

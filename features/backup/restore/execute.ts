@@ -1,8 +1,9 @@
 /** Executes a restore plan. Topics are opened last, so an interrupted restore can resume at any point. */
 import type { Client } from '#client/client.ts';
 import { withRetries } from '#client/with-retries.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { inChunks } from '../../common/in-chunks.ts';
-import { inParallel, requestsAtOnce } from '../../common/in-parallel.ts';
+import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import type { BackupDestination } from '../format/destination.ts';
 import { restoreAccess } from './access.ts';
 import { restoreGroup } from './groups.ts';

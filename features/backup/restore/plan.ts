@@ -1,12 +1,13 @@
 /** Plans a restore without writing anything. */
 import type { Client } from '#client/client.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { restoreEpochStep } from '#engine/base/restore.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
 import type { RestoredTopic } from '#engine/protocol/generated/create-topics-request.js';
 import { CommandError } from '../../common/command-error.ts';
-import { inParallel, requestsAtOnce } from '../../common/in-parallel.ts';
 import { firstProducerId } from '../../common/producer-ids.ts';
+import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import { abbreviateList } from '../../common/text/names-text.ts';
 import { deadLetterNotes } from '../../dead-letters/restores.ts';
 import type { BackupDestination } from '../format/destination.ts';

@@ -1,6 +1,7 @@
 /** Determines the records to restore for each partition, without writing anything. */
 
-import { inParallel, requestsAtOnce } from '../../common/in-parallel.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
+import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import type { BackupDestination } from '../format/destination.ts';
 import { DamagedBackup } from '../format/documents.ts';
 import type { GroupsPart, Manifest, PartitionEntry, SegmentEntry } from '../format/manifest.ts';

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { type ObjectStore, StoreError } from '#engine/base/object-store.ts';
 import { StoreSettingsError } from '#engine/buckets/store-settings.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -7,7 +8,6 @@ import { EncryptedBackup } from '../../backup/format/documents.ts';
 import type { Manifest } from '../../backup/format/manifest.ts';
 import { sumOf } from '../../balance/model.ts';
 import { CommandError } from '../../common/command-error.ts';
-import { inParallel } from '../../common/in-parallel.ts';
 import type { Route } from '../http/route.ts';
 import { clientAllowedTo } from './cluster-access.ts';
 import type { ConsoleServices } from './services.ts';

@@ -8,7 +8,8 @@ import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { type ShareOffset, shareGroupOffsets } from '#client/share-groups.ts';
 import { readFinishedRanges } from '#client/share-state.ts';
-import { inParallel, requestsAtOnce } from '../../common/in-parallel.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
+import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import { countText } from '../../common/text/count-text.ts';
 import type { PartitionPosition } from './group-positions.ts';
 

@@ -4,10 +4,11 @@ import { partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
 import { backOff } from '#client/with-retries.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { truncatedOffsetMetadata } from '#engine/base/mirror.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
-import { inParallel, requestsAtOnce } from '../../common/in-parallel.ts';
+import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import { namesText } from '../../common/text/names-text.ts';
 import { type PartitionPosition, readPositions, writePositions } from './group-positions.ts';
 

@@ -1,10 +1,11 @@
 /** The task that copies the offsets and configs of groups. */
 import { isError, partitionName } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { anyOf } from '#engine/base/mirror-selection.ts';
 import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
-import { inParallel, requestsAtOnce } from '../../common/in-parallel.ts';
+import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import {
   hasMembers,
   isShareGroup,

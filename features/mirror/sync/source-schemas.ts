@@ -1,6 +1,7 @@
 /** The content of the source's registry, read with the requests that all registries of this kind support. */
+
+import { inParallel } from '#engine/base/in-parallel.ts';
 import * as shape from '#engine/base/json-shapes.ts';
-import { inParallel } from '../../common/in-parallel.ts';
 import { decodeRecord } from '../../common/schemas/stored-records.ts';
 import { defaultContext, normalizeSubject, splitSubject, subjectIn } from '../../common/schemas/subjects.ts';
 import type { Config, SchemaVersion } from '../../common/schemas/types.ts';

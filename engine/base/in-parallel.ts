@@ -13,6 +13,3 @@ export async function inParallel<T>(items: Iterable<T>, max: number, work: (item
   await Promise.all(Array.from({ length: max }, worker));
   if (failures.length > 0) throw failures[0];
 }
-
-/** The concurrency of small requests. */
-export const requestsAtOnce = 16;

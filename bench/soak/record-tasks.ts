@@ -15,6 +15,7 @@ export function lastingTopics(beatMs: number): Record<string, Record<string, str
   const kept = { 'retention.ms': String(keptBeats * beatMs) };
   return {
     events: kept,
+    durable: { ...kept, 'flush.messages': '1' },
     table: { 'cleanup.policy': 'compact' },
     delayed: { ...kept, 'millrace.delayed.delivery': 'true' },
     tiered: { ...kept, 'remote.storage.enable': 'true', 'local.retention.ms': String(5 * beatMs) },
@@ -23,7 +24,7 @@ export function lastingTopics(beatMs: number): Record<string, Record<string, str
 
 export async function createTopic(visitor: SoakClient, name: string, keys: Record<string, string> = {}): Promise<void> {
   const configs = Object.entries(keys).map(([key, text]) => ({ name: key, value: text }));
-  const topics = [{ name, numPartitions: name === 'events' ? 3 : 1, replicationFactor: 3, configs }];
+  const topics = [{ name, numPartitions: ['events', 'durable'].includes(name) ? 3 : 1, replicationFactor: 3, configs }];
   const [made] = (await visitor.ask(lastingNode, apiKey.CreateTopics, 7, { topics, timeoutMs })).topics;
   if (made.errorCode !== errorCode.TOPIC_ALREADY_EXISTS) expectNoError(`making ${name}`, made.errorCode);
 }
@@ -66,14 +67,15 @@ export async function write(
   return result.baseOffset;
 }
 
-/** Waits for committed records at `fetchOffset`. Opens a fetch session and abandons it. */
+/** Waits for committed records at `fetchOffset`. The default epoch opens a fetch session, which is then abandoned. */
 async function read(
   visitor: SoakClient,
   { topic, partition, leader }: PartitionLocation,
   fetchOffset: bigint,
+  sessionEpoch = 0,
 ): Promise<void> {
   const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: 65_536 }] }];
-  const request = { replicaId: -1, maxWaitMs: 500, minBytes: 1, isolationLevel: 1, sessionEpoch: 0, topics };
+  const request = { replicaId: -1, maxWaitMs: 500, minBytes: 1, isolationLevel: 1, sessionEpoch, topics };
   await visitor.until(`records of ${topic}`, async () => {
     const data = (await visitor.ask(leader, apiKey.Fetch, 12, request)).responses[0]?.partitions[0];
     expectNoError(`reading ${topic}`, data?.errorCode);
@@ -95,6 +97,15 @@ async function initProducer(
 export async function idempotentProducer(visitor: SoakClient, turn: number): Promise<void> {
   const place = await visitor.place('events', turn);
   await read(visitor, place, await write(visitor, place, [{}, {}], await initProducer(visitor, place.leader, null)));
+}
+
+/** Writes enough for the journals to wrap around many times in an hour. */
+export async function durableProducer(visitor: SoakClient, turn: number): Promise<void> {
+  const place = await visitor.place('durable', turn);
+  const batch = Array.from({ length: 50 }, () => ({}));
+  const offset = await write(visitor, place, batch, await initProducer(visitor, place.leader, null));
+  // Abandoned sessions at this rate would still be filling the fetch session cache in a short run's last quarter.
+  await read(visitor, place, offset, -1);
 }
 
 /** Most transactions commit, some abort, and a few are left to time out. */

@@ -44,6 +44,7 @@ export function soakProperties(beatMs: number): Record<string, string> {
     ...Object.fromEntries(internal.map((keys) => [`${keys}.num.partitions`, '2'])),
     ...Object.fromEntries(internal.map((keys) => [`${keys}.replication.factor`, '3'])),
     'min.insync.replicas': '2',
+    'millrace.journal.bytes': String(1 << 20),
     'log.roll.ms': beats(20),
     'log.retention.check.interval.ms': beats(5),
     'log.initial.task.delay.ms': beats(1),

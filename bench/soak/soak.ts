@@ -10,6 +10,7 @@ import { lastingNode, nodeIds, type SoakEnvironment } from './soak-environment.t
 /** Each task with its interval in beats. */
 const tasks: Readonly<Record<string, readonly [number, (visitor: SoakClient, turn: number) => Promise<void>]>> = {
   producer: [4, records.idempotentProducer],
+  durable: [1, records.durableProducer],
   transaction: [4, records.transaction],
   compaction: [4, records.compaction],
   delayed: [6, records.delayedRecord],

@@ -1,8 +1,12 @@
 /** `millrace app add` and MILLRACE_COMMAND_CONFIG, on a node that `millrace init` did not configure. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable, Writable } from 'node:stream';
 import { test } from 'node:test';
+import { runCommand as runInProcess } from '#cli/kit/run-command.ts';
+import { run } from '#cli/millrace/main.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { propertiesText, startMillrace } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
@@ -15,6 +19,8 @@ test('an application gets a user, ACLs and settings', async (t) => {
   const properties = {
     ...saslNode(),
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'millrace.shards.min': '2',
+    'num.io.threads': '2',
     'super.users': 'User:admin;User:operator',
   };
   await using node = await startMillrace({ properties });
@@ -87,6 +93,27 @@ test('an application gets a user, ACLs and settings', async (t) => {
     assert.equal(files['next/java.properties'], readFileSync(join(cwd, 'next/java.properties'), 'utf8'));
     await millrace('produce orders', 0, 'next/java.properties');
     await refuses('produce orders', /authenticat/i, asShop);
+  });
+
+  await t.test('no settings are written if another command replaces the password in the meantime', async () => {
+    const add = (folder: string) => [
+      ...['app', 'add', 'rival', '--produce', 'orders', '--new-password', '--out', join(cwd, folder)],
+      ...['--server', server, '--command-config', join(cwd, 'admin.properties')],
+    ];
+    let printed = '';
+    const out = new Writable({
+      write(chunk, _encoding, done) {
+        printed += chunk;
+        // The first command is blocked from the moment that it reports its user until the second has ended.
+        if (/user rival/.test(printed) && !existsSync(join(cwd, 'second')))
+          execFileSync(process.execPath, [launcher, ...add('second')], { stdio: 'ignore' });
+        done();
+      },
+    });
+    assert.equal(await runInProcess(run, add('first'), { stdin: Readable.from([]), stdout: out, stderr: out }), 1);
+    assert.match(printed, /The cluster rejects the new password of rival/);
+    assert.ok(!existsSync(join(cwd, 'first')));
+    await millrace('produce orders', 0, 'second/java.properties');
   });
 
   await t.test('the flag takes precedence over the variable, and an empty variable is unset', async () => {

@@ -63,7 +63,15 @@ export async function createApp(
   });
   declared.kinds.add('users');
   const access = { ...(await connectionOf(client, properties)), mechanism: mechanism.name, user: name, password };
-  await withSettings(access, options, context, () => execute(planning, context));
+  await withSettings(access, options, context, async () => {
+    await execute(planning, context);
+    // The protocol has no conditional update, so another command may have replaced the password.
+    if ((await planning.authenticates(name, mechanism, password)) !== false) return;
+    throw new CommandError(
+      `The cluster rejects the new password of ${name}, so no settings are written. ` +
+        'Unless another command has just set a password, run this one again with --new-password.',
+    );
+  });
 }
 
 /** The application connects to the listener that this command uses. */

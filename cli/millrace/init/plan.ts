@@ -72,7 +72,7 @@ function existingPlanPath(directory: string): string {
   return path;
 }
 
-/** Keeps two commands from giving out the same node ID. Throws CommandError. */
+/** Keeps two commands from giving out the same node ID, or from writing the same file. Throws CommandError. */
 export function lockPlan(directory: string): Disposable {
   const lock = `${existingPlanPath(directory)}.lock`;
   withFileErrors(`Cannot write ${lock}`, () => {
@@ -80,7 +80,9 @@ export function lockPlan(directory: string): Disposable {
       writeFileSync(lock, '', { flag: 'wx' });
     } catch (error) {
       if (errnoOf(error) !== 'EEXIST') throw error;
-      throw new CommandError(`Another command is adding nodes. If it was interrupted, remove ${lock}.`);
+      throw new CommandError(
+        `Another command is adding nodes or renewing certificates. If it was interrupted, remove ${lock}.`,
+      );
     }
   });
   return { [Symbol.dispose]: () => rmSync(lock, { force: true }) };

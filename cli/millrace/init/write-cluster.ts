@@ -78,6 +78,7 @@ export async function addNodeFolders(hosts: readonly string[], flags: InitFlags)
 
 /** Replaces the key and certificate of every node. Throws CommandError. */
 export async function renewCertificates(directory: string, flags: AuthorityFlags): Promise<Row[]> {
+  using _lock = lockPlan(directory);
   const plan = readPlan(directory);
   const authority = authorityOf(directory, plan, flags);
   const keyStores = await Promise.all(plan.nodes.map((node) => keyStoreFor(authority, node)));

@@ -141,7 +141,7 @@ test('of two simultaneous runs of --add, one is refused, so that no node ID is g
   const runs = await Promise.allSettled(['b', 'c'].map((host) => succeeds('init', '--add', host, '-d', directory)));
   const refused = runs.filter((run) => run.status === 'rejected');
   assert.equal(refused.length, 1);
-  assert.match(refused[0].reason.message, /Another command is adding nodes\. .* remove .*cluster\.json\.lock/);
+  assert.match(refused[0].reason.message, /Another command is adding nodes .* remove .*cluster\.json\.lock/);
   await succeeds('init', '--add', runs[0].status === 'rejected' ? 'b' : 'c', '-d', directory);
   assert.deepEqual(['b', 'c'].map((host) => propertiesOf(directory, host).get('node.id')).sort(), ['2', '3']);
 });
@@ -158,6 +158,15 @@ test('init names the limits of small clusters, and the directories that the unit
   const disks = ['a', '--log-dirs', '/var/lib/millrace, /mnt/disk 1,/var/lib/millrace2'];
   assert.match(await init('unit', ...disks), /ReadWritePaths="\/mnt\/disk 1" "\/var\/lib\/millrace2" under/);
   assert.equal(await init('own', ...disks, '--config-dir', '/opt/node'), '');
+});
+
+test('a second renewal is refused while one is running', async (t) => {
+  const directory = await initialized(t, 'a', 'b');
+  const renew = () => succeeds('certificate', 'renew', '-d', directory);
+  const refused = (await Promise.allSettled([renew(), renew()])).filter((run) => run.status === 'rejected');
+  assert.equal(refused.length, 1);
+  assert.match(refused[0].reason.message, /Another command is .* renewing certificates\./);
+  await renew();
 });
 
 test('a renewal replaces only the keys and certificates of the nodes', async (t) => {

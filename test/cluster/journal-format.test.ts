@@ -18,6 +18,7 @@ import { runCommand } from '../support/nodes/run-command.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
+const storageScript = join(import.meta.dirname, '../../bin/kafka-storage.sh');
 const refusal = /^.*journal-needs-millrace-0\.7\.0-or-later.*$/m;
 
 /** Two log directories with one topic each, on which any broker can be started. The first has the metadata. */
@@ -66,6 +67,8 @@ class Site {
     losePower(this.directories[index]);
     assert.match(metaPropertiesOf(this.directories[index]), refusal);
     assert.ok(isWithoutJournal(this.directories[1 - index]));
+    const { code, stderr } = await runCommand(storageScript, ['info', '-c', node.file]);
+    assert.deepEqual([code, stderr.match(/^.*(?= has a journal\.)/gm)], [0, [this.directories[index]]]);
   }
 
   /** Asserts that `attempt` prints the refusal, and changes no file of the directory but its lock. */

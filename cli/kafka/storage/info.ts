@@ -5,14 +5,20 @@ import type { MetaProperties } from '#engine/quorum/meta-properties.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { logDirectoryPaths, metaPropertiesOf, openDirectory } from '#features/common/storage/log-directories.ts';
 
+const journalNote =
+  'has a journal. Apache Kafka and releases before 0.7.0 refuse it until this release has been shut down cleanly on it.';
+
 export interface StorageInfo {
   readonly lines: readonly string[];
+  /** For the standard error, because scripts parse the lines. */
+  readonly notes: readonly string[];
   readonly hasProblems: boolean;
 }
 
 export async function storageInfo(config: BrokerConfig): Promise<StorageInfo> {
   const directories: string[] = [];
   const problems: string[] = [];
+  const notes: string[] = [];
   let first: MetaProperties | null = null;
   for (const path of logDirectoryPaths(config)) {
     const missing = directoryProblem(path);
@@ -23,6 +29,7 @@ export async function storageInfo(config: BrokerConfig): Promise<StorageInfo> {
     directories.push(path);
     try {
       const found = await metaPropertiesOf(openDirectory(path));
+      if (found?.journals !== undefined) notes.push(`${path} ${journalNote}`);
       if (found === null) problems.push(`${path} is not formatted.`);
       else if (first === null) first = found;
       else if (found.clusterId !== first.clusterId) {
@@ -33,7 +40,7 @@ export async function storageInfo(config: BrokerConfig): Promise<StorageInfo> {
       problems.push(error.message);
     }
   }
-  return { lines: infoLines(directories, first, problems), hasProblems: problems.length > 0 };
+  return { lines: infoLines(directories, first, problems), notes, hasProblems: problems.length > 0 };
 }
 
 function directoryProblem(path: string): string | null {

@@ -209,6 +209,7 @@ test('`bench figures` stores a report for the README, and --go-on skips that ben
   const { code, stderr } = await bench(...words);
   if (isInMemory(directory)) return assert.match(stderr, /is in memory/);
   assert.equal(code, 0, stderr);
-  assert.match(renderHeadlines(readPublished(directory), 'english'), /^\| Startup.* \| [\d,.]+ \| not measured \|/m);
+  const table = renderHeadlines(readPublished(directory), 'english');
+  assert.match(table, /^\| Startup.* \| [\d,.]+ ms \| not measured \|/m);
   assert.match((await bench(...words, 'fleet', '--go-on', '--list')).stdout, /^fleet .*\n$/);
 });

@@ -24,12 +24,27 @@ function isSameSchema(a: SchemaVersion, b: SchemaVersion): boolean {
 
 /**
  * The subjects in which both sides have registered while a mirror copied schemas, so that a version number has two IDs.
- * Only such a registry assigns IDs beyond the first range.
+ * Only such a registry assigns IDs beyond the first range, or reuses a copied ID for the same schema in another subject.
  */
-function divergedSubjects(state: RegistryState, versions: readonly SchemaVersion[]): Set<string> {
-  const hasDiverged = (subject: string, own: readonly SchemaVersion[]) =>
-    own.some(({ version, id }) => (state.version(subject, version)?.id ?? id) !== id) &&
-    [...own, ...state.versions(subject)].some(({ id }) => id >= idRangeSize);
+function divergedSubjects(state: RegistryState, { versions, idRangeStart }: RegistryContent): Set<string> {
+  const keyOf = ({ subject, id }: SchemaVersion) => `${id} ${splitSubject(subject).context}`;
+  const atSource = new Map(versions.map((each) => [keyOf(each), each]));
+  const isOnBothSides = (schema: SchemaVersion): boolean => {
+    const [[local], source] = [
+      state.withId(splitSubject(schema.subject).context, schema.id),
+      atSource.get(keyOf(schema)),
+    ];
+    return local !== undefined && source !== undefined && isSameSchema(local, source);
+  };
+  const hasDiverged = (subject: string, own: readonly SchemaVersion[]): boolean => {
+    const hasHighId = [...own, ...state.versions(subject)].some(({ id }) => id >= idRangeSize);
+    return own.some((source) => {
+      const local = state.version(subject, source.version);
+      if (local === undefined || local.id === source.id) return false;
+      // The source has copied IDs only if it has been the destination of a mirror, as in a failback.
+      return hasHighId || isOnBothSides(local) || (idRangeStart !== undefined && isOnBothSides(source));
+    });
+  };
   const bySubject = Map.groupBy(versions, ({ subject }) => subject);
   return new Set(bySubject.keys().filter((subject) => hasDiverged(subject, bySubject.get(subject)!)));
 }
@@ -84,7 +99,7 @@ function renumbered(state: RegistryState, displaced: readonly SchemaVersion[]): 
 /** Never replaces a schema or deletes one permanently, because records may use its ID. */
 export function planSchemas(state: RegistryState, content: RegistryContent): SchemaPlan {
   const { versions, configs } = content;
-  const diverged = divergedSubjects(state, versions);
+  const diverged = divergedSubjects(state, content);
   const conflicts = conflictsOf(state, versions, diverged);
   const { displaced = [], copied = [] } = Object.groupBy(
     versions.filter((each) => !conflicts.has(each)),

@@ -62,6 +62,23 @@ test('an ID means one schema while both sides register, in a migration and in it
   await fc.assert(history, freshRuns(150));
 });
 
+test('a subject diverges without a conflict if one side registers a schema whose ID it has copied', () => {
+  const shared = schema('b', 1);
+  for (const isFailback of [false, true]) {
+    const east = stateWith(null, shared, schema('a', 2));
+    const west = stateWith(10 * million, shared, { ...shared, subject: 'a' });
+    const [from, to] = isFailback ? [west, east] : [east, west];
+    copy(from, to);
+    assert.deepEqual(
+      to.versions('a').map(({ id, deleted }) => [id, deleted]),
+      [
+        [isFailback ? 2 : 1, false],
+        [isFailback ? 1 : 2, true],
+      ],
+    );
+  }
+});
+
 test('the range avoids what the source uses or approaches, and stays while it is safe', () => {
   assert.equal(chooseIdRange(stateWith(null), sourceWith()), 10 * million);
   assert.equal(chooseIdRange(stateWith(null), sourceWith(100_001, 2 ** 31 - 1)), 10 * million);

@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { applyMutation } from './mutations/apply.ts';
 import { findMutation } from './mutations/find-mutation.ts';
 import { mutations } from './mutations/list.ts';
 
@@ -14,14 +11,6 @@ const quick = [
   'a change is acknowledged before it is committed',
   'a fetch session is not woken by an append',
 ];
-
-test("each mutation's target text occurs exactly once in its module", () => {
-  for (const mutation of mutations) {
-    const source = readFileSync(join(import.meta.dirname, '../..', mutation.file), 'utf8');
-    assert.notEqual(applyMutation(mutation, source), source, mutation.name);
-  }
-  assert.equal(new Set(mutations.map(({ name }) => name)).size, mutations.length);
-});
 
 for (const name of quick) {
   test(`the checkers detect the mutation: ${name}`, async () => {

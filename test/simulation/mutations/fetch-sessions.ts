@@ -5,7 +5,7 @@ export const fetchSessionMutations: readonly Mutation[] = [
   {
     name: 'a fetch session is not woken by an append',
     file: 'engine/replica/partition-replication.ts',
-    from: 'this.partition.followerWaiters.notify();',
+    from: 'partition.followerWaiters.notify();',
     to: '',
     seeds: 20,
     withData: true,

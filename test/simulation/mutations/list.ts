@@ -150,8 +150,8 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'an acks=all record is acknowledged before it is replicated',
     file: 'engine/replica/partition-replication.ts',
-    from: 'if (append.acks !== -1) append.succeed();',
-    to: 'if (append.acks !== -2) append.succeed();',
+    from: 'followers !== null && append.acks === -1',
+    to: 'followers !== null && append.acks === -2',
     seeds: 200,
     withData: true,
   },

@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { applyMutation } from '#test/simulation/mutations/apply.ts';
+import { mutations } from '#test/simulation/mutations/list.ts';
+import { readSource } from '#tools/source-files.ts';
+
+test("each mutation's target text occurs exactly once in its module", () => {
+  for (const mutation of mutations) {
+    const source = readSource(mutation.file);
+    assert.notEqual(applyMutation(mutation, source), source, mutation.name);
+  }
+  assert.equal(new Set(mutations.map(({ name }) => name)).size, mutations.length);
+});

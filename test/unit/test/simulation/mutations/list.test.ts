@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { applyMutation } from '#test/simulation/mutations/apply.ts';
-import { mutations } from '#test/simulation/mutations/list.ts';
 import { readSource } from '#tools/source-files.ts';
+import { applyMutation } from '../../../../simulation/mutations/apply.ts';
+import { mutations } from '../../../../simulation/mutations/list.ts';
 
 test("each mutation's target text occurs exactly once in its module", () => {
   for (const mutation of mutations) {

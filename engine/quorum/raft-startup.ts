@@ -132,6 +132,7 @@ class Sampler {
     this.#epoch = batchPartitionLeaderEpoch(bytes, at);
     this.#last = {
       before,
+      endOffset: batchLastOffset(bytes, at) + 1,
       epoch: this.#epoch,
       header: new Uint8Array(bytes.subarray(at, at + batchLayout.attributes)),
     };

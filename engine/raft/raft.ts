@@ -53,8 +53,9 @@ export interface QuorumView {
  * it reads only the log view and random numbers. Roles: unattached, prospective, candidate, leader, follower, resigned.
  * A replica outside of the voter set is an observer, and only ever unattached or follower.
  *
- * Invariants: messages never contradict what was persisted; an epoch has one leader; the high watermark never falls,
- * and nothing below it is truncated; a fetch acknowledges only flushed records.
+ * Invariants: messages never contradict what was persisted; an epoch has one leader, unless files were restored
+ * (rolled-back-leader.ts); the high watermark never falls, and nothing below it is truncated; a fetch acknowledges only
+ * flushed records.
  */
 export class Raft {
   readonly #core: RaftCore;

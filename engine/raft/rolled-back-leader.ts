@@ -2,6 +2,7 @@
  * Raft never takes back a committed record, but an operator can: by restoring or emptying the directories of the
  * controllers. A replica that notices this stops following, because it may have the only copy of those records.
  */
+import type { NodeId } from '../base/brands.ts';
 import type { RaftCore } from './core.ts';
 import type { FetchResponse, LogSample, OffsetAndEpoch, RaftResponse } from './types.ts';
 
@@ -49,7 +50,24 @@ export function noteOlderLeader(core: RaftCore, from: number, response: RaftResp
   const isFromLeader = from === leaderId || (response.kind === 'fetch' && response.highWatermark >= 0);
   if (leaderId < 0 || !isFromLeader || (core.isVoter() && epoch < core.epoch)) return;
   core.olderLeaderSinceMs ??= core.nowMs;
-  if (core.nowMs >= core.olderLeaderSinceMs + olderLeaderTimeouts * core.options.fetchTimeoutMs) {
-    core.setObstacle({ kind: 'older-leader', id: leaderId });
-  }
+  if (core.nowMs < core.olderLeaderSinceMs + olderLeaderTimeouts * core.options.fetchTimeoutMs) return;
+  const isSecondLeader = epoch === core.epoch && leaderId !== core.local.id;
+  if (!(isSecondLeader && followSecondLeader(core, leaderId))) core.setObstacle({ kind: 'older-leader', id: leaderId });
+}
+
+/**
+ * One restored voter and one that stopped early can elect a leader in an epoch that was used before. A starting replica
+ * follows it if the batch at its commit checkpoint is from an earlier epoch. It keeps nothing after that batch, so the
+ * comparison of that batch covers its whole log. Returns false if it has no such batch.
+ */
+function followSecondLeader(core: RaftCore, leaderId: NodeId): boolean {
+  const sample = core.unverified.at(0);
+  if (sample === undefined || sample.before.offset >= core.knownCommitted || sample.epoch >= core.epoch) return false;
+  core.truncate({ offset: sample.endOffset, epoch: sample.epoch });
+  core.unverified = [sample];
+  core.olderLeaderSinceMs = undefined;
+  // The log has nothing from the first leader any more, so it is forgotten.
+  core.leaderId = -1;
+  core.becomeFollower(core.epoch, leaderId);
+  return true;
 }

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { zeroUuid } from '#engine/base/brands.ts';
 import type { Random } from '#engine/base/random.ts';
-import { Raft } from '#engine/raft/raft.ts';
+import { Raft, type RaftStart } from '#engine/raft/raft.ts';
 import {
   type ControlRecord,
   defaultRaftTimings,
   type ElectionState,
+  type Obstacle,
   type OffsetAndEpoch,
   type RaftEffect,
   type RaftEvent,
@@ -92,6 +93,7 @@ export class Node {
   autoFlush = true;
   port: number;
   highWatermark = -1;
+  obstacle: Obstacle | null = null;
   incarnation = 0;
   #incoming: Uint8Array[] = [];
 
@@ -103,7 +105,7 @@ export class Node {
     this.random = seededRandom(seed * 1000 + id);
   }
 
-  start(): void {
+  start(stored: Pick<RaftStart, 'samples' | 'committedOffset'> = {}): void {
     const { dynamic, voters, spares = [], joiners = [], bootstrap } = this.cluster.options;
     const initial = this.disks === 1 ? voters.map((id) => voterOf(id)) : [];
     const inLog = this.log
@@ -128,6 +130,7 @@ export class Node {
       log: this.log,
       random: this.random,
       state: this.state,
+      ...stored,
       // Only the addresses of static voters are known.
       staticVoters: dynamic ? [] : initial.map((voter) => ({ ...voter, directoryId: zeroUuid, maxKraftVersion: 0 })),
       votersInLog: [...(dynamic && this.disks === 1 ? [{ offset: -1, voters: initial }] : []), ...records],
@@ -222,6 +225,9 @@ export class Node {
         return;
       case 'leader':
         if (effect.leaderId === this.id) cluster.onLeader(this.id, effect.epoch);
+        return;
+      case 'obstacle':
+        this.obstacle = effect.obstacle;
         return;
       case 'resigned':
         return;

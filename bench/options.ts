@@ -108,7 +108,7 @@ export interface Options {
 }
 
 export const usage = `usage: npm run bench -- [options]            the suite: about twenty minutes
-       npm run bench -- figures [--help]     renews the published figures: about 100 minutes
+       npm run bench -- figures [--help]     renews the published figures: about two hours
        npm run bench -- against [--help]     \`millrace bench\` on Millrace and Apache Kafka
        npm run bench -- cluster [--help]     clusters of three nodes: produce, latency, fail-over
        npm run bench -- shards [--help]      the cost of fixed loads with 1, 4 and 16 shards: about twelve minutes

@@ -30,6 +30,7 @@ function run(name: string, minutes: number, warmSeconds: number, maxSeconds: num
 
 export const publishedRuns: readonly PublishedRun[] = [
   run('keyed', 12, threeNodes, 150, `main.ts against -- keyed ${rounds}`),
+  run('durable', 11, threeNodes, 120, `main.ts against -- durable ${rounds}`),
   run('fleet', 18, threeNodes, 150, `main.ts against -- fleet --rate 300,3000 --slo p99=50ms --seconds 5 ${rounds}`),
   run('produce', 4, oneNode, 120, `main.ts against -- produce --seconds 2 ${rounds}`),
   run('backlog', 4, oneNode, 90, `main.ts against -- backlog ${rounds}`),

@@ -7,7 +7,8 @@ import { test } from 'node:test';
 import { parseLines, roundValues } from '#bench/harness/results/suite-lines.ts';
 import { isInMemory } from '#bench/memory-disk.ts';
 import { readPublished } from '#bench/published/runs.ts';
-import { renderHeadlines } from '#tools/figures/tables.ts';
+import { kafkaRows } from '#tools/figures/rows.ts';
+import { renderResults } from '#tools/figures/tables.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
@@ -203,13 +204,13 @@ test('an error gives one line and status 2, and a regression gives status 1 on r
   assert.equal((await bench('compare', after, before, '--fail')).code, 0);
 });
 
-test('`bench figures` stores a report for the README, and --go-on skips that benchmark afterwards', async (t) => {
+test('`bench figures` stores a report for the results page, and --go-on skips that benchmark afterwards', async (t) => {
   const directory = tempDirFor(t);
   const words = ['figures', 'start', '--no-peer', '--rounds', '1', '--to', directory, '--disk', directory];
   const { code, stderr } = await bench(...words);
   if (isInMemory(directory)) return assert.match(stderr, /is in memory/);
   assert.equal(code, 0, stderr);
-  const table = renderHeadlines(readPublished(directory), 'english');
-  assert.match(table, /^\| Startup.* \| [\d,.]+ ms \| not measured \|/m);
+  const table = renderResults(kafkaRows, readPublished(directory), 'Apache Kafka');
+  assert.match(table, /^\| Startup.* \| [\d,.]+ \| not measured \|/m);
   assert.match((await bench(...words, 'fleet', '--go-on', '--list')).stdout, /^fleet .*\n$/);
 });

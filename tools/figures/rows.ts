@@ -54,6 +54,7 @@ export const kafkaRows: readonly ResultRow[] = [
     ],
     // Cores would be equal for two brokers that both saturate the machine.
     headline(cpu('broker CPU µs/record')),
+    p50,
     p99,
   ),
   rows(
@@ -64,6 +65,26 @@ export const kafkaRows: readonly ResultRow[] = [
       '1 kB 带键消息，100 个分区，3 副本，满负载',
     ],
     headline(rate('MB/s')),
+  ),
+  rows(
+    'durable',
+    [
+      'Durable keyed records at the highest',
+      'Durable keyed records (`flush.messages=1`), saturated',
+      '持久化的带键消息（`flush.messages=1`），满负载',
+    ],
+    headline(rate('MB/s')),
+  ),
+  rows(
+    'durable',
+    [
+      'Durable keyed records at 5,000 ',
+      'Durable keyed records (`flush.messages=1`), 5,000/s',
+      '持久化的带键消息（`flush.messages=1`），每秒 5,000 条',
+    ],
+    cpu('broker CPU µs/record'),
+    p50,
+    p99,
   ),
   rows(
     'fleet',
@@ -120,7 +141,7 @@ export const kafkaRows: readonly ResultRow[] = [
     ['cluster-failover controller', 'Controller killed', '控制器被终止'],
     ['controller killed, topic made ms', 'until a topic is created', '直到主题创建成功'],
   ),
-  rows('start', ['start', 'Startup', '启动'], headline(['warm ms', 'until the first response', '直到首次响应'])),
+  rows('start', ['start', 'Startup', '启动'], ['warm ms', 'until the first response', '直到首次响应']),
   rows(
     'partitions-1',
     ['Life cycle', '2,000,000 partitions, 1 replica', '2,000,000 个分区，1 副本'],

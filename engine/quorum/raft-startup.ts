@@ -1,4 +1,4 @@
-import type { LeaderEpoch, Offset, TimestampMs } from '../base/brands.ts';
+import type { Offset, TimestampMs } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
 import type { Disk } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
@@ -13,6 +13,7 @@ import {
   isIntactBatch,
 } from '../protocol/records/batch-view.ts';
 import { BatchWalk } from '../protocol/records/split-batches.ts';
+import { LogSampler } from '../raft/log-sampler.ts';
 import type { ElectionState, LogSample, OffsetAndEpoch, Voter } from '../raft/types.ts';
 import { commitCheckpointFileName, type KnownCommit, noCommit, readCommitCheckpoint } from './commit-checkpoint.ts';
 import type { SnapshotId } from './metadata-log.ts';
@@ -34,7 +35,6 @@ export interface RaftStorage {
   readonly snapshots: SnapshotStore;
   readonly election: ElectionState | null;
   readonly commit: KnownCommit;
-  /** The batch at the commit checkpoint, and the last one. */
   readonly samples: readonly LogSample[];
   readonly hasLossMarker: boolean;
   readonly votersInLog: readonly { readonly offset: Offset; readonly voters: readonly Voter[] }[];
@@ -64,10 +64,11 @@ export async function openRaftStorage(
   const { latest } = snapshots;
   if (latest !== null) await readSnapshotControl(snapshots, latest, checksum, control);
   const stored = await readCommitCheckpoint(disk, directory);
-  const sampler = new Sampler(stored.offset, latest?.epoch ?? 0);
+  const sampler = new LogSampler(stored.offset, latest?.epoch ?? 0);
   await readLog(log, latest?.offset ?? 0, checksum, logger, (bytes, at) => {
     if (batchIsControl(bytes, at)) control.take(bytes, at, (index) => batchBaseOffset(bytes, at) + index);
-    sampler.take(bytes, at);
+    const header = new Uint8Array(bytes.subarray(at, at + batchLayout.attributes));
+    sampler.take(batchBaseOffset(bytes, at), batchPartitionLeaderEpoch(bytes, at), header);
   });
   return {
     disk,
@@ -109,34 +110,6 @@ class ControlState {
       }
       if (record?.kind === 'voters') this.voters.push({ offset: offsetOf(index), voters: record.voters });
     });
-  }
-}
-
-class Sampler {
-  readonly #committedOffset: Offset;
-  #epoch: LeaderEpoch;
-  #committed: LogSample | undefined;
-  #last: LogSample | undefined;
-
-  constructor(committedOffset: Offset, epochBefore: LeaderEpoch) {
-    this.#committedOffset = committedOffset;
-    this.#epoch = epochBefore;
-  }
-
-  get samples(): LogSample[] {
-    return [...new Set([this.#committed, this.#last])].filter((sample) => sample !== undefined);
-  }
-
-  take(bytes: Uint8Array, at: number): void {
-    const before = { offset: batchBaseOffset(bytes, at), epoch: this.#epoch };
-    this.#epoch = batchPartitionLeaderEpoch(bytes, at);
-    this.#last = {
-      before,
-      endOffset: batchLastOffset(bytes, at) + 1,
-      epoch: this.#epoch,
-      header: new Uint8Array(bytes.subarray(at, at + batchLayout.attributes)),
-    };
-    if (before.offset < this.#committedOffset) this.#committed = this.#last;
   }
 }
 

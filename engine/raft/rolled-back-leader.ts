@@ -19,18 +19,16 @@ export function mayDiscardAfter(core: RaftCore, { offset }: OffsetAndEpoch): boo
 
 /**
  * A quorum that was rolled back uses its epochs again, so that equal offsets and epochs no longer imply equal records.
- * The first fetches after a start therefore compare batches. Whatever else they show is left to the next fetch.
+ * The first fetches after a start therefore compare batches, oldest first, so that each fetch acknowledges only records
+ * that were compared. A leader that responds with a snapshot has deleted the batch.
  */
 export function verifySample(core: RaftCore, { before, epoch, header }: LogSample, response: FetchResponse): void {
   const theirs = response.batches.at(0);
   // The leader has yet to write at this offset.
   if (theirs === undefined && response.snapshot === null) return;
   const isSame = theirs === undefined || header.every((byte, at) => byte === theirs.bytes[at]);
-  if (isSame || (theirs.epoch !== epoch && before.offset >= core.knownCommitted)) {
-    core.unverified = core.unverified.slice(1);
-    return;
-  }
-  discardAfter(core, core.log.endOfEpoch(epoch - 1));
+  if (isSame) core.unverified = core.unverified.slice(1);
+  else discardAfter(core, theirs.epoch === epoch ? core.log.endOfEpoch(epoch - 1) : before);
 }
 
 /** Truncates the log, unless that would take back committed records. */
@@ -51,23 +49,21 @@ export function noteOlderLeader(core: RaftCore, from: number, response: RaftResp
   if (leaderId < 0 || !isFromLeader || (core.isVoter() && epoch < core.epoch)) return;
   core.olderLeaderSinceMs ??= core.nowMs;
   if (core.nowMs < core.olderLeaderSinceMs + olderLeaderTimeouts * core.options.fetchTimeoutMs) return;
-  const isSecondLeader = epoch === core.epoch && leaderId !== core.local.id;
-  if (!(isSecondLeader && followSecondLeader(core, leaderId))) core.setObstacle({ kind: 'older-leader', id: leaderId });
+  if (epoch === core.epoch && leaderId !== core.local.id && canCompareEarlierEpoch(core)) replaceLeader(core, leaderId);
+  else core.setObstacle({ kind: 'older-leader', id: leaderId });
+}
+
+/** Whether this replica is starting, and will compare a batch that precedes everything from its present leader. */
+function canCompareEarlierEpoch({ unverified, epoch }: RaftCore): boolean {
+  return unverified.length > 0 && unverified[0].epoch < epoch;
 }
 
 /**
- * One restored voter and one that stopped early can elect a leader in an epoch that was used before. A starting replica
- * follows it if the batch at its commit checkpoint is from an earlier epoch. It keeps nothing after that batch, so the
- * comparison of that batch covers its whole log. Returns false if it has no such batch.
+ * One restored voter and one that stopped early can elect a leader in an epoch that was used before. The comparison
+ * of the samples then removes the first leader's records, as it does under a leader of a later epoch.
  */
-function followSecondLeader(core: RaftCore, leaderId: NodeId): boolean {
-  const sample = core.unverified.at(0);
-  if (sample === undefined || sample.before.offset >= core.knownCommitted || sample.epoch >= core.epoch) return false;
-  core.truncate({ offset: sample.endOffset, epoch: sample.epoch });
-  core.unverified = [sample];
+function replaceLeader(core: RaftCore, leaderId: NodeId): void {
   core.olderLeaderSinceMs = undefined;
-  // The log has nothing from the first leader any more, so it is forgotten.
   core.leaderId = -1;
   core.becomeFollower(core.epoch, leaderId);
-  return true;
 }

@@ -101,7 +101,6 @@ export interface ReplicatedBatch {
 export interface LogSample {
   /** The end of the log before the batch. */
   readonly before: OffsetAndEpoch;
-  readonly endOffset: Offset;
   readonly epoch: LeaderEpoch;
   /** The batch's first bytes, which include its checksum. */
   readonly header: Uint8Array;

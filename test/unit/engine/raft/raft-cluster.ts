@@ -237,7 +237,9 @@ export class Node {
   #appendControl(epoch: number, records: readonly ControlRecord[]): void {
     const baseOffset = this.log.end().offset;
     const lastOffset = baseOffset + records.length - 1;
-    const batch = { baseOffset, lastOffset, epoch, control: records, bytes: new Uint8Array(0) };
+    // A real batch has a timestamp too, which tells two uses of an epoch apart.
+    const bytes = new TextEncoder().encode(`${this.id} at ${this.cluster.nowMs}.`);
+    const batch = { baseOffset, lastOffset, epoch, control: records, bytes };
     this.log.append(batch);
     this.cluster.note(`${this.id}: appends ${textOf(batch)}`);
   }

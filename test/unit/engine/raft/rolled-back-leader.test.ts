@@ -1,28 +1,27 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { LogSample } from '#engine/raft/types.ts';
+import { LogSampler } from '#engine/raft/log-sampler.ts';
+import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { Cluster, type Node, seededRandom, textOf } from './raft-cluster.ts';
 
-function sampleOf({ log }: Node, text: string): LogSample {
-  const index = log.batches.findIndex((batch) => textOf(batch).endsWith(`:${text}`));
-  const [previous, { baseOffset, lastOffset, epoch, bytes }] = [log.batches.at(index - 1)!, log.batches.at(index)!];
-  return { before: { offset: baseOffset, epoch: previous.epoch }, endOffset: lastOffset + 1, epoch, header: bytes };
-}
+/** Control records of the same kind differ only in their bytes. */
+const contentOf = ({ log }: Node): string[] =>
+  log.all().map((batch) => `${textOf(batch)} ${batch.control === null ? '' : Buffer.from(batch.bytes)}`);
 
-/** Starts the node with its commit checkpoint after the record `committed`, and with the samples that this gives. */
-function startWithCheckpoint(node: Node, committed: string): void {
-  const [sample, last] = [committed, 'fencing'].map((text) => sampleOf(node, text));
-  node.start({ committedOffset: sample.endOffset, samples: committed === 'fencing' ? [last] : [sample, last] });
-}
+const endOf = ({ log }: Node, text: string): number =>
+  log.all().find((batch) => textOf(batch).endsWith(`:${text}`))!.lastOffset + 1;
 
-const textsOf = ({ log }: Node): string[] => log.all().map(textOf);
+function startWithCheckpoint(node: Node, committedOffset: number): void {
+  const sampler = new LogSampler(committedOffset, node.log.start().epoch);
+  for (const { baseOffset, epoch, bytes } of node.log.batches) sampler.take(baseOffset, epoch, bytes);
+  node.start({ committedOffset, samples: sampler.samples });
+}
 
 /**
  * The first leader stops, and the others go on for some epochs. One of them is then restored from an older copy, and
- * elects the first leader in the same epochs. The third node, `late`, is still stopped. Returns null if the epochs
- * happen to differ.
+ * goes through some epochs with the first leader. The third node, `late`, is still stopped.
  */
-function withSecondLeader(seed: number, hasLed: boolean, epochCount: number) {
+function rolledBack(seed: number, oldEpochCount: number, newEpochCount: number) {
   const random = seededRandom(seed);
   const cluster = new Cluster({ seed, voters: [1, 2, 3], latencyMs: () => 1 + random.below(20) });
   const nodes = [...cluster.nodes.values()];
@@ -33,81 +32,108 @@ function withSecondLeader(seed: number, hasLed: boolean, epochCount: number) {
     cluster.advance(1000);
     return leader;
   };
-  const leadEpochs = (earlier: string, last: string): Node => {
-    if (epochCount === 2) {
-      const leader = elect(earlier);
+  const leadEpochs = (name: string, count: number): Node => {
+    for (let turn = 1; ; turn++) {
+      const leader = elect(...Array.from({ length: 1 + random.below(3) }, (_, at) => `${name} ${turn}.${at}`));
+      if (turn === count) return leader;
       leader.crash();
       leader.start();
     }
-    return elect(last);
   };
   for (const node of nodes) node.start();
   const first = elect('topic');
   const copies = new Map(nodes.map((node) => [node, { state: node.state, endOffset: node.log.end().offset }]));
-  elect('ACL');
+  elect('ACL', 'registration');
   first.crash();
-  const next = leadEpochs('old record', 'fencing');
-  const follower = nodes.find((node) => node !== first && node !== next)!;
-  const [late, restored] = hasLed ? [next, follower] : [follower, next];
-  for (const node of [late, restored]) node.crash();
+  leadEpochs('old', oldEpochCount);
+  const others = nodes.filter((node) => node !== first);
+  const [late, restored] = random.below(2) === 0 ? others : others.toReversed();
+  for (const node of others) node.crash();
   restored.state = copies.get(restored)!.state;
   restored.log.truncate(copies.get(restored)!.endOffset);
   for (const node of [first, restored]) node.start();
-  const leader = leadEpochs('new record', 'registration');
-  const { epoch, leaderId } = late.state!;
-  return leader.state!.epoch === epoch && leader.id !== leaderId ? { cluster, leader, late } : null;
+  const leader = leadEpochs('new', newEpochCount);
+  const hasSecondLeader = leader.state!.epoch === late.state!.epoch && leader.id !== late.state!.leaderId;
+  return { cluster, leader, late, hasSecondLeader };
 }
 
-/** The first situation that a seed gives, for a node that has led the epoch and, with one epoch, for a follower. */
-function situations(epochCount: number) {
-  return (epochCount === 1 ? [true, false] : [true]).map((hasLed) => {
-    for (let seed = 0; seed < 200; seed++) {
-      const found = withSecondLeader(seed, hasLed, epochCount);
-      if (found !== null) return found;
+/** One or two epochs are used again. The leader's epoch is not below the late node's, which would depose it. */
+function* situations() {
+  for (const seed of freshSeeds(25)) {
+    for (const [oldCount, newCount] of [
+      [1, 1],
+      [1, 2],
+      [2, 2],
+      [2, 3],
+    ]) {
+      const situation = rolledBack(seed, oldCount, newCount);
+      const { leader, late } = situation;
+      if (leader.state!.epoch >= late.state!.epoch) yield { ...situation, seed };
     }
-    return assert.fail('no seed gives an epoch two leaders');
-  });
+  }
 }
 
-test('a starting voter follows a second leader of its epoch that has the batch at its checkpoint', () => {
-  for (const { cluster, leader, late } of [...situations(1), ...situations(2)]) {
-    startWithCheckpoint(late, 'ACL');
+/** The late node has two records more, so that a fetch for its last one would acknowledge the leader's next record. */
+function withSecondLeader(): ReturnType<typeof rolledBack> {
+  for (let seed = 0; seed < 200; seed++) {
+    const situation = rolledBack(seed, 1, 1);
+    const { leader, late, hasSecondLeader } = situation;
+    if (hasSecondLeader && late.log.end().offset === leader.log.end().offset + 2) return situation;
+  }
+  return assert.fail('no seed gives an epoch two leaders');
+}
+
+test('a starting voter keeps no record of a reused epoch, whoever leads', () => {
+  let secondLeaderCount = 0;
+  for (const { cluster, leader, late, hasSecondLeader, seed } of situations()) {
+    if (seed % 2 === 0) late.log.takeSnapshot(endOf(late, 'ACL'));
+    startWithCheckpoint(late, endOf(late, 'ACL'));
     cluster.advance(30_000);
-    assert.equal(late.obstacle, null);
-    assert.deepEqual(textsOf(late), textsOf(leader));
-    assert.deepEqual([late.highWatermark, late.state!.leaderId], [leader.log.end().offset, leader.id]);
+    assert.equal(late.obstacle, null, `seed ${seed}`);
+    assert.deepEqual(contentOf(late), contentOf(leader), `seed ${seed}`);
+    assert.equal(late.highWatermark, leader.log.end().offset, `seed ${seed}`);
+    if (hasSecondLeader) secondLeaderCount++;
+  }
+  assert.ok(secondLeaderCount > 0, 'an epoch had two leaders');
+});
+
+test('it keeps its whole log, and refuses, if its checkpoint lies in a reused epoch', () => {
+  for (const { cluster, late, seed } of situations()) {
+    const before = contentOf(late);
+    startWithCheckpoint(late, endOf(late, 'old 1.0'));
+    cluster.advance(30_000);
+    assert.match(late.obstacle?.kind ?? 'none', /^(older-leader|leader-lacks-records)$/, `seed ${seed}`);
+    assert.deepEqual([contentOf(late), late.highWatermark], [before, -1], `seed ${seed}`);
   }
 });
 
-test('it keeps its log up to the checkpoint if the second leader has another batch there', () => {
-  for (const { cluster, leader, late } of situations(2)) {
-    const kept = textsOf(late).slice(0, sampleOf(late, 'old record').endOffset);
-    startWithCheckpoint(late, 'old record');
-    cluster.advance(30_000);
-    assert.deepEqual(late.obstacle, { kind: 'leader-lacks-records', id: leader.id });
-    assert.deepEqual([textsOf(late), late.highWatermark], [kept, -1]);
-  }
+test('its fetches commit no record of a second leader that it does not have', () => {
+  const { cluster, leader, late } = withSecondLeader();
+  startWithCheckpoint(late, endOf(late, 'ACL'));
+  while (late.raft!.leaderId !== leader.id && late.obstacle === null) cluster.advance(1);
+  for (const node of cluster.nodes.values()) if (node !== leader && node !== late) node.crash();
+  leader.append('topic after the restore');
+  const end = leader.log.end().offset;
+  for (let waitedMs = 0; waitedMs < 1000 && leader.highWatermark < end; waitedMs++) cluster.advance(1);
+  assert.equal(leader.highWatermark, end);
+  assert.deepEqual(contentOf(late), contentOf(leader));
 });
 
 const unprovenStarts: Readonly<Record<string, (late: Node) => void>> = {
-  'its checkpoint lies in that epoch': (late) => startWithCheckpoint(late, 'fencing'),
-  'it has no checkpoint': (late) => late.start({ samples: [sampleOf(late, 'fencing')] }),
-  'its snapshot covers its checkpoint': (late) => {
-    const last = sampleOf(late, 'fencing');
-    late.log.takeSnapshot(last.before.offset);
-    late.start({ committedOffset: last.before.offset, samples: [last] });
+  'its snapshot covers all earlier epochs': (late) => {
+    late.log.takeSnapshot(endOf(late, 'registration'));
+    startWithCheckpoint(late, endOf(late, 'registration'));
   },
-  'it has already compared its batches': (late) => late.start({ committedOffset: sampleOf(late, 'ACL').endOffset }),
+  'it has already compared its batches': (late) => late.start({ committedOffset: endOf(late, 'ACL') }),
 };
 
 for (const [condition, start] of Object.entries(unprovenStarts)) {
   test(`a voter refuses a second leader, and keeps its whole log, if ${condition}`, () => {
-    for (const { cluster, leader, late } of situations(1)) {
-      const before = textsOf(late);
-      start(late);
-      cluster.advance(30_000);
-      assert.deepEqual(late.obstacle, { kind: 'older-leader', id: leader.id });
-      assert.deepEqual(textsOf(late), before);
-    }
+    const { cluster, leader, late } = withSecondLeader();
+    const before = contentOf(late);
+    start(late);
+    cluster.advance(30_000);
+    assert.deepEqual(late.obstacle, { kind: 'older-leader', id: leader.id });
+    assert.deepEqual(contentOf(late), before);
   });
 }

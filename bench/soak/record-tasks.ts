@@ -10,21 +10,26 @@ const timeoutMs = 5000;
 const value = new Uint8Array(200).fill(120);
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** The long-lived topics and their configs. */
-export function lastingTopics(beatMs: number): Record<string, Record<string, string>> {
+interface TopicSpec {
+  readonly partitionCount?: number;
+  readonly configs?: Readonly<Record<string, string>>;
+}
+
+/** The long-lived topics. */
+export function lastingTopics(beatMs: number): Record<string, TopicSpec> {
   const kept = { 'retention.ms': String(keptBeats * beatMs) };
   return {
-    events: kept,
-    durable: { ...kept, 'flush.messages': '1' },
-    table: { 'cleanup.policy': 'compact' },
-    delayed: { ...kept, 'millrace.delayed.delivery': 'true' },
-    tiered: { ...kept, 'remote.storage.enable': 'true', 'local.retention.ms': String(5 * beatMs) },
+    events: { partitionCount: 3, configs: kept },
+    durable: { partitionCount: 3, configs: { ...kept, 'flush.messages': '1' } },
+    table: { configs: { 'cleanup.policy': 'compact' } },
+    delayed: { configs: { ...kept, 'millrace.delayed.delivery': 'true' } },
+    tiered: { configs: { ...kept, 'remote.storage.enable': 'true', 'local.retention.ms': String(5 * beatMs) } },
   };
 }
 
-export async function createTopic(visitor: SoakClient, name: string, keys: Record<string, string> = {}): Promise<void> {
-  const configs = Object.entries(keys).map(([key, text]) => ({ name: key, value: text }));
-  const topics = [{ name, numPartitions: ['events', 'durable'].includes(name) ? 3 : 1, replicationFactor: 3, configs }];
+export async function createTopic(visitor: SoakClient, name: string, spec: TopicSpec): Promise<void> {
+  const configs = Object.entries(spec.configs ?? {}).map(([key, text]) => ({ name: key, value: text }));
+  const topics = [{ name, numPartitions: spec.partitionCount ?? 1, replicationFactor: 3, configs }];
   const [made] = (await visitor.ask(lastingNode, apiKey.CreateTopics, 7, { topics, timeoutMs })).topics;
   if (made.errorCode !== errorCode.TOPIC_ALREADY_EXISTS) expectNoError(`making ${name}`, made.errorCode);
 }

@@ -55,8 +55,8 @@ export class Soak {
   async run(forMs: number, sampled: () => void = () => {}): Promise<void> {
     const { stage } = this;
     await using steady = await SoakClient.arrive(stage, 'steady');
-    for (const [name, keys] of Object.entries(records.lastingTopics(stage.beatMs))) {
-      await steady.until(`topic ${name}`, () => this.attempt('setup', () => records.createTopic(steady, name, keys)));
+    for (const [name, spec] of Object.entries(records.lastingTopics(stage.beatMs))) {
+      await steady.until(`topic ${name}`, () => this.attempt('setup', () => records.createTopic(steady, name, spec)));
     }
     delete this.timeline.tallies.setup;
     this.startedMs = stage.monotonicMs();

@@ -28,22 +28,23 @@ function isSameSchema(a: SchemaVersion, b: SchemaVersion): boolean {
  */
 function divergedSubjects(state: RegistryState, { versions, idRangeStart }: RegistryContent): Set<string> {
   const keyOf = ({ subject, id }: SchemaVersion) => `${id} ${splitSubject(subject).context}`;
-  const atSource = new Map(versions.map((each) => [keyOf(each), each]));
+  let atSource: Map<string, SchemaVersion> | undefined;
   const isOnBothSides = (schema: SchemaVersion): boolean => {
-    const [[local], source] = [
-      state.withId(splitSubject(schema.subject).context, schema.id),
-      atSource.get(keyOf(schema)),
-    ];
+    atSource ??= new Map(versions.map((each) => [keyOf(each), each]));
+    const [local] = state.withId(splitSubject(schema.subject).context, schema.id);
+    const source = atSource.get(keyOf(schema));
     return local !== undefined && source !== undefined && isSameSchema(local, source);
   };
   const hasDiverged = (subject: string, own: readonly SchemaVersion[]): boolean => {
-    const hasHighId = [...own, ...state.versions(subject)].some(({ id }) => id >= idRangeSize);
-    return own.some((source) => {
+    const differing = own.flatMap((source) => {
       const local = state.version(subject, source.version);
-      if (local === undefined || local.id === source.id) return false;
-      // The source has copied IDs only if it has been the destination of a mirror, as in a failback.
-      return hasHighId || isOnBothSides(local) || (idRangeStart !== undefined && isOnBothSides(source));
+      return local === undefined || local.id === source.id ? [] : { local, source };
     });
+    if (differing.length === 0) return false;
+    if ([...own, ...state.versions(subject)].some(({ id }) => id >= idRangeSize)) return true;
+    // The source has copied IDs only if it has been the destination of a mirror, as in a failback.
+    const hasCopiedIds = idRangeStart !== undefined;
+    return differing.some(({ local, source }) => isOnBothSides(local) || (hasCopiedIds && isOnBothSides(source)));
   };
   const bySubject = Map.groupBy(versions, ({ subject }) => subject);
   return new Set(bySubject.keys().filter((subject) => hasDiverged(subject, bySubject.get(subject)!)));

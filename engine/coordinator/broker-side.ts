@@ -212,14 +212,15 @@ export class BrokerSide {
       });
     }
     const { directories, metadata } = this.options;
-    const isNew = (index: number) => metadata.storage.newDirectories.includes(directories[index].path);
-    const formatted = this.journals.filter((_, index) => !isNew(index));
+    const { formatted = [], unformatted = [] } = Object.groupBy(this.journals, (_, index) =>
+      metadata.storage.newDirectories.includes(directories[index].path) ? 'unformatted' : 'formatted',
+    );
     // This needs no quorum, so that even a node that finds none leaves a directory that other brokers can open.
     await Promise.all([caughtUp, ...formatted.map((journals) => journals.recover())]);
     this.monitorDirectories();
     await this.claimNewDirectories();
     // A directory without meta.properties lists its journals only when it has been claimed.
-    await Promise.all(this.journals.filter((_, index) => isNew(index)).map((journals) => journals.recover()));
+    await Promise.all(unformatted.map((journals) => journals.recover()));
     this.isPublishing = true;
     this.publisher.start();
     await Promise.all([first, ...this.options.directories.map(removeCleanShutdown)]);

@@ -71,11 +71,12 @@ test('the figures in the docs match the stored results', () => {
   assert.throws(() => withFigures('no markers', 'figures', ''), /no markers/);
 });
 
-test('table rows and benchmark runs match, and the runs that share a commit take about 100 minutes', () => {
+test('table rows and benchmark runs match, and all runs take two hours, or about 100 minutes for one table', () => {
   assert.deepEqual(
     new Set([...kafkaRows, ...queueRows, ...mirrorRows].map(({ run }) => run)),
     new Set(publishedRuns.map(({ name }) => name)),
   );
+  assert.ok(publishedRuns.reduce((sum, { minutes }) => sum + minutes, 0) <= 116);
   for (const rows of [kafkaRows, queueRows, mirrorRows]) {
     const ofTable = publishedRuns.filter(({ name }) => rows.some(({ run }) => run === name));
     assert.ok(ofTable.reduce((sum, { minutes }) => sum + minutes, 0) <= 105);

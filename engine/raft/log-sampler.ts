@@ -3,8 +3,8 @@ import type { LogSample } from './types.ts';
 
 /**
  * Chooses the batches that a starting replica compares with the leader's (rolled-back-leader.ts): the one at the commit
- * checkpoint, the first of each later epoch, and the last. One process writes all batches of an epoch, so the first
- * stands for the others. The last is compared too, because the leader may have deleted the earlier ones.
+ * checkpoint or else the first after the snapshot, the first of each later epoch, and the last. One process writes all
+ * batches of an epoch, so one stands for the others. The last is needed if the leader has deleted the earlier ones.
  */
 export class LogSampler {
   readonly #committedOffset: Offset;

@@ -2,7 +2,7 @@ import type { NodeId } from '../base/brands.ts';
 import type { RaftCore } from './core.ts';
 import { boundLoss } from './log-loss.ts';
 import { acceptLeader } from './requests.ts';
-import { discardAfter, mayDiscardAfter, noteOlderLeader, verifySample } from './rolled-back-leader.ts';
+import { discardAfter, endBeforeEpoch, mayDiscardAfter, noteOlderLeader, verifySample } from './rolled-back-leader.ts';
 import type {
   FetchRequest,
   FetchResponse,
@@ -129,7 +129,7 @@ function handleFetchResponse(core: RaftCore, request: FetchRequest, response: Fe
 
 function commonEnd(core: RaftCore, theirs: OffsetAndEpoch): OffsetAndEpoch {
   // A leader has all records of its own epoch, so those of this replica are from before the quorum was rolled back.
-  if (theirs.epoch === core.epoch) return core.log.endOfEpoch(theirs.epoch - 1);
+  if (theirs.epoch === core.epoch) return endBeforeEpoch(core, theirs.epoch);
   const ours = core.log.endOfEpoch(theirs.epoch);
   return ours.epoch === theirs.epoch && ours.offset > theirs.offset ? theirs : ours;
 }

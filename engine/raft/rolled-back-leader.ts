@@ -2,7 +2,7 @@
  * Raft never takes back a committed record, but an operator can: by restoring or emptying the directories of the
  * controllers. A replica that notices this stops following, because it may have the only copy of those records.
  */
-import type { NodeId } from '../base/brands.ts';
+import type { LeaderEpoch, NodeId } from '../base/brands.ts';
 import type { RaftCore } from './core.ts';
 import type { FetchResponse, LogSample, OffsetAndEpoch, RaftResponse } from './types.ts';
 
@@ -19,8 +19,8 @@ export function mayDiscardAfter(core: RaftCore, { offset }: OffsetAndEpoch): boo
 
 /**
  * A quorum that was rolled back uses its epochs again, so that equal offsets and epochs no longer imply equal records.
- * The first fetches after a start therefore compare batches, oldest first, so that each fetch acknowledges only records
- * that were compared. A leader that responds with a snapshot has deleted the batch.
+ * The first fetches after a start therefore compare batches, oldest first, because a fetch acknowledges the records
+ * before its offset. A leader that responds with a snapshot has deleted the batch.
  */
 export function verifySample(core: RaftCore, { before, epoch, header }: LogSample, response: FetchResponse): void {
   const theirs = response.batches.at(0);
@@ -28,7 +28,13 @@ export function verifySample(core: RaftCore, { before, epoch, header }: LogSampl
   if (theirs === undefined && response.snapshot === null) return;
   const isSame = theirs === undefined || header.every((byte, at) => byte === theirs.bytes[at]);
   if (isSame) core.unverified = core.unverified.slice(1);
-  else discardAfter(core, theirs.epoch === epoch ? core.log.endOfEpoch(epoch - 1) : before);
+  else discardAfter(core, theirs.epoch === epoch ? endBeforeEpoch(core, epoch) : before);
+}
+
+/** If the log starts inside the epoch, its snapshot has records of it too, so nothing is known to precede them. */
+export function endBeforeEpoch({ log }: RaftCore, epoch: LeaderEpoch): OffsetAndEpoch {
+  const end = log.endOfEpoch(epoch - 1);
+  return end.epoch < epoch ? end : { offset: 0, epoch: 0 };
 }
 
 /** Truncates the log, unless that would take back committed records. */

@@ -83,7 +83,7 @@ function withSecondLeader(): ReturnType<typeof rolledBack> {
   return assert.fail('no seed gives an epoch two leaders');
 }
 
-test('a starting voter keeps no record of a reused epoch, whoever leads', () => {
+test('a starting voter keeps no record of a reused epoch, under a leader of its own epoch or a later one', () => {
   let secondLeaderCount = 0;
   for (const { cluster, leader, late, hasSecondLeader, seed } of situations()) {
     if (seed % 2 === 0) late.log.takeSnapshot(endOf(late, 'ACL'));
@@ -105,6 +105,23 @@ test('it keeps its whole log, and refuses, if its checkpoint lies in a reused ep
     assert.match(late.obstacle?.kind ?? 'none', /^(older-leader|leader-lacks-records)$/, `seed ${seed}`);
     assert.deepEqual([contentOf(late), late.highWatermark], [before, -1], `seed ${seed}`);
   }
+});
+
+test('it refuses too if its log starts inside a reused epoch that it can compare', () => {
+  let comparedCount = 0;
+  for (const { cluster, leader, late, seed } of situations()) {
+    const start = endOf(late, 'old 1.0');
+    late.log.takeSnapshot(start);
+    const [ours, theirs] = [late, leader].map(({ log }) => log.batches.find(({ baseOffset }) => baseOffset === start));
+    if (ours?.epoch !== late.log.start().epoch || theirs?.epoch !== ours.epoch) continue;
+    const before = contentOf(late);
+    startWithCheckpoint(late, start);
+    cluster.advance(30_000);
+    assert.notEqual(late.obstacle, null, `seed ${seed}`);
+    assert.deepEqual(contentOf(late), before, `seed ${seed}`);
+    comparedCount++;
+  }
+  assert.ok(comparedCount > 0, 'both logs had the epoch');
 });
 
 test('its fetches commit no record of a second leader that it does not have', () => {

@@ -42,7 +42,7 @@ const p99: Labelled = ['p99 ms', 'end-to-end p99', '端到端 p99'];
 const cores = cpu('broker CPU cores');
 const grown: Labelled[] = [['create s', 'creation', '创建'], memory('memory of all nodes MB')];
 const shutdown: Labelled = ['controlled shutdown of all nodes s', 'controlled shutdown', '受控关闭'];
-const restart: Labelled = ['restart, until the partitions in use are served s', 'restart', '重启'];
+const restart: Labelled = ['restart, until the partitions in use are served s', 'restart of all nodes', '重启全部节点'];
 
 export const kafkaRows: readonly ResultRow[] = [
   rows(
@@ -70,8 +70,8 @@ export const kafkaRows: readonly ResultRow[] = [
     'durable',
     [
       'Durable keyed records at the highest',
-      'Durable keyed records (`flush.messages=1`), saturated',
-      '持久化的带键消息（`flush.messages=1`），满负载',
+      'Durable keyed records (`flush.messages=1`), 3 replicas, saturated',
+      '持久化的带键消息（`flush.messages=1`），3 副本，满负载',
     ],
     headline(rate('MB/s')),
   ),
@@ -79,8 +79,8 @@ export const kafkaRows: readonly ResultRow[] = [
     'durable',
     [
       'Durable keyed records at 5,000 ',
-      'Durable keyed records (`flush.messages=1`), 5,000/s',
-      '持久化的带键消息（`flush.messages=1`），每秒 5,000 条',
+      'Durable keyed records (`flush.messages=1`), 3 replicas, 5,000/s',
+      '持久化的带键消息（`flush.messages=1`），3 副本，每秒 5,000 条',
     ],
     cpu('broker CPU µs/record'),
     p50,
@@ -133,7 +133,7 @@ export const kafkaRows: readonly ResultRow[] = [
   rows('connections', ['claim connections-5000', '5,000 clients', '5,000 个客户端'], produceP99('p99 us')),
   rows(
     'failover',
-    ['cluster-failover leader', 'Leader killed', 'leader 被终止'],
+    ['cluster-failover leader', 'Leader process killed', 'leader 进程被终止'],
     headline(['leader killed, produced ms', 'until a write succeeds', '直到写入成功']),
   ),
   rows(

@@ -93,6 +93,13 @@ export class LossMonitor {
     });
   }
 
+  epochReused(epoch: number, firstOffset: number, endOffset: number): void {
+    this.#options.logger.warn(
+      { epoch, firstOffset, endOffset },
+      'truncated the metadata log, because the controllers were restored or emptied, and have used one of its epochs again. Check the latest changes of topics, configs and ACLs',
+    );
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();

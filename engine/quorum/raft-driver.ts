@@ -439,6 +439,8 @@ export class RaftDriver implements MetadataLog {
         return this.#delivery.resigned();
       case 'records-lost':
         return this.losses.recordsLost(effect.end.offset);
+      case 'epoch-reused':
+        return this.losses.epochReused(effect.epoch, effect.firstOffset, effect.endOffset);
       case 'obstacle':
         return this.losses.obstacleChanged(effect.obstacle);
       case 'voters':

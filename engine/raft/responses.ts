@@ -2,7 +2,14 @@ import type { NodeId } from '../base/brands.ts';
 import type { RaftCore } from './core.ts';
 import { boundLoss } from './log-loss.ts';
 import { acceptLeader } from './requests.ts';
-import { discardAfter, endBeforeEpoch, mayDiscardAfter, noteOlderLeader, verifySample } from './rolled-back-leader.ts';
+import {
+  discardAfter,
+  discardReusedEpoch,
+  mayDiscardAfter,
+  noteOlderLeader,
+  provenEndOfEpoch,
+  verifySample,
+} from './rolled-back-leader.ts';
 import type {
   FetchRequest,
   FetchResponse,
@@ -115,7 +122,7 @@ function handleFetchResponse(core: RaftCore, request: FetchRequest, response: Fe
   core.olderLeaderSinceMs = undefined;
   if (response.diverging !== null) {
     const theirs = response.diverging;
-    if (theirs.epoch >= 0 && theirs.offset >= 0) discardAfter(core, commonEnd(core, theirs));
+    if (theirs.epoch >= 0 && theirs.offset >= 0) discardDiverging(core, theirs);
   } else if (sample !== undefined) verifySample(core, sample, response);
   else if (response.snapshot !== null) {
     if (mayDiscardAfter(core, response.snapshot)) role.snapshot = { id: response.snapshot, positionBytes: 0 };
@@ -127,11 +134,13 @@ function handleFetchResponse(core: RaftCore, request: FetchRequest, response: Fe
   }
 }
 
-function commonEnd(core: RaftCore, theirs: OffsetAndEpoch): OffsetAndEpoch {
+function discardDiverging(core: RaftCore, theirs: OffsetAndEpoch): void {
   // A leader has all records of its own epoch, so those of this replica are from before the quorum was rolled back.
-  if (theirs.epoch === core.epoch) return endBeforeEpoch(core, theirs.epoch);
-  const ours = core.log.endOfEpoch(theirs.epoch);
-  return ours.epoch === theirs.epoch && ours.offset > theirs.offset ? theirs : ours;
+  if (theirs.epoch === core.epoch) discardReusedEpoch(core, theirs.epoch);
+  else {
+    const ours = provenEndOfEpoch(core, theirs.epoch);
+    discardAfter(core, ours.epoch === theirs.epoch && ours.offset > theirs.offset ? theirs : ours);
+  }
 }
 
 /** Appends the batches that continue the log, except those of an epoch that this node does not know yet. */

@@ -28,13 +28,21 @@ export function verifySample(core: RaftCore, { before, epoch, header }: LogSampl
   if (theirs === undefined && response.snapshot === null) return;
   const isSame = theirs === undefined || header.every((byte, at) => byte === theirs.bytes[at]);
   if (isSame) core.unverified = core.unverified.slice(1);
-  else discardAfter(core, theirs.epoch === epoch ? endBeforeEpoch(core, epoch) : before);
+  else if (theirs.epoch === epoch) discardReusedEpoch(core, epoch);
+  else discardAfter(core, before);
 }
 
-/** If the log starts inside the epoch, its snapshot has records of it too, so nothing is known to precede them. */
-export function endBeforeEpoch({ log }: RaftCore, epoch: LeaderEpoch): OffsetAndEpoch {
-  const end = log.endOfEpoch(epoch - 1);
-  return end.epoch < epoch ? end : { offset: 0, epoch: 0 };
+/** Gives up this replica's records of an epoch that the quorum has used again, and all later ones. */
+export function discardReusedEpoch(core: RaftCore, epoch: LeaderEpoch): void {
+  const endOffset = core.end.offset;
+  discardAfter(core, provenEndOfEpoch(core, epoch - 1));
+  if (core.end.offset < endOffset) core.emit({ type: 'epoch-reused', epoch, firstOffset: core.end.offset, endOffset });
+}
+
+/** If the snapshot has records of a later epoch, nothing is known to precede them. */
+export function provenEndOfEpoch({ log }: RaftCore, epoch: LeaderEpoch): OffsetAndEpoch {
+  const end = log.endOfEpoch(epoch);
+  return end.epoch <= epoch ? end : { offset: 0, epoch: 0 };
 }
 
 /** Truncates the log, unless that would take back committed records. */

@@ -326,6 +326,13 @@ export type RaftEffect =
   | { readonly type: 'snapshot-complete'; readonly id: OffsetAndEpoch }
   /** The quorum goes on from `end`, without records that were durable here. */
   | { readonly type: 'records-lost'; readonly end: OffsetAndEpoch }
+  /** The log was truncated at `firstOffset`, because a quorum that was rolled back has used `epoch` again. */
+  | {
+      readonly type: 'epoch-reused';
+      readonly epoch: LeaderEpoch;
+      readonly firstOffset: Offset;
+      readonly endOffset: Offset;
+    }
   | { readonly type: 'obstacle'; readonly obstacle: Obstacle | null }
   /** The voter set in force changed (also by truncation). */
   | { readonly type: 'voters'; readonly voters: readonly Voter[] };

@@ -30,7 +30,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ ...data, withShares: true }, [firstStreamsSeed], 'share group invariants hold beside a streams group'],
   [{ ...data, withShares: true }, [7], 'the checkers allow an expired delivery that a network partition held back'],
   [{ withOperators: true }, [87], 'a broker notices a rolled-back leader whose log ends where its own sample begins'],
-  [{ withOperators: true }, [369], 'a voter refuses a second leader of its epoch'],
+  [{ withOperators: true }, [369], 'a starting voter gives up a reused epoch under its second leader'],
   [{ withOperators: true }, [377, 883], 'the model allows what a restored leader or an unflushed gap loses'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];

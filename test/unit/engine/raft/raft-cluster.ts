@@ -94,6 +94,7 @@ export class Node {
   port: number;
   highWatermark = -1;
   obstacle: Obstacle | null = null;
+  readonly reusedEpochs: number[] = [];
   incarnation = 0;
   #incoming: Uint8Array[] = [];
 
@@ -225,6 +226,9 @@ export class Node {
         return;
       case 'leader':
         if (effect.leaderId === this.id) cluster.onLeader(this.id, effect.epoch);
+        return;
+      case 'epoch-reused':
+        this.reusedEpochs.push(effect.epoch);
         return;
       case 'obstacle':
         this.obstacle = effect.obstacle;

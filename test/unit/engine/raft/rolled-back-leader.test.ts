@@ -19,11 +19,11 @@ function startWithCheckpoint(node: Node, committedOffset: number): void {
 
 /**
  * The first leader stops, and the others go on for some epochs. One of them is then restored from an older copy, and
- * goes through some epochs with the first leader. The third node, `late`, is still stopped.
+ * goes through some epochs with the first leader. The third voter, `late`, and the observer are still stopped.
  */
 function rolledBack(seed: number, oldEpochCount: number, newEpochCount: number) {
   const random = seededRandom(seed);
-  const cluster = new Cluster({ seed, voters: [1, 2, 3], latencyMs: () => 1 + random.below(20) });
+  const cluster = new Cluster({ seed, voters: [1, 2, 3], observers: [4], latencyMs: () => 1 + random.below(20) });
   const nodes = [...cluster.nodes.values()];
   const elect = (...records: string[]): Node => {
     cluster.advance(10_000);
@@ -47,19 +47,21 @@ function rolledBack(seed: number, oldEpochCount: number, newEpochCount: number) 
   first.crash();
   leadEpochs('old', oldEpochCount);
   const others = nodes.filter((node) => node !== first);
-  const [late, restored] = random.below(2) === 0 ? others : others.toReversed();
+  const [one, another, observer] = others;
+  const [late, restored] = random.below(2) === 0 ? [one, another] : [another, one];
   for (const node of others) node.crash();
   restored.state = copies.get(restored)!.state;
   restored.log.truncate(copies.get(restored)!.endOffset);
   for (const node of [first, restored]) node.start();
   const leader = leadEpochs('new', newEpochCount);
   const hasSecondLeader = leader.state!.epoch === late.state!.epoch && leader.id !== late.state!.leaderId;
-  return { cluster, leader, late, hasSecondLeader };
+  return { cluster, leader, late, observer, hasSecondLeader };
 }
 
 /** One or two epochs are used again. The leader's epoch is not below the late node's, which would depose it. */
 function* situations() {
-  for (const seed of freshSeeds(25)) {
+  // With seed 133, the leader's reused epoch begins exactly at the end of the late node's first record of it.
+  for (const seed of [133, ...freshSeeds(25)]) {
     for (const [oldCount, newCount] of [
       [1, 1],
       [1, 2],
@@ -97,17 +99,58 @@ test('a starting voter keeps no record of a reused epoch, under a leader of its 
   assert.ok(secondLeaderCount > 0, 'an epoch had two leaders');
 });
 
-test('it keeps its whole log, and refuses, if its checkpoint lies in a reused epoch', () => {
+type Start = (situation: ReturnType<typeof rolledBack>, seed: number) => Node;
+
+const otherStarts: Readonly<Record<string, Start>> = {
+  'an observer': ({ observer }) => {
+    startWithCheckpoint(observer, endOf(observer, 'ACL'));
+    return observer;
+  },
+  'a voter without a commit checkpoint': ({ late }) => {
+    startWithCheckpoint(late, 0);
+    return late;
+  },
+  'a voter that crashes during the comparison': ({ cluster, leader, late }, seed) => {
+    startWithCheckpoint(late, endOf(late, 'ACL'));
+    while (late.raft!.leaderId !== leader.id && late.obstacle === null) cluster.advance(1);
+    cluster.advance((seed % 25) * 5);
+    late.crash();
+    startWithCheckpoint(late, endOf(late, 'ACL'));
+    return late;
+  },
+};
+
+for (const [subject, start] of Object.entries(otherStarts)) {
+  test(`${subject} keeps no record of a reused epoch`, () => {
+    for (const situation of situations()) {
+      const { cluster, leader, seed } = situation;
+      const node = start(situation, seed);
+      cluster.advance(30_000);
+      assert.equal(node.obstacle, null, `seed ${seed}`);
+      assert.deepEqual(contentOf(node), contentOf(leader), `seed ${seed}`);
+    }
+  });
+}
+
+test("a voter reports that it gives up a second leader's epoch, and the other voters report nothing", () => {
+  const { cluster, leader, late } = withSecondLeader();
+  startWithCheckpoint(late, endOf(late, 'ACL'));
+  cluster.advance(30_000);
+  for (const node of cluster.nodes.values())
+    assert.deepEqual(node.reusedEpochs, node === late ? [leader.state!.epoch] : [], `node ${node.id}`);
+});
+
+test('a voter keeps its whole log, and refuses, if its checkpoint lies in a reused epoch', () => {
   for (const { cluster, late, seed } of situations()) {
     const before = contentOf(late);
     startWithCheckpoint(late, endOf(late, 'old 1.0'));
     cluster.advance(30_000);
     assert.match(late.obstacle?.kind ?? 'none', /^(older-leader|leader-lacks-records)$/, `seed ${seed}`);
-    assert.deepEqual([contentOf(late), late.highWatermark], [before, -1], `seed ${seed}`);
+    assert.deepEqual([contentOf(late), late.highWatermark, late.reusedEpochs], [before, -1, []], `seed ${seed}`);
   }
 });
 
-test('it refuses too if its log starts inside a reused epoch that it can compare', () => {
+test('a voter also refuses if its log starts inside a reused epoch that it can compare', () => {
   let comparedCount = 0;
   for (const { cluster, leader, late, seed } of situations()) {
     const start = endOf(late, 'old 1.0');
@@ -124,7 +167,7 @@ test('it refuses too if its log starts inside a reused epoch that it can compare
   assert.ok(comparedCount > 0, 'both logs had the epoch');
 });
 
-test('its fetches commit no record of a second leader that it does not have', () => {
+test('the fetches of a starting voter commit no record of a second leader that it does not have', () => {
   const { cluster, leader, late } = withSecondLeader();
   startWithCheckpoint(late, endOf(late, 'ACL'));
   while (late.raft!.leaderId !== leader.id && late.obstacle === null) cluster.advance(1);

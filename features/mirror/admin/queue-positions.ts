@@ -5,12 +5,9 @@
  */
 import { isError, partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
-import type { TopicPartition } from '#client/cluster.ts';
-import { KafkaError } from '#client/errors.ts';
 import { type ShareOffset, shareGroupOffsets } from '#client/share-groups.ts';
 import { readFinishedRanges } from '#client/share-state.ts';
 import { inParallel } from '#engine/base/in-parallel.ts';
-import { errorCode } from '#engine/protocol/errors.ts';
 import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import { countText } from '../../common/text/count-text.ts';
 import type { PartitionPosition } from './group-positions.ts';
@@ -27,7 +24,7 @@ interface QueueReading {
   /** Whether to read the state of single records, which takes two requests for each partition. */
   readonly readsState: boolean;
   /** An offset below which all records were finished at an earlier time; -1 if none is known. */
-  readonly earlierOffset: (partition: TopicPartition) => number;
+  readonly earlierOffset: (reported: PartitionPosition) => number;
 }
 
 /** Advances the reported start offsets to the first record that may be unfinished. */
@@ -37,31 +34,25 @@ export async function queuePositions(
   reported: readonly PartitionPosition[],
   { readsState, earlierOffset }: QueueReading,
 ): Promise<QueuePosition[]> {
-  const readEndOffsets = async () => {
-    const ends = await source.admin.tryOffsets(
-      reported.map(({ topic, partition }) => ({ topic, partition, at: 'latest' })),
-    );
-    return ends.map((end) => (isError(end) ? null : end.offset));
-  };
   // The end offsets are read before the lag, so that new records do not count as finished.
-  const endOffsets = await readEndOffsets();
-  if (reported.every(({ offset }, index) => offset === endOffsets[index]))
-    return reported.map((each) => countedPosition(each, undefined, each.offset));
-  const states = new Map((await shareGroupOffsets(source, group)).map((each) => [partitionName(each), each]));
-  const laterEndOffsets = await readEndOffsets();
+  const ends = await source.admin.tryOffsets(
+    reported.map(({ topic, partition }) => ({ topic, partition, at: 'latest' })),
+  );
+  const endOffsets = ends.map((end) => (isError(end) ? null : end.offset));
+  const isAtEnd = reported.every(({ offset }, index) => offset === endOffsets[index]);
+  const states = new Map(
+    (isAtEnd ? [] : await shareGroupOffsets(source, group)).map((each) => [partitionName(each), each]),
+  );
   const positions: QueuePosition[] = [];
   await inParallel(reported.entries(), requestsAtOnce, async ([index, first]) => {
-    const [name, end, laterEnd] = [partitionName(first), endOffsets[index], laterEndOffsets[index]];
-    const state = states.get(name);
-    if (state === undefined) throw new KafkaError(errorCode.COORDINATOR_NOT_AVAILABLE, `lag of ${group} in ${name}`);
+    const state = states.get(partitionName(first));
     // The topics task reports a partition without an end offset.
-    const counted = countedPosition(first, state, end ?? first.offset);
-    const uncountedCount = end === null || laterEnd === null ? Number.POSITIVE_INFINITY : laterEnd - end;
-    const needsState = readsState && counted.finishedCount > 0 && state.leaderEpoch !== null;
+    const counted = countedPosition(first, state, endOffsets[index] ?? first.offset);
+    const needsState = readsState && counted.finishedCount > 0 && state?.leaderEpoch != null;
     const stored = needsState ? await readFinishedRanges(source, group, first, state.leaderEpoch!) : null;
     positions[index] =
       stored === null
-        ? withEarlierOffset(counted, earlierOffset(first), uncountedCount)
+        ? withEarlierOffset(counted, earlierOffset(first))
         : withRanges({ ...counted, offset: stored.startOffset }, stored.ranges);
   });
   return positions;
@@ -79,16 +70,11 @@ export function countedPosition(
   return lag === 0 ? { ...position, offset: offset + finishedCount, finishedCount: 0 } : position;
 }
 
-/**
- * A queue that was drained earlier keeps that position when new records arrive, unless it was reset since. Pure.
- *
- * @param uncountedCount by how much `finishedCount` may be too low. The lag can include records that arrived after the
- * end offset was read, which would otherwise look like a reset.
- */
-export function withEarlierOffset(position: QueuePosition, offset: number, uncountedCount = 0): QueuePosition {
+/** A queue that was drained earlier keeps that position when new records arrive, unless it was reset since. Pure. */
+export function withEarlierOffset(position: QueuePosition, offset: number): QueuePosition {
   const passedCount = offset - position.offset;
-  if (!position.isCounted || passedCount <= 0 || passedCount > position.finishedCount + uncountedCount) return position;
-  return { ...position, offset, finishedCount: Math.max(0, position.finishedCount - passedCount) };
+  if (!position.isCounted || passedCount <= 0 || passedCount > position.finishedCount) return position;
+  return { ...position, offset, finishedCount: position.finishedCount - passedCount };
 }
 
 /** Pure. */

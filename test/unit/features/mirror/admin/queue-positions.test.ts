@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Client } from '#client/client.ts';
-import { KafkaError } from '#client/errors.ts';
-import { errorCode } from '#engine/protocol/errors.ts';
 import {
   countedPosition,
-  queuePositions,
   redeliveryText,
   repeatedCount,
   withEarlierOffset,
@@ -39,34 +35,6 @@ test('a drained queue is at its end and stays there when jobs arrive, but follow
   assert.equal(reported(0, 0, 20).offset, 20);
   assert.equal(withEarlierOffset(reported(0, 5, 25), 20).offset, 20);
   assert.equal(withEarlierOffset(reported(0, 25, 25), 20).offset, 0);
-});
-
-/** Reads a queue that was at offset 20 earlier, from a source that reports the start offset 0. Null is an error. */
-async function readDrained(endOffsets: (number | null)[], lag: number | null) {
-  const offline = new KafkaError(errorCode.LEADER_NOT_AVAILABLE, 'q-0');
-  const state = { partitionIndex: 0, startOffset: 0n, leaderEpoch: 0, lag: BigInt(lag ?? -1) };
-  const partitions = [{ ...state, errorCode: lag === null ? errorCode.COORDINATOR_LOAD_IN_PROGRESS : errorCode.NONE }];
-  const ends = endOffsets.values().map((offset) => [offset === null ? offline : { offset }]);
-  const source = {
-    admin: { tryOffsets: async () => ends.next().value },
-    call: async () => ({ groups: [{ errorCode: errorCode.NONE, topics: [{ topicName: 'q', partitions }] }] }),
-  } as unknown as Client;
-  const [position] = await queuePositions(source, 'g', [at(0)], { readsState: false, earlierOffset: () => 20 });
-  return [position.offset, position.finishedCount];
-}
-
-test('jobs that arrive while a queue is read are not taken for a reset', async () => {
-  for (const arrived of [1, 3, 20, 500]) {
-    for (const lag of [0, 1, arrived]) assert.deepEqual(await readDrained([20, 20 + arrived], lag), [20, 0]);
-    assert.deepEqual(await readDrained([20 + arrived, 20 + arrived], 20 + arrived), [0, 0], 'a reset');
-  }
-  assert.deepEqual(await readDrained([20, 23], 23), [0, 0], 'a reset while jobs arrive');
-});
-
-test('an end offset or a lag that cannot be read is not taken for a reset', async () => {
-  assert.deepEqual(await readDrained([null, 23], 3), [20, 0]);
-  assert.deepEqual(await readDrained([20, null], 3), [20, 0]);
-  await assert.rejects(readDrained([23, 23], null), { name: 'KafkaError', message: /lag of g in q-0/ });
 });
 
 test('the failure says how many records would repeat, and clears once workers here have passed them', () => {

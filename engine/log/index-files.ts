@@ -1,4 +1,4 @@
-import type { Disk } from '../base/disk.ts';
+import type { Disk, DiskFile } from '../base/disk.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
 import type { EntryTable } from './entry-table.ts';
 import { fileSuffix } from './file-names.ts';
@@ -63,7 +63,7 @@ function persistTable(disk: Disk, segment: Segment, named: NamedTable, durable: 
     });
   }
   // An empty file needs only a durable directory entry.
-  if (durable && count > 0) steps.push((next) => disk.sync(file, next));
+  if (durable && count > 0) steps.push((next) => syncIndex(disk, file, next));
   inOrder(steps, (error) => disk.close(file, (closeError) => done(error ?? closeError)));
 }
 
@@ -75,8 +75,13 @@ function syncIndexes(disk: Disk, segment: Segment, done: Finished): void {
     suffixes,
     (suffix, next) => {
       const file = disk.file(segment.path(suffix));
-      disk.sync(file, (error) => disk.close(file, (closeError) => next(error ?? closeError)));
+      syncIndex(disk, file, (error) => disk.close(file, (closeError) => next(error ?? closeError)));
     },
     done,
   );
+}
+
+/** An index that an operator has removed is rebuilt when it is loaded, and is no fault of the directory. */
+function syncIndex(disk: Disk, file: DiskFile, done: Finished): void {
+  disk.sync(file, (error) => done(error?.code === 'ENOENT' ? null : error));
 }

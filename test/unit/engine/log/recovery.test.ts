@@ -214,6 +214,27 @@ test('the log start offset survives a power failure before the first segment is 
   assert.deepEqual([left.logStartOffset, left.logEndOffset], [0, endOffset]);
 });
 
+test('a log without its indexes and its recovery point is flushed before any index is loaded', async () => {
+  const { fixture, files } = await filledLog();
+  const left = Object.entries(files).filter(([name]) => !name.endsWith('index'));
+  const { log, disk } = await opened(fixture, Object.fromEntries(left), true, 0);
+  await completed((done) => log.flush(done));
+  assert.equal(disk.offlineReason, null);
+  for (let offset = 0; offset < 30; offset++) {
+    const response = await readFrom(log, offset, 100);
+    assert.ok(response !== 'out-of-range' && response.nextOffset === offset + 1);
+  }
+});
+
+test('a flush leaves the directory online if the indexes of an open log were removed', async () => {
+  const { fixture, files } = await filledLog();
+  const { log, disk } = await opened(fixture, files, true, 0);
+  for (let offset = 0; offset < 30; offset++) await readFrom(log, offset, 100);
+  for (const name of Object.keys(files)) if (name.endsWith('index')) await completed((done) => disk.remove(name, done));
+  await completed((done) => log.flush(done));
+  assert.equal(disk.offlineReason, null);
+});
+
 test('a corrupt snapshot or epoch file is rebuilt from the batches', async () => {
   const { fixture, files } = await filledLog();
   const damaged: Record<string, Uint8Array> = { ...files, 'topic-0/leader-epoch-checkpoint': Uint8Array.of(1, 2, 3) };

@@ -178,7 +178,9 @@ export class OperatorSimulation {
       this.#world.checkers.tell((checker) => checker.damaged?.(node.id, `${metadataLogDirectory}/quorum-state`));
     }
     const changed = (kind: Action['metadata']) =>
-      voters.filter((node) => this.#did(node, (each) => each.metadata === kind));
+      voters.filter(
+        (node) => this.#did(node, (each) => each.metadata === kind) || (kind === 'rolled back' && this.#isBlank(node)),
+      );
     const touched = new Set([...changed('cut'), ...changed('rolled back')]);
     // Voters that show no loss may form a majority of their own.
     const isOutvoted = changed('rolled back').length > voters.length / 2;
@@ -190,6 +192,12 @@ export class OperatorSimulation {
 
   #did(node: SimulatedNode, isSuch: (action: Action) => boolean): boolean {
     return this.#done.get(node)?.some(isSuch) === true;
+  }
+
+  /** Removing the hidden copy of `quorum-state` and all visible files equals a new disk. */
+  #isBlank(node: SimulatedNode): boolean {
+    const names = ['quorum-state and its copy are removed', 'all visible files are removed, and the node is formatted'];
+    return names.every((name) => this.#did(node, (each) => each === actions[name as ActionName]));
   }
 
   #formatAgain(): Promise<void> {

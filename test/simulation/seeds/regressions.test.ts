@@ -32,6 +32,8 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withOperators: true }, [87], 'a broker notices a rolled-back leader whose log ends where its own sample begins'],
   [{ withOperators: true }, [369], 'a starting voter gives up a reused epoch under its second leader'],
   [{ withOperators: true }, [377, 883], 'the model allows what a restored leader or an unflushed gap loses'],
+  [{ withOperators: true }, [1848, 2541], 'a flush tolerates indexes that were removed with the checkpoints'],
+  [{ withOperators: true }, [2562], 'the model takes a voter without visible and hidden files for a new disk'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];
 

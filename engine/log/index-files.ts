@@ -81,7 +81,8 @@ function syncIndexes(disk: Disk, segment: Segment, done: Finished): void {
   );
 }
 
-/** An index that an operator has removed is rebuilt when it is loaded, and is no fault of the directory. */
+/** A removed offset or time index is rebuilt when it is loaded. Only a recovery notices a missing transaction index. */
 function syncIndex(disk: Disk, file: DiskFile, done: Finished): void {
-  disk.sync(file, (error) => done(error?.code === 'ENOENT' ? null : error));
+  const isRebuilt = !file.path.endsWith(fileSuffix.transactionIndex);
+  disk.sync(file, (error) => done(isRebuilt && error?.code === 'ENOENT' ? null : error));
 }

@@ -235,6 +235,24 @@ test('a flush leaves the directory online if the indexes of an open log were rem
   assert.equal(disk.offlineReason, null);
 });
 
+test('a flush fails if a transaction index was removed, so that recovery rebuilds it', async () => {
+  const fixture = logFixture();
+  const written = new SimulatedDisk();
+  const first = await openTestLog(written, fixture, { config });
+  await appendTo(first, { producerId: 1n, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  const marker = testMarker('abort', 0, { baseOffset: 1, partitionLeaderEpoch: 0, producerId: 1n, producerEpoch: 0 });
+  first.stage(marker, 0, marker.length);
+  await completed((done) => first.submit(done));
+  for (let i = 0; i < 20; i++) await appendTo(first, {});
+  await completed((done) => first.close(done));
+  const { log, disk } = await opened(fixture, written.contents(), true, 0);
+  await completed((done) => disk.remove(firstLog.replace('.log', '.txnindex'), done));
+  await assert.rejects(
+    completed((done) => log.flush(done)),
+    /txnindex: ENOENT/,
+  );
+});
+
 test('a corrupt snapshot or epoch file is rebuilt from the batches', async () => {
   const { fixture, files } = await filledLog();
   const damaged: Record<string, Uint8Array> = { ...files, 'topic-0/leader-epoch-checkpoint': Uint8Array.of(1, 2, 3) };

@@ -5,6 +5,7 @@
  */
 import { isError, partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
+import type { TopicPartition } from '#client/cluster.ts';
 import { type ShareOffset, shareGroupOffsets } from '#client/share-groups.ts';
 import { readFinishedRanges } from '#client/share-state.ts';
 import { inParallel } from '#engine/base/in-parallel.ts';
@@ -24,11 +25,34 @@ interface QueueReading {
   /** Whether to read the state of single records, which takes two requests for each partition. */
   readonly readsState: boolean;
   /** An offset below which all records were finished at an earlier time; -1 if none is known. */
-  readonly earlierOffset: (reported: PartitionPosition) => number;
+  readonly earlierOffset: (partition: TopicPartition) => number;
 }
 
-/** Advances the reported start offsets to the first record that may be unfinished. */
+const maxReadings = 5;
+
+/**
+ * Advances the reported start offsets to the first record that may be unfinished. A position below the earlier one is
+ * read again, because a job that arrives during a reading, or a request that fails, looks like a reset. If it stays
+ * lower, it is taken for one, which skips no job.
+ */
 export async function queuePositions(
+  source: Client,
+  group: string,
+  reported: readonly PartitionPosition[],
+  reading: QueueReading,
+): Promise<QueuePosition[]> {
+  const positions = await readOnce(source, group, reported, reading);
+  const isInDoubt = (each: QueuePosition) => each.finished === null && each.offset < reading.earlierOffset(each);
+  for (let count = 1; count < maxReadings && positions.some(isInDoubt); count++) {
+    const indexes = [...positions.keys().filter((index) => isInDoubt(positions[index]))];
+    const doubted = indexes.map((index) => reported[index]);
+    for (const [at, position] of (await readOnce(source, group, doubted, reading)).entries())
+      positions[indexes[at]] = position;
+  }
+  return positions;
+}
+
+async function readOnce(
   source: Client,
   group: string,
   reported: readonly PartitionPosition[],

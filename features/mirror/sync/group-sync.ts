@@ -14,14 +14,13 @@ import {
   readPositions,
   writePositions,
 } from '../admin/group-positions.ts';
-import { type QueuePosition, redeliveryText } from '../admin/queue-positions.ts';
+import { type QueuePosition, queuePositions, redeliveryText } from '../admin/queue-positions.ts';
 import { Findings } from './findings.ts';
 import { GroupConfigs } from './group-configs.ts';
 import { type SourceGroup, watchGroup } from './group-watch.ts';
 import { OffsetActivity } from './offset-activity.ts';
 import { CopiedOffsets, clamped, type LogBounds, type WriteRule } from './offset-plan.ts';
 import type { PromotionScope } from './promotion-scope.ts';
-import { QueueHistory } from './queue-history.ts';
 import { groupSelection } from './selection.ts';
 import { listSource, withOriginals } from './source-topics.ts';
 import type { SyncContext } from './sync-context.ts';
@@ -38,7 +37,6 @@ type PositionsByGroup = Map<ListedGroup, readonly PartitionPosition[]>;
 export class GroupSync {
   readonly copied: CopiedOffsets;
   private readonly activity = new OffsetActivity();
-  private readonly queueHistory = new QueueHistory();
   private readonly context: SyncContext;
   private readonly configs: GroupConfigs;
   private renewedAtMs = performance.now();
@@ -60,7 +58,6 @@ export class GroupSync {
     // While a coordinator moves, two brokers may list a group.
     const groups = new Map(listed.filter(({ groupId }) => isSelected(groupId)).map((each) => [each.groupId, each]));
     this.activity.keepOnly(groups);
-    this.queueHistory.keepOnly(groups);
     const own = context.ownTopics();
     context.listed.groups = new Set(listed.map(({ groupId }) => groupId));
     const found = await this.readSource([...groups.values()], own, findings, scope);
@@ -193,9 +190,9 @@ export class GroupSync {
     });
   }
 
-  private readQueues(group: string, reported: readonly PartitionPosition[], isEmpty: boolean) {
-    const lastCopy = (partition: TopicPartition) => this.copied.lastCopy(group, partition).offset;
-    return this.context.fromSource((source) => this.queueHistory.read(source, group, reported, { isEmpty, lastCopy }));
+  private readQueues(group: string, reported: readonly PartitionPosition[], readsState: boolean) {
+    const earlierOffset = (partition: TopicPartition) => this.copied.lastCopy(group, partition).offset;
+    return this.context.fromSource((source) => queuePositions(source, group, reported, { readsState, earlierOffset }));
   }
 
   /** A promotion must not redeliver records. Those that workers here have passed no longer count. */

@@ -153,6 +153,20 @@ export const quotaCases: readonly SiteCase[] = [
       },
     }),
   ),
+  // The cases share a client ID, and this one needs its whole burst allowance, which the next one spends.
+  {
+    name: 'a quota is lowered after allowed traffic',
+    outcome: ['free', 'throttled'],
+    async run(site) {
+      const topic = await newTopic(site);
+      await setQuota(site, 'producer_byte_rate', 1e7, 'client-id');
+      await connected(site, (connection) => write(connection, topic, batch(500_000)));
+      await setQuota(site, 'producer_byte_rate', 1000);
+      const { throttleTimeMs } = await connected(site, (connection) => write(connection, topic, batch(10)));
+      await setQuota(site, 'producer_byte_rate', null);
+      return throttleTimeMs > 0 ? 'throttled' : 'free';
+    },
+  },
   {
     name: 'a producer exceeds its quota, reconnects, and the quota is raised',
     outcome: [
@@ -187,19 +201,6 @@ export const quotaCases: readonly SiteCase[] = [
       seen.push(await once());
       await setQuota(site, 'consumer_byte_rate', null);
       return seen.join(', ');
-    },
-  },
-  {
-    name: 'a quota is lowered after allowed traffic',
-    outcome: ['free', 'throttled'],
-    async run(site) {
-      const topic = await newTopic(site);
-      await setQuota(site, 'producer_byte_rate', 1e7, 'client-id');
-      await connected(site, (connection) => write(connection, topic, batch(500_000)));
-      await setQuota(site, 'producer_byte_rate', 1000);
-      const { throttleTimeMs } = await connected(site, (connection) => write(connection, topic, batch(10)));
-      await setQuota(site, 'producer_byte_rate', null);
-      return throttleTimeMs > 0 ? 'throttled' : 'free';
     },
   },
   {

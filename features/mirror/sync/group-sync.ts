@@ -19,7 +19,7 @@ import { Findings } from './findings.ts';
 import { GroupConfigs } from './group-configs.ts';
 import { type SourceGroup, watchGroup } from './group-watch.ts';
 import { OffsetActivity } from './offset-activity.ts';
-import { CopiedOffsets, clamped, type LogBounds, loweredIn, type WriteRule } from './offset-plan.ts';
+import { CopiedOffsets, clamped, type LogBounds, type WriteRule } from './offset-plan.ts';
 import type { PromotionScope } from './promotion-scope.ts';
 import { groupSelection } from './selection.ts';
 import { listSource, withOriginals } from './source-topics.ts';
@@ -67,7 +67,7 @@ export class GroupSync {
     const copied = this.copied.groups();
     const localGroups = found.length + copied.size === 0 ? [] : await context.local.admin.groups();
     const here = new Map(localGroups.map((group) => [group.groupId, group]));
-    const localOffsets = await this.locate(found, copied, here, findings);
+    await this.locate(found, copied, here, findings);
     for (const { group } of found) copied.delete(group.groupId);
     await this.checkPreviouslyCopied(copied, here, own, findings);
     findings.count = found.filter(({ group: { groupId: group }, copied, watched }) =>
@@ -78,20 +78,14 @@ export class GroupSync {
     const rule = kind === 'final' ? 'differences' : isRenewal ? 'renewal' : 'changes';
     if (rule === 'changes') {
       // Skip the log lookups for idle groups.
-      for (const [group, all] of positions) {
-        const lowered = loweredIn(all, localOffsets.get(group.groupId) ?? [], isShareGroup(group));
-        positions.set(group, [...new Set([...this.copied.changedIn(group.groupId, all), ...lowered])]);
-      }
+      for (const [group, all] of positions) positions.set(group, this.copied.changedIn(group.groupId, all));
     }
     await this.write(await this.clamp(positions, own, findings), here, rule, findings);
     if (isRenewal) this.renewedAtMs = performance.now();
     await this.configs.copy([...groups.values()], findings);
   }
 
-  /**
-   * Watches the groups of topics that have moved, and stores which groups run here. It must precede the copying.
-   * Returns each group's offsets here.
-   */
+  /** Watches the groups of topics that have moved, and stores which groups run here. It must precede the copying. */
   private async locate(
     found: readonly SourceGroup[],
     copied: ReadonlyMap<string, ReadonlySet<string>>,
@@ -103,13 +97,11 @@ export class GroupSync {
     const [own, moved] = [context.ownTopics(), context.locations.movedTopics()];
     const atSource = new Map(found.map((each) => [each.group.groupId, each]));
     const isSelected = groupSelection(context.definition);
-    const localOffsets = new Map<string, readonly PartitionPosition[]>();
     const names = new Set([...atSource.keys(), ...copied.keys(), ...groupRows.keys()]);
     await inParallel(names, requestsAtOnce, (group) =>
       all.about({ group }).attempt(`The offsets of group ${group} cannot be read here`, async () => {
         const [source, listed, row] = [atSource.get(group), here.get(group), groupRows.get(group)];
         const local = listed === undefined ? [] : (await readPositions(context.local, listed, () => true)).positions;
-        localOffsets.set(group, local);
         if (source !== undefined) await watchGroup(context, this.copied, source, local, all);
         if (!context.isStoreRead) return;
         const read = [...(source?.copied ?? []), ...(source?.watched ?? [])].map(({ topic }) => topic);
@@ -128,7 +120,6 @@ export class GroupSync {
         groupRows.set(group, { topics, isUsedHere, deadLetterTopic: row?.deadLetterTopic });
       }),
     );
-    return localOffsets;
   }
 
   /** Only groups with offsets in the mirror's topics. */

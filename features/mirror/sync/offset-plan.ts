@@ -23,20 +23,6 @@ export function clamped(position: PartitionPosition, { logStartOffset, highWater
   return { ...position, offset: Math.min(Math.max(position.offset, logStartOffset), highWatermark) };
 }
 
-/**
- * The source's offsets whose copies `mirror recover` may have lowered. They must be copied again, although they have
- * not changed. A share group's start offsets have no metadata that would mark them.
- */
-export function loweredIn(
-  positions: readonly PartitionPosition[],
-  local: readonly PartitionPosition[],
-  isShareGroup: boolean,
-): PartitionPosition[] {
-  const marked = local.filter(({ metadata }) => isShareGroup || metadata === truncatedOffsetMetadata);
-  const offsets = new Map(marked.map((each) => [partitionName(each), each.offset]));
-  return positions.filter((each) => (offsets.get(partitionName(each)) ?? each.offset) < each.offset);
-}
-
 const textOf = ({ offset, metadata }: PartitionPosition): string => `${offset} ${metadata}`;
 
 export interface OffsetChanges {

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, test } from 'node:test';
-import { setShareGroupOffsets, shareGroupOffsets } from '#client/share-groups.ts';
 import { mirrorStateTopic } from '#engine/base/mirror.ts';
 import { untilFailed } from '../../support/clients/mirrored-logs.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
@@ -160,25 +159,4 @@ test("a recovered primary has the standby's schemas after a failback", async () 
   await east.promote('registry');
   await until(async () => (await (await fetch(subjects)).text()) === '["long","string"]');
   assert.equal(await register(atEast, 'float'), 3);
-});
-
-test('offsets that were copied before a recovery are copied again after its truncation', async () => {
-  await east.fill('refill');
-  await mirror('refill');
-  await west.untilEnd('refill', 3);
-  await failOver(west, 'refill');
-  await Promise.all([east.write('refill', 'de'), west.write('refill', 'xy')]);
-  await east.commit('refill-group', 'refill', 5);
-  const startOffsets = [{ topic: 'refill', partition: 0, offset: 5 }];
-  await setShareGroupOffsets(east.client, 'refill-queue', startOffsets);
-  const offsetsHere = async () => {
-    const isListed = (await west.client.admin.groups()).some(({ groupId }) => groupId === 'refill-queue');
-    const queue = isListed ? await shareGroupOffsets(west.client, 'refill-queue') : [];
-    return `${await west.committed('refill-group', 'refill')} ${queue[0]?.startOffset}`;
-  };
-  await mirror('refill', '--reverse');
-  await until(async () => (await offsetsHere()) === '5 5', 'the offsets are copied into the diverged partition');
-  await west.run('mirror recover refill --yes');
-  await until(async () => (await west.text('refill')) === 'abcde');
-  await until(async () => (await offsetsHere()) === '5 5', 'the offsets are copied again');
 });

@@ -16,6 +16,9 @@ import { upgradeUnderLoad } from './upgrade-under-load.ts';
 // These tests need the same releases, which take seconds to unpack and build.
 import './private-apis.ts';
 
+test('an upgrade from 48777d56 and a downgrade under load lose, duplicate and reorder nothing', (t) =>
+  upgradeUnderLoad(t, '48777d56', '0.6.0'));
+
 test('an upgrade from a2cd0355 and a downgrade under load lose, duplicate and reorder nothing', (t) =>
   upgradeUnderLoad(t, 'a2cd0355', '0.5.0'));
 

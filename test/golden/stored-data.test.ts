@@ -16,10 +16,10 @@ const stored = join(import.meta.dirname, 'stored-data');
 const page = readFileSync(join(import.meta.dirname, '../../docs/reference/compatibility.md'), 'utf8');
 /** The commits in the table of format versions, and the releases that changed no format. */
 const versions = [...page.matchAll(/^\| \d+ \| `([0-9a-f]{7})[0-9a-f]*` \|/gm)].map(([, commit]) => commit!);
-const commits = [...versions, 'f2bcebd', '05d2930', 'a2cd035', '48777d5'];
+const commits = [...versions, 'f2bcebd', '05d2930', 'a2cd035', '48777d5', '1c8325e'];
 const withDelays = commits.slice(2);
-/** The example of format version 4, whose last records are only in its journal. */
-const withJournal = `${versions[3]}-killed`;
+/** The examples of format version 4, whose last records are only in their journals. */
+const withJournal = [`${versions[3]}-killed`, '1c8325e-killed'];
 
 test('every format version in the docs has its commit and its stored examples', () => {
   assert.ok(versions.length > 0);
@@ -42,7 +42,7 @@ for (const name of commits.flatMap((commit) => [`${commit}-clean`, `${commit}-ki
     const directory = join(home, 'data');
     const isBeyondSegment = ({ path, positionBytes }: JournalEntry) =>
       path.startsWith('codec-none') && statSync(join(directory, path)).size <= positionBytes;
-    assert.equal(entriesIn(directory).some(isBeyondSegment), name === withJournal);
+    assert.equal(entriesIn(directory).some(isBeyondSegment), withJournal.includes(name));
     const node = await startMillrace({ directory, properties }, t);
     const expected: unknown = JSON.parse(readFileSync(join(stored, `${name}.json`), 'utf8'));
     assert.deepEqual(await readStored(node.port, t), expected);

@@ -60,7 +60,7 @@ test('the script has every recorded step, and a step for every released command 
     // These run until they are stopped, or stop this machine's nodes, and print no JSON.
     /^(balance auto|cluster|gateway|stop)$/,
     // These commands are slow, and write the same report format as `bench produce`.
-    /^bench (backlog|consume|fleet|keyed|latency|neighbou?rs|partitions|run)$/,
+    /^bench (backlog|consume|durable|fleet|keyed|latency|neighbou?rs|partitions|run)$/,
   ];
   const names = readSource(`tools/surface/${latest}/names.txt`).matchAll(/^(?:command millrace|route) ([^?\n]+)$/gm);
   const uncovered = Array.from(names, ([, name]) => name).filter((name) => {

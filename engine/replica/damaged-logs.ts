@@ -122,7 +122,7 @@ export class DamagedLogs {
     const { metadata, host } = this.options;
     const committedOffset = metadata.runtime.highWatermark(partition.identity.row);
     // The checkpoint is seconds old, so even a file that was cut after the death of the process leaves no evidence.
-    if (crash !== undefined) log.doubtEnd();
+    if (crash !== undefined || host.uncleanRecovery?.areDirectoriesOutdated === true) log.doubtEnd();
     if (crash === 'system') host.uncleanRecovery?.recoveredAfterCrash();
     const missing = describeLoss(log, committedOffset, 0);
     if (missing === null) return done(null);

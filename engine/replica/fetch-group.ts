@@ -27,7 +27,7 @@ export interface PartitionSource {
   /** The partition that this shard leads, or an error code. */
   find(row: number, topicGeneration: number, isForClient?: boolean): Partition | number;
   /** Like `find`, but also returns follower replicas. */
-  findReplica(row: number, topicGeneration: number): Partition | number;
+  findReplica(row: number, topicGeneration: number, isForClient?: boolean): Partition | number;
 }
 
 /** `count` entries (engine/base/fetch-entry.ts) from `base` on. `words` may be memory of the requesting thread. */
@@ -164,9 +164,13 @@ export class FetchGroup {
   }
 
   private find(row: number, topicGeneration: number): Partition | number {
+    const isForClient = this.reader.replicaId === readerId.consumer;
     const found = this.reader.requiresLeader
-      ? this.source.find(row, topicGeneration, !this.isFromFollower)
-      : this.source.findReplica(row, topicGeneration);
+      ? this.source.find(row, topicGeneration, isForClient)
+      : this.source.findReplica(row, topicGeneration, isForClient);
+    // A follower that compares its log is about to fetch, so the log stays open for a moment.
+    if (this.reader.replicaId === readerId.comparer && typeof found !== 'number')
+      found.sleepState.fetched(found.host.clock.monotonicMs());
     const hasStalled = typeof found !== 'number' && !found.isOpen && this.isFromFollower && stalledOpens.has(found);
     return hasStalled ? errorCode.NOT_LEADER_OR_FOLLOWER : found;
   }

@@ -147,7 +147,7 @@ export class FollowedPartition implements FollowedLog {
     this.waiter = this.partition.followerWaiters.begin(onChanged);
   }
 
-  private get isCurrent(): boolean {
+  get isCurrent(): boolean {
     if (this.hasEnded) return false;
     const { role, leaderEpoch, isOnline } = this.partition;
     return role === 'follower' && leaderEpoch === this.leaderEpoch && isOnline && !this.partition.isBecomingLeader;
@@ -284,7 +284,8 @@ export class FollowedPartition implements FollowedLog {
     this.truncateToOffset(truncationOffsetFor(this.partition.log, leaderEpoch, endOffset), done);
   }
 
-  truncateToOffset(offset: number, done: (outcome: ReplicationOutcome) => void): void {
+  /** `isFork`: the records are from another history, in which any of them may have been committed. */
+  truncateToOffset(offset: number, done: (outcome: ReplicationOutcome) => void, isFork = false): void {
     // An operator may truncate the leader of a mirrored partition.
     const mustHaveCommitted = this.leader?.mustHaveCommitted === true && this.partition.mirror === undefined;
     if (this.isCurrent && mustHaveCommitted && offset < this.partition.log.highWatermark) {
@@ -292,14 +293,14 @@ export class FollowedPartition implements FollowedLog {
       done('later');
       return;
     }
-    const setsAside = this.isCurrent && this.mayBeCommitted(offset);
+    const setsAside = this.isCurrent && this.partition.mirror === undefined && (isFork || this.mayBeCommitted(offset));
     if (setsAside && this.lacksSpaceToSetAside(offset)) done('later');
-    else this.change(offset, (finished) => this.truncate(offset, setsAside, finished), done);
+    else this.change(offset, (finished) => this.truncate(offset, setsAside, isFork, finished), done);
   }
 
-  private truncate(offset: number, setsAside: boolean, finished: (error: Error | null) => void): void {
+  private truncate(offset: number, setsAside: boolean, isFork: boolean, finished: (error: Error | null) => void): void {
     const { log, host, identity } = this.partition;
-    const committed = { firstOffset: offset, nextOffset: log.highWatermark };
+    const committed = { firstOffset: offset, nextOffset: isFork ? log.logEndOffset : log.highWatermark };
     if (setsAside && offset < committed.nextOffset)
       host.abandoned?.(identity, committed, 'its leader lacks them; this broker keeps them in a stray log');
     log.truncateTo(offset, finished, setsAside);
@@ -310,12 +311,12 @@ export class FollowedPartition implements FollowedLog {
    * successor of its last leader has every committed record, unless it has restarted too.
    */
   private mayBeCommitted(offset: number): boolean {
-    const { log, mirror, sleepState, host } = this.partition;
+    const { log, sleepState, host } = this.partition;
     const isAsOpened = log.appendedBytes === 0 && !sleepState.hasHeardFromLeader;
     const brokerEpoch = this.leader && host.replication.brokers.activeEpoch(this.leader.id);
     const isSuccessor = this.leaderEpoch <= log.latestEpoch + 1;
     const isUncertain = isAsOpened && !(isSuccessor && host.uncleanRecovery?.hasKeptRunning(brokerEpoch) === true);
-    return mirror === undefined && offset < (isUncertain ? log.logEndOffset : log.highWatermark);
+    return offset < (isUncertain ? log.logEndOffset : log.highWatermark);
   }
 
   /** Whole segments are renamed, so at most one is copied. */

@@ -2,7 +2,9 @@
  * In-place accessors for the header of a record batch with magic 2. Each takes the buffer and the batch's position.
  * Nothing is validated, so the caller must ensure that the header's 61 bytes are present.
  */
+
 import type { Checksum } from '../../base/codec.ts';
+import type { BatchIdentity } from '../../base/fork-search.ts';
 import { batchAttributes, batchHeaderBytes, batchLayout, logOverheadBytes } from '../batch-layout.ts';
 import {
   isSafeInt64,
@@ -53,6 +55,10 @@ export function batchMagic(bytes: Uint8Array, at: number): number {
 /** The stored checksum, unsigned. */
 export function batchCrc(bytes: Uint8Array, at: number): number {
   return readUint32(bytes, at + batchLayout.crc);
+}
+
+export function batchIdentity(bytes: Uint8Array, at: number): BatchIdentity {
+  return { epoch: batchPartitionLeaderEpoch(bytes, at), crc: batchCrc(bytes, at) };
 }
 
 export function batchAttributesOf(bytes: Uint8Array, at: number): number {

@@ -6,6 +6,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.ts';
 import { FollowedPartition, type ReplicationOutcome } from '../follower.ts';
 import type { Partition } from '../partition.ts';
+import { ForkCheck } from './fork-check.ts';
 import type { ComparedLog } from './lookup-queue.ts';
 import type { PeerEnd, PeerLogs, PeerRecords } from './peer-logs.ts';
 
@@ -51,6 +52,8 @@ export class LogComparison implements ComparedLog {
   private readonly lastAliveMs = new Map<NodeId, number>();
   /** When a peer first reported its end, or last extended this log beyond `copiedOffset`. */
   private readonly progressedMs = new Map<NodeId, number>();
+  /** The peers whose logs are from another history. They set their records aside when they follow. */
+  private readonly forked = new Set<NodeId>();
   private copiedOffset = 0;
   private missing: MissingEnd | null = null;
   private isWaitEnded = false;
@@ -143,7 +146,7 @@ export class LogComparison implements ComparedLog {
   }
 
   private isAhead(node: NodeId): boolean {
-    const end = this.ends.get(node);
+    const end = this.forked.has(node) ? null : this.ends.get(node);
     return end != null && this.order(end, { offset: this.partition.log.logEndOffset, epoch: this.ownEpoch }) > 0;
   }
 
@@ -151,9 +154,17 @@ export class LogComparison implements ComparedLog {
   private async copyFromPeers(): Promise<void> {
     const ahead = this.options.others.filter((node) => this.isAhead(node));
     for (const node of ahead.sort((a, b) => this.order(this.ends.get(b)!, this.ends.get(a)!))) {
-      let hasProgressed = true;
+      let hasProgressed = this.isCurrent && this.isAhead(node) && (await this.prepareToCopy(node));
       while (hasProgressed && this.isCurrent && this.isAhead(node)) hasProgressed = await this.copyFrom(node);
     }
+  }
+
+  /** Returns whether the peer's log may continue this one. */
+  private async prepareToCopy(node: NodeId): Promise<boolean> {
+    const finding = await new ForkCheck(this.options.peers, node, this).run('replica');
+    if (finding.kind === 'fork') this.forked.add(node);
+    if (finding.kind !== 'unshared') return finding.kind === 'none';
+    return (await new Promise((done) => this.follower.truncateToOffset(finding.offset, done))) === 'ok';
   }
 
   /** Returns whether the end of the log has moved. */

@@ -1,15 +1,17 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { readerId } from '../../base/fetch-reader.ts';
+import type { BatchIdentity } from '../../base/fork-search.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { FetchRequest } from '../../protocol/generated/fetch-request.js';
 import type { FetchResponse } from '../../protocol/generated/fetch-response.js';
 import type { ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import type { ListOffsetsResponse } from '../../protocol/generated/list-offsets-response.js';
-import { batchPartitionLeaderEpoch } from '../../protocol/records/batch-view.ts';
+import { batchIdentity } from '../../protocol/records/batch-view.ts';
 import { hasBatchHeader, isLegacyBatch } from '../../protocol/records/old-batches.ts';
 import type { Init } from '../../protocol/types.ts';
+import { emptyBytes } from '../../protocol/types.ts';
 import { type ComparedLog, type Lookup, LookupQueue } from './lookup-queue.ts';
 
 /** A response is null if the request fails, and is only valid in the callback. */
@@ -27,6 +29,15 @@ export interface PeerEnd {
   /** The leader epoch of the last batch; null if that cannot be read. */
   readonly epoch: number | null;
 }
+
+/** The offsets on a peer's disk. */
+export interface PeerRange {
+  readonly startOffset: number;
+  readonly endOffset: number;
+}
+
+/** A peer that is asked as the `leader` responds only once it serves, because until then it may still copy records. */
+export type PeerRole = 'leader' | 'replica';
 
 export interface PeerRecords {
   readonly errorCode: number;
@@ -47,7 +58,8 @@ interface EndLookup extends Lookup {
 
 /** Each peer has queues of its own, so that an absent one delays no other. */
 interface Peer {
-  readonly offsets: LookupQueue<OffsetLookup, { readonly code: number; readonly offset: number }>;
+  readonly offsets: Record<PeerRole, LookupQueue<OffsetLookup, { readonly code: number; readonly offset: number }>>;
+  readonly identities: LookupQueue<EndLookup, BatchIdentity | number>;
   /** Whether the peer's log does not diverge before this end. */
   readonly ends: LookupQueue<EndLookup, boolean>;
   readonly reads: Semaphore;
@@ -89,8 +101,26 @@ export class PeerLogs {
     if (last?.errorCode === errorCode.NETWORK_EXCEPTION) return last.errorCode;
     peer.respondedMs = this.clock.monotonicMs();
     if (isSame === true) return own;
-    const isKnown = last !== null && hasBatchHeader(last.bytes, 0, last.bytes.length) && !isLegacyBatch(last.bytes, 0);
-    return { offset, epoch: isKnown ? batchPartitionLeaderEpoch(last.bytes, 0) : null };
+    return { offset, epoch: firstIdentity(last?.bytes ?? emptyBytes)?.epoch ?? null };
+  }
+
+  /** Returns an error code if the range is not known. */
+  async rangeOf(node: NodeId, log: ComparedLog, role: PeerRole): Promise<PeerRange | number> {
+    const end = await this.listOffset(node, log, latest, role);
+    if (end.code !== 0) return end.code;
+    // A read below the real start only fails, so a peer that does not know this timestamp can still be compared.
+    return { startOffset: Math.max(0, await this.startOf(node, log)), endOffset: end.offset };
+  }
+
+  /** The batch at this offset, or the error code. That is 0 if there is no batch, and may be 0 if it is larger. */
+  async identityAt(
+    node: NodeId,
+    log: ComparedLog,
+    offset: number,
+    batchBytes: number,
+  ): Promise<BatchIdentity | number> {
+    const found = await this.peerOf(node).identities.lookUp({ log, end: { offset, epoch: -1 }, batchBytes });
+    return found ?? errorCode.NETWORK_EXCEPTION;
   }
 
   /** The first offset on the peer's disk, or -1. */
@@ -115,8 +145,8 @@ export class PeerLogs {
     return isWithheld && !hasDelays && offset >= first.highWatermark ? fetch(futureReplicaId) : first;
   }
 
-  private async listOffset(node: NodeId, log: ComparedLog, timestamp: bigint) {
-    const listed = await this.peerOf(node).offsets.lookUp({ log, timestamp });
+  private async listOffset(node: NodeId, log: ComparedLog, timestamp: bigint, role: PeerRole = 'replica') {
+    const listed = await this.peerOf(node).offsets[role].lookUp({ log, timestamp });
     return listed ?? { code: errorCode.NETWORK_EXCEPTION, offset: -1 };
   }
 
@@ -131,10 +161,20 @@ export class PeerLogs {
 
   private peerOf(node: NodeId): Peer {
     const { calls } = this;
+    const offsetsOf = (role: PeerRole): Peer['offsets'][PeerRole] =>
+      new LookupQueue((lookups, done) =>
+        calls.listOffsets(node, listOffsetsRequest(lookups, role), (response) =>
+          done(listedOffsets(lookups, response)),
+        ),
+      );
     const peer: Peer = this.peers.get(node) ?? {
-      offsets: new LookupQueue((lookups, done) =>
-        calls.listOffsets(node, listOffsetsRequest(lookups), (response) => done(listedOffsets(lookups, response))),
-      ),
+      offsets: { leader: offsetsOf('leader'), replica: offsetsOf('replica') },
+      identities: new LookupQueue((lookups, done) => {
+        const maxBytes = lookups.reduce((sum, { batchBytes = 0 }) => sum + batchBytes, 0);
+        calls.fetch(node, fetchRequest(readerId.comparer, lookups, maxBytes), (response) =>
+          done(identities(lookups, response)),
+        );
+      }),
       ends: new LookupQueue((lookups, done) =>
         calls.fetch(node, fetchRequest(readerId.comparer, lookups, 1), (response) => done(matches(lookups, response))),
       ),
@@ -146,7 +186,7 @@ export class PeerLogs {
   }
 }
 
-function listOffsetsRequest(lookups: readonly OffsetLookup[]): Init<ListOffsetsRequest> {
+function listOffsetsRequest(lookups: readonly OffsetLookup[], role: PeerRole): Init<ListOffsetsRequest> {
   const byTopic = Map.groupBy(lookups, ({ log }) => log.partition.identity.topic);
   const topics = Array.from(byTopic, ([name, ofTopic]) => ({
     name,
@@ -156,7 +196,8 @@ function listOffsetsRequest(lookups: readonly OffsetLookup[]): Init<ListOffsetsR
       timestamp,
     })),
   }));
-  return { replicaId: readerId.comparer, topics };
+  const { nodeId } = lookups[0].log.partition.host.replication;
+  return { replicaId: role === 'leader' ? nodeId : readerId.comparer, topics };
 }
 
 function listedOffsets(lookups: readonly Lookup[], response: ListOffsetsResponse | null) {
@@ -172,26 +213,38 @@ function fetchRequest(replicaId: number, lookups: readonly EndLookup[], maxBytes
   const byTopic = Map.groupBy(lookups, ({ log }) => log.partition.identity.topicId);
   const topics = Array.from(byTopic, ([topicId, ofTopic]) => ({
     topicId,
-    partitions: ofTopic.map(({ log, end }) => ({
+    partitions: ofTopic.map(({ log, end, batchBytes }) => ({
       partition: log.partition.identity.partition,
       currentLeaderEpoch: log.leaderEpoch,
       fetchOffset: BigInt(end.offset),
       lastFetchedEpoch: end.epoch,
-      partitionMaxBytes: maxBytes,
+      partitionMaxBytes: batchBytes ?? maxBytes,
     })),
   }));
   return { replicaId, maxWaitMs: 0, minBytes: 0, maxBytes, topics };
 }
 
-function matches(lookups: readonly Lookup[], response: FetchResponse | null): boolean[] {
-  const matching = new Set<string>();
-  for (const { topicId, partitions } of response?.responses ?? []) {
-    for (const { partitionIndex, errorCode: code, divergingEpoch } of partitions)
-      if (code === 0 && (divergingEpoch?.epoch ?? -1) < 0) matching.add(`${topicId}-${partitionIndex}`);
-  }
-  return lookups.map(({ log }) =>
-    matching.has(`${log.partition.identity.topicId}-${log.partition.identity.partition}`),
+/** The part of the response for each lookup. */
+function partitionsOf(lookups: readonly Lookup[], response: FetchResponse | null) {
+  const parts = (response?.responses ?? []).flatMap(({ topicId, partitions }) =>
+    partitions.map((data) => [`${topicId}-${data.partitionIndex}`, data] as const),
   );
+  const byName = new Map(parts);
+  return lookups.map(({ log }) => byName.get(`${log.partition.identity.topicId}-${log.partition.identity.partition}`));
+}
+
+function matches(lookups: readonly Lookup[], response: FetchResponse | null): boolean[] {
+  return partitionsOf(lookups, response).map((data) => data?.errorCode === 0 && (data.divergingEpoch?.epoch ?? -1) < 0);
+}
+
+function identities(lookups: readonly Lookup[], response: FetchResponse | null) {
+  return partitionsOf(lookups, response).map(
+    (data) => data && (firstIdentity(data.records ?? emptyBytes) ?? data.errorCode),
+  );
+}
+
+function firstIdentity(bytes: Uint8Array): BatchIdentity | undefined {
+  return hasBatchHeader(bytes, 0, bytes.length) && !isLegacyBatch(bytes, 0) ? batchIdentity(bytes, 0) : undefined;
 }
 
 function recordsOf(response: FetchResponse | null): PeerRecords {

@@ -1,8 +1,11 @@
+import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { ReplicaWaits } from '../../protocol/scrub-report.ts';
 import { confirmEnd } from '../damaged-logs.ts';
+import type { FollowedPartition } from '../follower.ts';
 import type { Assignment } from '../leadership.ts';
 import type { Partition } from '../partition.ts';
+import { checkAgainstLeader } from './leader-check.ts';
 import { LogComparison } from './log-comparison.ts';
 import { type PeerCalls, PeerLogs } from './peer-logs.ts';
 
@@ -66,6 +69,18 @@ export class UncleanRecovery {
   started({ metadataOffset, isOutdated: mayLackRecords }: LastStop): void {
     this.stoppedAtOffset = metadataOffset;
     if (mayLackRecords) this.outdatedSinceMs = this.options.clock.monotonicMs();
+  }
+
+  /** See `LastStop.isOutdated`. */
+  get areDirectoriesOutdated(): boolean {
+    return this.outdatedSinceMs > Number.NEGATIVE_INFINITY;
+  }
+
+  /** Calls `agreed` once the follower's log has no fork from its leader's, unless it stops following before that. */
+  checkFollower(follower: FollowedPartition, leader: NodeId, agreed: () => void): void {
+    checkAgainstLeader(this.peers, leader, follower)
+      .then((mayFetch) => mayFetch && agreed())
+      .catch(this.options.fatal);
   }
 
   waits(): ReplicaWaits {

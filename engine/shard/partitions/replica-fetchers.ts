@@ -3,7 +3,7 @@ import type { Checksum } from '../../base/codec.ts';
 import { isDurable } from '../../base/log-config.ts';
 import type { Logger } from '../../base/logger.ts';
 import { confirmEnd } from '../../replica/damaged-logs.ts';
-import { Fetcher, type FetcherSettings } from '../../replica/fetcher.ts';
+import { Fetcher, type FetcherSettings, stalledAfterMs } from '../../replica/fetcher.ts';
 import { FollowedPartition } from '../../replica/follower.ts';
 import type { ReplicationQuota } from '../../replica/host.ts';
 import type { Partition } from '../../replica/partition.ts';
@@ -47,6 +47,8 @@ export class ReplicaFetchers implements Followers {
   private readonly fetchers = new Map<string, Fetcher>();
   private readonly assignments = new FetcherAssignments();
   private readonly following = new Map<PartitionRow, FollowedAssignment>();
+  /** Since when each partition has been comparing its log with the leader's. */
+  private readonly comparingSinceMs = new Map<PartitionRow, number>();
   private readonly changed = new Set<string>();
   /** Fetchers that stay connected while they have no partitions. */
   private kept = new Set<string>();
@@ -80,7 +82,9 @@ export class ReplicaFetchers implements Followers {
 
   /** How many partitions are not being replicated, because their fetches fail. */
   stalledCount(): number {
-    return this.fetchers.values().reduce((sum, fetcher) => sum + fetcher.stalledCount(), 0);
+    const beforeMs = this.options.clock.monotonicMs() - stalledAfterMs;
+    const comparing = this.comparingSinceMs.values().reduce((sum, sinceMs) => sum + Number(sinceMs <= beforeMs), 0);
+    return this.fetchers.values().reduce((sum, fetcher) => sum + fetcher.stalledCount(), comparing);
   }
 
   follow(partition: Partition, leader: NodeId, isInIsr: boolean): void {
@@ -110,15 +114,40 @@ export class ReplicaFetchers implements Followers {
     log.hasRefusedTruncation = hasRefused;
     const following: FollowedAssignment = { leader, isInIsr, log, group, place, fetcherKey: undefined };
     this.following.set(row, following);
-    if (group === undefined) return;
-    const { topicId, topic, partition: number } = partition.identity;
-    log.begin(() => {
-      if (this.isClosed || this.following.get(row) !== following) return;
-      const fetcherKey = `${group}/${place}/${Math.max(0, partition.logDirectory)}`;
-      following.fetcherKey = fetcherKey;
-      this.fetcherOf(fetcherKey, leader).add({ row, topicId, topic, partition: number, leaderEpoch, log, isInIsr });
-      this.scheduleWake(fetcherKey);
+    if (group !== undefined) log.begin(() => this.compareThenFetch(following));
+  }
+
+  /**
+   * Every member of the ISR has compared its log before it joined, or was eligible with the files that the controller
+   * knows. So only the others compare, and a failover does not wait for it.
+   */
+  private compareThenFetch(following: FollowedAssignment): void {
+    const { log, leader, isInIsr } = following;
+    const { host, identity } = log.partition;
+    if (isInIsr || log.lastEpoch < 0 || host.uncleanRecovery === undefined) this.fetch(following);
+    else if (!this.isClosed && log.isCurrent) {
+      this.comparingSinceMs.set(identity.row, this.options.clock.monotonicMs());
+      host.uncleanRecovery.checkFollower(log, leader, () => this.fetch(following));
+    }
+  }
+
+  private fetch(following: FollowedAssignment): void {
+    const { log, leader, isInIsr, group, place } = following;
+    const { row, topicId, topic, partition } = log.partition.identity;
+    if (this.isClosed || this.following.get(row) !== following) return;
+    this.comparingSinceMs.delete(row);
+    const fetcherKey = `${group}/${place}/${Math.max(0, log.partition.logDirectory)}`;
+    following.fetcherKey = fetcherKey;
+    this.fetcherOf(fetcherKey, leader).add({
+      row,
+      topicId,
+      topic,
+      partition,
+      leaderEpoch: log.leaderEpoch,
+      log,
+      isInIsr,
     });
+    this.scheduleWake(fetcherKey);
   }
 
   /** Moves a partition to another fetcher if the number of fetchers or its topic's `flush.messages` has changed. */
@@ -157,6 +186,7 @@ export class ReplicaFetchers implements Followers {
     const known = this.following.get(row);
     if (known === undefined) return;
     this.following.delete(row);
+    this.comparingSinceMs.delete(row);
     const { log, group, place, fetcherKey: key } = known;
     log.end();
     if (group === undefined) return;
@@ -170,6 +200,7 @@ export class ReplicaFetchers implements Followers {
     this.isClosed = true;
     for (const fetcher of this.fetchers.values()) fetcher.close();
     this.fetchers.clear();
+    for (const row of this.comparingSinceMs.keys()) this.remove(row);
     this.following.clear();
   }
 

@@ -1,0 +1,168 @@
+/** Runs the fork search on a partition's log and the log of another replica. */
+import type { NodeId } from '../../base/brands.ts';
+import type { Checksum } from '../../base/codec.ts';
+import { type BatchMatch, compareBatches, type EpochSample, ForkSearch } from '../../base/fork-search.ts';
+import { completed, promised } from '../../base/promised.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
+import type { ReadLocation } from '../../log/reader.ts';
+import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import {
+  batchBaseOffset,
+  batchHasDeleteHorizon,
+  batchIdentity,
+  batchLastOffsetDelta,
+  batchNextOffset,
+  batchRecordCount,
+  batchSizeBytes,
+  isIntactBatch,
+} from '../../protocol/records/batch-view.ts';
+import { isLegacyBatch } from '../../protocol/records/old-batches.ts';
+import type { ComparedLog } from './lookup-queue.ts';
+import type { PeerLogs, PeerRange, PeerRole } from './peer-logs.ts';
+
+export type ForkFinding =
+  /** Leader epochs tell the two logs apart, as far as their records can be compared. */
+  | { readonly kind: 'none' }
+  /** The peer cannot respond yet. */
+  | { readonly kind: 'retry' }
+  /** The local records from `offset` on are not the peer's. Only `fork` proves that an epoch was used twice. */
+  | { readonly kind: 'unshared' | 'fork'; readonly offset: number; readonly epoch: number; readonly peer: PeerRange };
+
+/** The first batch from `offset` on that both logs still have as it was written, within one epoch. */
+interface Sample extends EpochSample {
+  readonly offset: number;
+  readonly epochEndOffset: number;
+}
+
+/** How many compacted batches are skipped in search of one that can be compared. */
+const maxSkippedBatches = 8;
+
+/** After any other error, the peer cannot be compared, and is trusted as in Apache Kafka. */
+const retriableErrors: ReadonlySet<number> = new Set([
+  errorCode.NETWORK_EXCEPTION,
+  errorCode.REQUEST_TIMED_OUT,
+  errorCode.NOT_LEADER_OR_FOLLOWER,
+  errorCode.REPLICA_NOT_AVAILABLE,
+  errorCode.FENCED_LEADER_EPOCH,
+  errorCode.UNKNOWN_LEADER_EPOCH,
+  errorCode.UNKNOWN_TOPIC_ID,
+  errorCode.UNKNOWN_TOPIC_OR_PARTITION,
+]);
+
+export class ForkCheck {
+  private readonly peers: PeerLogs;
+  private readonly node: NodeId;
+  private readonly local: ComparedLog;
+
+  constructor(peers: PeerLogs, node: NodeId, local: ComparedLog) {
+    this.peers = peers;
+    this.node = node;
+    this.local = local;
+  }
+
+  /** The end of the local log must not change meanwhile. */
+  async run(role: PeerRole): Promise<ForkFinding> {
+    const { peers, node, local } = this;
+    const { logEndOffset, localLogStartOffset } = local.partition.log;
+    if (logEndOffset === localLogStartOffset) return { kind: 'none' };
+    const last = await this.compareLastBatch();
+    if (last !== 'undecided') return { kind: last };
+    const peer = await peers.rangeOf(node, local, role);
+    if (typeof peer === 'number') return { kind: retriableErrors.has(peer) ? 'retry' : 'none' };
+    const search = new ForkSearch(samplesOf(local.partition.log, peer));
+    for (let sample = search.next; sample !== undefined; sample = search.next) {
+      const match = sample.offset >= peer.endOffset ? 'absent' : await this.compare(sample);
+      if (match === 'retry') return { kind: 'retry' };
+      // No leader of this history has written in an epoch above the current one.
+      search.record(match !== 'same' && sample.epoch > local.leaderEpoch ? 'forked' : match);
+    }
+    const { unsharedEpoch: epoch, isFork } = search;
+    const { log } = local.partition;
+    const start = epoch === undefined ? undefined : log.epochStarts.find((each) => each.epoch >= epoch);
+    if (start === undefined) return { kind: 'none' };
+    const offset = Math.max(start.startOffset, log.localLogStartOffset);
+    return { kind: isFork ? 'fork' : 'unshared', offset, epoch: start.epoch, peer };
+  }
+
+  /** The peer nearly always has the last batch, and one request confirms that for many logs. */
+  private async compareLastBatch(): Promise<'none' | 'retry' | 'undecided'> {
+    const { peers, node, local } = this;
+    const offset = local.partition.log.logEndOffset - 1;
+    const header = await this.readLocal(offset, 'header');
+    if (header === null) return 'undecided';
+    const theirs = await peers.identityAt(node, local, offset, batchSizeBytes(header, 0));
+    if (typeof theirs === 'number') return retriableErrors.has(theirs) ? 'retry' : 'undecided';
+    return compareBatches(batchIdentity(header, 0), theirs) === 'same' ? 'none' : 'undecided';
+  }
+
+  private async compare(sample: Sample): Promise<BatchMatch | 'retry'> {
+    const { checksum } = this.local.partition.host;
+    let { offset } = sample;
+    for (let skipped = 0; skipped <= maxSkippedBatches && offset < sample.epochEndOffset; skipped++) {
+      const { errorCode: code, bytes: theirs } = await this.peers.read(this.node, this.local, offset, -1, 1);
+      if (retriableErrors.has(code)) return 'retry';
+      if (!isIntact(theirs, checksum)) break;
+      offset = Math.max(offset, batchBaseOffset(theirs, 0));
+      const ours = offset < sample.epochEndOffset ? await this.readLocal(offset, 'batch') : null;
+      if (ours === null || !isIntact(ours, checksum) || batchIdentity(ours, 0).epoch !== sample.epoch) break;
+      const match = matchOf(ours, theirs);
+      // A later epoch at a later offset says nothing about the sample's own offset.
+      if (match === 'absent' && Math.max(offset, batchBaseOffset(ours, 0)) > sample.offset) break;
+      if (match !== 'unknown') return match;
+      offset = Math.max(batchBaseOffset(ours, 0), Math.min(batchNextOffset(ours, 0), batchNextOffset(theirs, 0)));
+    }
+    return 'unknown';
+  }
+
+  /** The batch that contains the offset, or else the next one. Null if there is none in the current format. */
+  private async readLocal(offset: number, part: 'header' | 'batch'): Promise<Uint8Array | null> {
+    const { partition } = this.local;
+    const { log } = partition;
+    try {
+      const found = await promised<ReadLocation>((done) =>
+        log.locate(offset, log.sizeBytes, log.logEndOffset, true, done),
+      );
+      if (found.status !== 'found' || found.lengthBytes < batchHeaderBytes) return null;
+      const read = async (lengthBytes: number): Promise<Uint8Array> => {
+        const bytes = new Uint8Array(lengthBytes);
+        await completed((done) => log.readPart(found, 0, bytes, done));
+        return bytes;
+      };
+      const header = await read(batchHeaderBytes);
+      const sizeBytes = batchSizeBytes(header, 0);
+      if (isLegacyBatch(header, 0) || sizeBytes < batchHeaderBytes || sizeBytes > found.lengthBytes) return null;
+      return part === 'header' ? header : await read(sizeBytes);
+    } catch (error) {
+      if (partition.hasLeft(log, error as Error)) return this.readLocal(offset, part);
+      if (this.local.isCurrent) partition.readFailed(error as Error, offset);
+      return null;
+    }
+  }
+}
+
+/** The first and the last record of each epoch, among those that both logs can still have on their disks. */
+function samplesOf(log: PartitionLog, peer: PeerRange): Sample[] {
+  const { epochStarts, logEndOffset, localLogStartOffset } = log;
+  return epochStarts.flatMap(({ epoch, startOffset }, at) => {
+    const epochEndOffset = epochStarts[at + 1]?.startOffset ?? logEndOffset;
+    const first = Math.max(startOffset, localLogStartOffset, peer.startOffset);
+    const offsets = first < epochEndOffset ? new Set([first, epochEndOffset - 1]) : [];
+    return Array.from(offsets, (offset) => ({ epoch, offset, epochEndOffset, isFirstOfEpoch: offset === startOffset }));
+  });
+}
+
+function matchOf(ours: Uint8Array, theirs: Uint8Array): BatchMatch {
+  if (batchBaseOffset(ours, 0) >= batchNextOffset(theirs, 0)) return 'unknown';
+  const match = compareBatches(batchIdentity(ours, 0), batchIdentity(theirs, 0));
+  return match === 'same' || (isAsWritten(ours) && isAsWritten(theirs)) ? match : 'unknown';
+}
+
+function isIntact(batch: Uint8Array, checksum: Checksum): boolean {
+  return batch.length >= batchHeaderBytes && isIntactBatch(batch, 0, batch.length, checksum);
+}
+
+/** Compaction removes records or sets a delete horizon, and an accepted loss leaves an empty batch. */
+function isAsWritten(batch: Uint8Array): boolean {
+  return batchRecordCount(batch, 0) === batchLastOffsetDelta(batch, 0) + 1 && !batchHasDeleteHorizon(batch, 0);
+}

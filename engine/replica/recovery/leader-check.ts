@@ -1,0 +1,51 @@
+import { Backoff } from '../../base/backoff.ts';
+import type { NodeId } from '../../base/brands.ts';
+import { pause } from '../../base/pause.ts';
+import type { FollowedPartition, ReplicationOutcome } from '../follower.ts';
+import { ForkCheck, type ForkFinding } from './fork-check.ts';
+import type { PeerLogs } from './peer-logs.ts';
+
+const firstRetryMs = 50;
+const maxRetryMs = 1000;
+
+/**
+ * Removes the epochs of a follower's log that its leader does not share, so that it cannot join the ISR with other
+ * records. Resolves with true when the follower may fetch, and with false if it no longer follows this leader.
+ */
+export async function checkAgainstLeader(peers: PeerLogs, leader: NodeId, follower: FollowedPartition) {
+  const check = new ForkCheck(peers, leader, follower);
+  const backoff = new Backoff(firstRetryMs, maxRetryMs);
+  while (follower.isCurrent) {
+    const finding = await check.run('leader');
+    if (!follower.isCurrent) break;
+    if ((await removeUnshared(follower, leader, finding)) === 'ok') return true;
+    await pause(follower.partition.host.clock, backoff.nextMs());
+  }
+  return false;
+}
+
+async function removeUnshared(
+  follower: FollowedPartition,
+  leader: NodeId,
+  finding: ForkFinding,
+): Promise<ReplicationOutcome> {
+  if (finding.kind === 'retry') return 'later';
+  const { partition, endOffset } = follower;
+  const step = (run: (done: (outcome: ReplicationOutcome) => void) => void) => new Promise<ReplicationOutcome>(run);
+  if (finding.kind === 'none') {
+    // A former leader may have begun an epoch without writing in it. The leader rejects every fetch with a later epoch.
+    return follower.lastEpoch > follower.leaderEpoch
+      ? step((done) => follower.truncateToOffset(endOffset, done))
+      : 'ok';
+  }
+  const { kind, offset, epoch, peer } = finding;
+  const outcome = await step((done) => follower.truncateToOffset(offset, done, kind === 'fork'));
+  if (outcome !== 'ok' || kind !== 'fork' || partition.mirror !== undefined) return outcome;
+  partition.host.logger.warn(
+    { partition: partition.name, leader, epoch, firstOffset: offset, endOffset, leaderEndOffset: peer.endOffset },
+    "this replica had records from another history of the partition than its leader's, as happens when controllers are restored or start without their volumes. It has moved them to a stray log, which kafka-dump-log.sh can read",
+  );
+  // Only the other history may have deleted the records before this log's start.
+  const startsLater = follower.endOffset === follower.logStartOffset && follower.logStartOffset > peer.startOffset;
+  return startsLater && !partition.logConfig.isTiered ? step((done) => follower.beginAt(peer.startOffset, done)) : 'ok';
+}

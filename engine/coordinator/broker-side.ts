@@ -18,12 +18,13 @@ import {
   SharedMetadata,
   SharedMetadataWriter,
 } from '../metadata/columns/shared-metadata.ts';
-import type { BrokerState, ImageChanges } from '../metadata/image/states.ts';
+import type { ImageChanges } from '../metadata/image/states.ts';
 import { hasControllerRegistration, hasDirectoryAssignment } from '../metadata/record-versions.ts';
 import { metadataVersionFeature } from '../protocol/features.ts';
 import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-request.js';
 import { randomUuid } from '../protocol/uuid.ts';
 import { Publisher } from '../publisher/publisher.ts';
+import { FormerRegistration } from '../quorum/former-registration.ts';
 import { isOutdated } from '../replica/recovery/unclean-recovery.ts';
 import { CoordinatorThread } from './coordinator-thread.ts';
 import type { DirectoryJournals } from './directory-journals.ts';
@@ -75,8 +76,7 @@ export class BrokerSide {
   private columns: SharedMetadata | undefined;
   private assignments: DirectoryAssignments | undefined;
   readonly incarnationId: Uuid;
-  /** The registration of this broker's last process. */
-  private former: BrokerState | undefined;
+  private readonly former: FormerRegistration;
   private monitors: readonly DirectoryMonitor[] = [];
   private isPublishing = false;
   private isLeaving = false;
@@ -85,6 +85,7 @@ export class BrokerSide {
     this.options = options;
     this.shared = new SharedMetadataWriter(tableLimits, homeShards(options.node.config, options.shards));
     this.incarnationId = randomUuid(options.metadata.random);
+    this.former = new FormerRegistration(options.node.config.nodeId, this.incarnationId);
     this.warnings = new DynamicConfigWarnings(options.node.config, options.failures.clientLog);
     const { metadata } = options;
     this.journals = options.directories.map((directory) =>
@@ -105,7 +106,7 @@ export class BrokerSide {
       directoryIds: () => this.directoryIds,
       lastStop: () => ({
         metadataOffset: metadata.openedEndOffset,
-        isOutdated: isOutdated(previousBrokerEpoch(options.directories), this.former?.epoch),
+        isOutdated: isOutdated(previousBrokerEpoch(options.directories), this.former.epoch),
         journalLosses: this.journals.reduce((sum, { lossCount }) => sum + lossCount, 0),
       }),
       writeCheckpoints: async (which) => this.checkpoints?.write(which === 'all' ? undefined : ['logStartOffset']),
@@ -141,6 +142,7 @@ export class BrokerSide {
   attach(): void {
     const { metadata } = this.options;
     const { config, codec, fatal } = this.options.node;
+    metadata.raft.register(this.former);
     this.publisher = new Publisher({
       image: metadata.image,
       shared: this.shared,
@@ -188,9 +190,6 @@ export class BrokerSide {
     else {
       // No shard reads the image yet, so requests that wait for it need not wait for the shards.
       this.options.metadata.published(changes.imageOffset);
-      const { image } = this.options.metadata;
-      const registered = image.committed.brokers.get(this.options.node.config.nodeId);
-      if (registered !== undefined && registered.incarnationId !== this.incarnationId) this.former = registered;
       this.checkCaughtUp();
     }
   }
@@ -262,7 +261,7 @@ export class BrokerSide {
   private claimNewDirectories(): Promise<void> {
     const { metadata, directories, node } = this.options;
     const { storage, image } = metadata;
-    const known = () => [...(this.former?.logDirs ?? []), ...directoriesOfReplicas(image.committed, storage.nodeId)];
+    const known = () => [...this.former.logDirs, ...directoriesOfReplicas(image.committed, storage.nodeId)];
     return claimNewDirectories(directories, storage, known, node);
   }
 

@@ -13,7 +13,7 @@ import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { recordKey } from '../protocol/record-keys.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
-import type { MetadataListener } from './metadata-log.ts';
+import { PassiveListener } from './passive-listener.ts';
 
 export const commitCheckpointFileName = 'commit-checkpoint';
 const maxFileBytes = 512;
@@ -30,16 +30,21 @@ const transientRecords: ReadonlySet<number> = new Set([
   recordKey.partitionChange,
 ]);
 
-export interface KnownCommit {
-  readonly offset: Offset;
-  /** The node has found its metadata to be newer than that of the quorum. */
-  readonly isNewer: boolean;
+/** Whether a running cluster would not write a record of this type again by itself. */
+export function isLasting(apiKey: number): boolean {
+  return !transientRecords.has(apiKey);
 }
 
-export const noCommit: KnownCommit = { offset: 0, isNewer: false };
+export interface KnownCommit {
+  readonly offset: Offset;
+  /** Release 0.7.0 marked a conflict with the leader here. Startup moves that to a file of its own. */
+  readonly hasOldConflictMark: boolean;
+}
 
-export function encodeCommitCheckpoint({ offset, isNewer }: KnownCommit): Uint8Array {
-  const fields = `${offset} ${Number(isNewer)}`;
+export const noCommit: KnownCommit = { offset: 0, hasOldConflictMark: false };
+
+export function encodeCommitCheckpoint(offset: Offset): Uint8Array {
+  const fields = `${offset} 0`;
   return utf8(`${fields} ${textHash(fields)}\n`);
 }
 
@@ -47,7 +52,7 @@ export function encodeCommitCheckpoint({ offset, isNewer }: KnownCommit): Uint8A
 export function decodeCommitCheckpoint(bytes: Uint8Array): KnownCommit {
   const match = /^((\d{1,16}) ([01])) (\d{1,10})\n$/.exec(decodeUtf8(bytes, 0, bytes.length));
   if (match === null || textHash(match[1]) !== Number(match[4])) return noCommit;
-  return { offset: Number(match[2]), isNewer: match[3] === '1' };
+  return { offset: Number(match[2]), hasOldConflictMark: match[3] === '1' };
 }
 
 /** Throws DiskError. */
@@ -66,46 +71,39 @@ export interface CommitCheckpointOptions {
   readonly directory: string;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly stored: KnownCommit;
+  readonly storedOffset: Offset;
   /** The only voter never follows another leader, so it needs no checkpoint. */
   isSoleVoter(): boolean;
 }
 
 /** Follows the log, and writes the checkpoint at most once a second. Nothing waits for it. */
-export class CommitCheckpoint implements MetadataListener {
-  readonly isInTransaction = false;
+export class CommitCheckpoint extends PassiveListener {
   readonly #options: CommitCheckpointOptions;
-  #known: KnownCommit;
+  #offset: Offset;
   #replayedOffset: Offset = 0;
   #timer: Timer | undefined;
   #isClosed = false;
 
   constructor(options: CommitCheckpointOptions) {
+    super();
     this.#options = options;
-    this.#known = options.stored;
+    this.#offset = options.storedOffset;
   }
 
-  replay({ apiKey }: MetadataRecord, offset: Offset): void {
-    if (!transientRecords.has(apiKey)) this.#replayedOffset = offset + 1;
+  override replay({ apiKey }: MetadataRecord, offset: Offset): void {
+    if (isLasting(apiKey)) this.#replayedOffset = offset + 1;
   }
 
-  committed(highWatermark: Offset): void {
+  override committed(highWatermark: Offset): void {
     const { clock, isSoleVoter } = this.#options;
-    const isRaised =
-      this.#replayedOffset > this.#known.offset && this.#replayedOffset <= highWatermark && !isSoleVoter();
-    if (this.#isClosed || !(isRaised || this.#known.isNewer)) return;
-    this.#known = { offset: isRaised ? this.#replayedOffset : this.#known.offset, isNewer: false };
+    const isRaised = this.#replayedOffset > this.#offset && this.#replayedOffset <= highWatermark;
+    if (this.#isClosed || !isRaised || isSoleVoter()) return;
+    this.#offset = this.#replayedOffset;
     this.#timer ??= clock.schedule(writeDelayMs, () => this.#write(() => {}));
   }
 
-  resigned(): void {
+  override resigned(): void {
     this.#replayedOffset = 0;
-  }
-
-  /** Lets `millrace node accept-metadata-loss` see why the node has ended. */
-  markNewer(done: () => void): void {
-    this.#known = { ...this.#known, isNewer: true };
-    this.#write(done);
   }
 
   /** Without `done`, a pending write is dropped. */
@@ -120,21 +118,9 @@ export class CommitCheckpoint implements MetadataListener {
     const { disk, directory, logger } = this.#options;
     this.#timer?.cancel();
     this.#timer = undefined;
-    disk.replaceFile(`${directory}/${commitCheckpointFileName}`, encodeCommitCheckpoint(this.#known), (error) => {
+    disk.replaceFile(`${directory}/${commitCheckpointFileName}`, encodeCommitCheckpoint(this.#offset), (error) => {
       if (error !== null) logger.warn({ err: error }, `${commitCheckpointFileName} could not be written`);
       done();
     });
-  }
-
-  beginSnapshot(): void {}
-
-  endSnapshot(): void {}
-
-  leaderChanged(): void {}
-
-  becameLeader(): void {}
-
-  snapshotRecords(): null {
-    return null;
   }
 }

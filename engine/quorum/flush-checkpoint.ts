@@ -10,7 +10,7 @@ import { textHash } from '../base/text-hash.ts';
 import { isBadSector } from '../log/log-error.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
-import { isBehind } from '../raft/log-loss.ts';
+import { isBehind } from '../raft/loss-states.ts';
 import type { OffsetAndEpoch } from '../raft/types.ts';
 
 export const flushCheckpointFileName = 'metadata-flush-checkpoint';

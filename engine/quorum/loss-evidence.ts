@@ -7,12 +7,20 @@ import { cleanShutdownFileName } from '../log/checkpoints.ts';
 import { parseEpochs } from '../log/epoch-checkpoint.ts';
 import { fileSuffix, leaderEpochFileName, parseOffsetFileName } from '../log/file-names.ts';
 import { isBadSector } from '../log/log-error.ts';
-import { isBehind, laterEnd, unknownEnd } from '../raft/log-loss.ts';
-import type { ElectionState, LogLoss } from '../raft/types.ts';
+import {
+  emptyDisk,
+  isBehind,
+  type LogExtent,
+  type LogLoss,
+  type LossCause,
+  laterEnd,
+  stateWithin,
+} from '../raft/loss-states.ts';
+import type { ElectionState, OffsetAndEpoch } from '../raft/types.ts';
 import { type FlushedEnd, readFlushCheckpoint } from './flush-checkpoint.ts';
 import type { MetadataSurvey } from './metadata-survey.ts';
 import { QuorumStateError, readQuorumState, readQuorumStateCopy } from './quorum-state-file.ts';
-import { metadataLogDirectory } from './raft-startup.ts';
+import { hasFile, metadataLogDirectory } from './raft-startup.ts';
 
 export interface LossEvidence {
   readonly survey: MetadataSurvey;
@@ -40,7 +48,7 @@ export async function findEvidence(
   const stored = await readElection(disk);
   const copy = isController ? await readQuorumStateCopy(disk) : null;
   const flushed = await readFlushCheckpoint(disk);
-  const isClean = (await promised<number>((done) => disk.size(cleanShutdownFileName, done))) >= 0;
+  const isClean = await hasFile(disk, cleanShutdownFileName);
   const found = { survey, election: stored, isElectionFromCopy: false, flushed, traces: 'none' } as const;
   const isEmptied = stored === 'missing' && laterEnd(survey.end, survey.lastBatch).offset === 0;
   const own = copy?.clusterId === clusterId ? copy.state : undefined;
@@ -59,40 +67,86 @@ function laterElection(stored: LossEvidence['election'], copy: ElectionState): E
   const { epoch, leaderId, voted, loss } = copy;
   if (epoch > stored.epoch) {
     // The bad records have gone with the replaced log.
-    return loss !== undefined && stored.loss === undefined ? { ...copy, loss: { ...loss, isInMiddle: false } } : copy;
+    return loss !== undefined && stored.loss === undefined ? { ...copy, loss: withoutBadRecords(loss) } : copy;
   }
   const hasChosen = leaderId >= 0 || (voted !== null && voted.id !== stored.voted?.id);
   return epoch === stored.epoch && stored.leaderId < 0 && hasChosen ? { ...stored, leaderId, voted } : stored;
 }
 
-export function lossOf({ survey, election, flushed, traces }: LossEvidence): Required<LogLoss> | undefined {
-  const { end, lastBatch, damagedSnapshots, hasReadError } = survey;
-  const hasTraces = traces !== 'none';
-  const durable = damagedSnapshots.reduce(laterEnd, flushed ?? end);
-  const known = laterEnd(durable, lastBatch);
-  const hasLaterBatches = survey.hasBatchAfterCut && isBehind(end, lastBatch);
-  const lacksFirstSnapshot = end.offset === 0 && damagedSnapshots.length > 0;
+/** The loss that remains if the file with the bad records is replaced. */
+export function withoutBadRecords({ state, cause }: LogLoss): LogLoss {
+  return { state, cause: cause.kind === 'bad-records' ? { ...cause, kind: 'missing-data' } : cause };
+}
+
+/** The state in which the replica starts; undefined if it is intact. */
+export function lossOf(evidence: LossEvidence): LogLoss | undefined {
+  const damage = damageOf(evidence);
+  if (evidence.traces === 'leftovers' && damage !== 'bad-records') return emptyDisk;
+  const durable = durableExtent(evidence);
+  if (lacksVote(evidence)) {
+    const kind = damage === 'bad-records' ? damage : 'missing-data';
+    return { state: { name: 'vote-unknown' }, cause: { kind, durable } };
+  }
+  return damage === 'none'
+    ? undefined
+    : { state: stateWithin(longestExtent(evidence)), cause: { kind: damage, durable } };
+}
+
+function damageOf(evidence: LossEvidence): Exclude<LossCause['kind'], 'empty-disk'> | 'none' {
+  const { survey, flushed, traces } = evidence;
+  if (survey.hasReadError || lacksFirstSnapshot(survey)) return 'bad-records';
+  const isShort = traces !== 'none' || isBehind(survey.end, flushedEnd(evidence));
   // A power failure may keep a later write and lose an earlier one, but only beyond the flush checkpoint.
-  const lacksRecords =
-    isBehind(end, durable) || hasTraces || hasReadError || lacksFirstSnapshot || (hasLaterBatches && flushed === null);
-  // The election state is durable before any record of its epoch is fetched.
-  const lacksVote =
-    typeof election === 'string'
-      ? election === 'corrupt' || hasTraces || known.offset > 0
-      : election.epoch < durable.epoch;
-  if (!lacksRecords && !lacksVote && !hasLaterBatches) return undefined;
-  const epoch = Math.max(known.epoch, typeof election === 'string' ? 0 : election.epoch);
-  const endOfEpoch = traces === 'leftovers' ? unknownEnd : { offset: unknownEnd.offset, epoch };
-  const proven = laterEnd(flushed === null ? known : durable, { offset: Number(lacksFirstSnapshot), epoch: 0 });
-  const endsAtClose = flushed?.isClosed === true && !isBehind(flushed, known);
-  const endsAtTail = survey.isTailIntact && !hasTraces && !isBehind(lastBatch, known);
-  const bound = (endsAtClose || endsAtTail) && isBehind(end, known) ? known : endOfEpoch;
-  return {
-    end: lacksVote ? unknownEnd : bound,
-    isCertain: lacksRecords || lacksVote,
-    expected: hasTraces && !isBehind(end, proven) ? endOfEpoch : proven,
-    isInMiddle: lacksRecords && (hasLaterBatches || hasReadError || damagedSnapshots.length > 0),
-  };
+  if (survey.hasBatchAfterCut && isBehind(survey.end, survey.lastBatch))
+    return isShort || flushed === null ? 'bad-records' : 'torn-write';
+  if (!isShort) return 'none';
+  return survey.damagedSnapshots.length > 0 ? 'bad-records' : 'missing-data';
+}
+
+/** The election state is durable before any record of its epoch is fetched. */
+function lacksVote(evidence: LossEvidence): boolean {
+  const { election, traces } = evidence;
+  if (typeof election !== 'string') return election.epoch < flushedEnd(evidence).epoch;
+  return election === 'corrupt' || traces !== 'none' || writtenEnd(evidence).offset > 0;
+}
+
+function lacksFirstSnapshot({ end, damagedSnapshots }: MetadataSurvey): boolean {
+  return end.offset === 0 && damagedSnapshots.length > 0;
+}
+
+/** The furthest end that a file shows to have been flushed. */
+function flushedEnd({ survey, flushed }: LossEvidence): OffsetAndEpoch {
+  const { offset, epoch } = survey.damagedSnapshots.reduce(laterEnd, flushed ?? survey.end);
+  return { offset, epoch };
+}
+
+/** The furthest end that a file shows to have been written. */
+function writtenEnd(evidence: LossEvidence): OffsetAndEpoch {
+  return laterEnd(flushedEnd(evidence), evidence.survey.lastBatch);
+}
+
+function wholeLastEpoch(evidence: LossEvidence): LogExtent {
+  const { election } = evidence;
+  const epoch = Math.max(writtenEnd(evidence).epoch, typeof election === 'string' ? 0 : election.epoch);
+  return { offset: 'unknown', epoch };
+}
+
+/** The longest log that the replica can have had. */
+function longestExtent(evidence: LossEvidence): LogExtent {
+  const { survey, flushed, traces } = evidence;
+  const written = writtenEnd(evidence);
+  const endsAtClose = flushed?.isClosed === true && !isBehind(flushed, written);
+  const endsAtTail = survey.isTailIntact && traces === 'none' && !isBehind(survey.lastBatch, written);
+  return (endsAtClose || endsAtTail) && isBehind(survey.end, written) ? written : wholeLastEpoch(evidence);
+}
+
+/** How much of the log was durable. Without a flush checkpoint, that may be all that was written. */
+function durableExtent(evidence: LossEvidence): LogExtent {
+  const { survey, flushed, traces } = evidence;
+  const shown = flushed === null ? writtenEnd(evidence) : flushedEnd(evidence);
+  // The first snapshot has no offset of its own, but every log with a record repeats its contents.
+  const proven = lacksFirstSnapshot(survey) ? laterEnd(shown, { offset: 1, epoch: 0 }) : shown;
+  return traces !== 'none' && !isBehind(survey.end, proven) ? wholeLastEpoch(evidence) : proven;
 }
 
 /** Apache Kafka and older releases write no flush checkpoint. */
@@ -105,6 +159,8 @@ async function showsLongerLog(
   const { names, end, cut, lastBatch } = survey;
   if (isClean && cut !== null && !survey.isTailIntact) return true;
   const lastOffset = Math.max(end.offset, lastBatch.offset);
+  // A node with an empty disk learns of a leader some seconds before it may fetch.
+  if (lastOffset === 0 && typeof election !== 'string' && election.loss?.cause.kind === 'empty-disk') return false;
   if (lastOffset === 0 && (isClean || (typeof election !== 'string' && election.leaderId >= 0))) return true;
   const bytes = await readSmallFile(disk, leaderEpochFileName);
   const epochs = typeof bytes === 'string' ? [] : (parseEpochs(bytes) ?? []);

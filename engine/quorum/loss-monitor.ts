@@ -1,12 +1,14 @@
 /** Reports what a node waits for, and lost metadata. Operators respond with files, because such a node serves no requests. */
+
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Disk } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
 import { ReasonedError } from '../base/reasoned-error.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
-import type { Obstacle } from '../raft/types.ts';
+import type { Conflict, Obstacle } from '../raft/types.ts';
 import type { CommitCheckpoint } from './commit-checkpoint.ts';
-import { lostMetadataText, obstacleText } from './loss-texts.ts';
+import { lostMetadataText, waitText } from './loss-texts.ts';
+import type { MetadataConflict } from './metadata-conflict.ts';
 import { lossMarkerName, metadataLogDirectory } from './raft-startup.ts';
 
 export const lossConsentPath = `${metadataLogDirectory}/accept-loss`;
@@ -28,6 +30,7 @@ export interface LossMonitorOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly commits: CommitCheckpoint;
+  readonly conflict: MetadataConflict;
   /** Whether the loss marker existed at startup. */
   readonly hasMarker: boolean;
   hasLoss(): boolean;
@@ -44,6 +47,8 @@ export class LossMonitor {
   #isWatching = false;
   #isClosed = false;
   #obstacle: Obstacle | null = null;
+  /** The message about the obstacle. It is empty while the copies of a conflict are being read. */
+  #text = '';
   #checks = 0;
   #logged = '';
   #marker: 'absent' | 'writing' | 'present';
@@ -59,7 +64,7 @@ export class LossMonitor {
 
   get warnings(): string[] {
     const { root } = this.#options.disk;
-    const waits = this.#obstacle === null ? [] : [obstacleText(this.#obstacle, root)];
+    const waits = this.#text === '' ? [] : [this.#text];
     return this.hasLostMetadata ? [...waits, lostMetadataText(root)] : waits;
   }
 
@@ -70,15 +75,31 @@ export class LossMonitor {
   }
 
   obstacleChanged(obstacle: Obstacle | null): void {
-    const { disk, commits, isSoleVoter, hasJoined, failed } = this.#options;
+    const { disk, isSoleVoter, failed } = this.#options;
     this.#obstacle = obstacle;
+    this.#text = obstacle !== null && 'cause' in obstacle ? waitText(obstacle, disk.root) : '';
     if (obstacle === null || obstacle.kind === 'absent-voters') return;
-    const refuse = (): void => failed(new RestoreNeededError(obstacle.kind, obstacleText(obstacle, disk.root)));
-    // A broker that is running goes on serving its partitions, as it does without any controller.
-    if (obstacle.kind === 'older-leader' && hasJoined()) commits.markNewer(() => this.#logObstacle());
-    else if (obstacle.kind === 'older-leader' || obstacle.kind === 'leader-lacks-records') commits.markNewer(refuse);
-    else if (obstacle.kind === 'newer-on-broker' && isSoleVoter()) refuse();
+    if (!('cause' in obstacle)) this.#refuseLeader(obstacle).catch(failed);
+    else if (obstacle.kind === 'longer-on-broker' && isSoleVoter())
+      failed(new RestoreNeededError(obstacle.kind, this.#text));
     else this.#logObstacle();
+  }
+
+  /** Rejects with RestoreNeededError if the node must end. */
+  async #refuseLeader(obstacle: Conflict): Promise<void> {
+    const { conflict, commits, hasJoined } = this.#options;
+    const text = await conflict.describe(obstacle);
+    // A broker that is running goes on serving its partitions, as it does without any controller.
+    const keepsRunning = obstacle.kind === 'older-leader' && hasJoined();
+    if (this.#isClosed || this.#obstacle === null) return;
+    await conflict.mark(text);
+    if (!keepsRunning) {
+      // The next process must know what is committed, or it would follow that leader.
+      await new Promise<void>((resolve) => commits.close(resolve));
+      throw new RestoreNeededError(obstacle.kind, text);
+    }
+    if (this.#obstacle === obstacle) this.#text = text;
+    this.#logObstacle();
   }
 
   recordsLost(endOffset: number): void {
@@ -106,10 +127,11 @@ export class LossMonitor {
   }
 
   #logObstacle(): void {
-    const { disk, logger } = this.#options;
-    const text = this.#obstacle === null ? '' : obstacleText(this.#obstacle, disk.root);
-    if (text !== '' && text !== this.#logged) logger.error({}, text);
-    this.#logged = text;
+    // Waiting for the other controllers is a normal part of a first start.
+    const isRoutine = this.#obstacle?.kind === 'absent-voters' && this.#obstacle.cause === 'empty-disk';
+    if (this.#text !== '' && this.#text !== this.#logged)
+      this.#options.logger[isRoutine ? 'warn' : 'error']({}, this.#text);
+    this.#logged = this.#text;
   }
 
   #watch(): void {

@@ -9,7 +9,7 @@ import { isBadSector } from '../log/log-error.ts';
 import { nullIfMissing, readFromDisk } from '../log/scrub/segment-window.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import * as view from '../protocol/records/batch-view.ts';
-import { laterEnd } from '../raft/log-loss.ts';
+import { laterEnd } from '../raft/loss-states.ts';
 import type { OffsetAndEpoch, Voter } from '../raft/types.ts';
 import type { SnapshotId } from './metadata-log.ts';
 import { readControlBatch } from './raft-records.ts';

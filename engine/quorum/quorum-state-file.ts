@@ -8,8 +8,8 @@ import { isUnusableFile } from '../log/log-error.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { isUuid } from '../protocol/uuid.ts';
-import { unknownEnd } from '../raft/log-loss.ts';
-import type { ElectionState, LogLoss, ReplicaKey } from '../raft/types.ts';
+import { boundOf, type LogExtent, type LogLoss, stateWithin } from '../raft/loss-states.ts';
+import type { ElectionState, OffsetAndEpoch, ReplicaKey } from '../raft/types.ts';
 
 export const quorumStateFileName = 'quorum-state';
 /**
@@ -59,16 +59,31 @@ function dynamicFields(state: ElectionState): object {
   };
 }
 
+/** The file has these numbers for an offset and an epoch that are not known. */
+const storedUnknown: OffsetAndEpoch = { offset: Number.MAX_SAFE_INTEGER, epoch: 0x7fffffff };
+
+function toStored({ offset, epoch }: LogExtent = storedUnknown): OffsetAndEpoch {
+  return { offset: offset === 'unknown' ? storedUnknown.offset : offset, epoch };
+}
+
+function fromStored({ offset, epoch }: OffsetAndEpoch): LogExtent | undefined {
+  return epoch === storedUnknown.epoch
+    ? undefined
+    : { offset: offset === storedUnknown.offset ? 'unknown' : offset, epoch };
+}
+
 function lossFields({ loss }: ElectionState): object | undefined {
   if (loss === undefined) return undefined;
-  const { end, isCertain, expected = end, isInMiddle = false } = loss;
+  const { state, cause } = loss;
+  const bound = toStored(boundOf(state));
+  const durable = toStored(cause.kind === 'empty-disk' ? undefined : cause.durable);
   return {
-    lostOffset: end.offset,
-    lostEpoch: end.epoch,
-    isLossCertain: isCertain,
-    expectedOffset: expected.offset,
-    expectedEpoch: expected.epoch,
-    isLossInMiddle: isInMiddle,
+    lostOffset: bound.offset,
+    lostEpoch: bound.epoch,
+    isLossCertain: cause.kind !== 'torn-write',
+    expectedOffset: durable.offset,
+    expectedEpoch: durable.epoch,
+    isLossInMiddle: cause.kind === 'bad-records',
   };
 }
 
@@ -113,13 +128,16 @@ export function decodeQuorumState(bytes: Uint8Array): ElectionState {
 
 function lossIn(fields: Record<string, unknown>): LogLoss {
   const end = { offset: integer(fields, 'lostOffset', undefined), epoch: integer(fields, 'lostEpoch', undefined) };
-  const expected = {
+  const bound = fromStored(end);
+  const durable = fromStored({
     offset: integer(fields, 'expectedOffset', end.offset),
     epoch: integer(fields, 'expectedEpoch', end.epoch),
-  };
+  });
+  const state = bound === undefined ? ({ name: 'vote-unknown' } as const) : stateWithin(bound);
+  if (durable === undefined) return { state, cause: { kind: 'empty-disk' } };
+  if (fields.isLossCertain === false && bound !== undefined) return { state, cause: { kind: 'torn-write', durable } };
   // Release 0.6.0 did not record where in the log the damage was.
-  const isInMiddle = (fields.isLossInMiddle ?? end.epoch !== unknownEnd.epoch) !== false;
-  return { end, isCertain: fields.isLossCertain !== false, expected, isInMiddle };
+  return { state, cause: { kind: fields.isLossInMiddle === false ? 'missing-data' : 'bad-records', durable } };
 }
 
 function integer(fields: Record<string, unknown>, name: string, absent: number | undefined): number {

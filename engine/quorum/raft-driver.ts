@@ -3,6 +3,7 @@ import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
 import type { Timer } from '../base/clock.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
+import { batchBaseOffset, batchIdentity } from '../protocol/records/batch-view.ts';
 import { Raft } from '../raft/raft.ts';
 import type {
   KraftUpgradeRejection,
@@ -17,6 +18,7 @@ import { sameReplica } from '../raft/voter-set.ts';
 import { CommitCheckpoint } from './commit-checkpoint.ts';
 import { ElectionStore } from './election-store.ts';
 import { LossMonitor } from './loss-monitor.ts';
+import { MetadataConflict } from './metadata-conflict.ts';
 import {
   type MetadataListener,
   type MetadataLog,
@@ -50,6 +52,7 @@ export class RaftDriver implements MetadataLog {
   readonly #flusher: RaftFlusher;
   readonly #replies: RaftReplies;
   readonly #commits: CommitCheckpoint;
+  readonly #conflict: MetadataConflict;
   readonly losses: LossMonitor;
   /** Queued events, and the effects of events that bypassed the queue. */
   #queue: (RaftEvent | readonly RaftEffect[])[] = [];
@@ -68,7 +71,7 @@ export class RaftDriver implements MetadataLog {
     this.#election = new ElectionStore(storage, options.raft.canBeVoter ? options.clusterId : null);
     this.#log = storage.log;
     const { codec, checksum, clock, logger } = options;
-    const { disk, directory, snapshots } = storage;
+    const { disk, directory, snapshots, committedOffset: storedOffset } = storage;
     this.#delivery = new RaftDelivery({
       log: this.#log,
       codec,
@@ -89,13 +92,15 @@ export class RaftDriver implements MetadataLog {
       failed: (error) => this.#fail(error),
     });
     const isSoleVoter = (): boolean => this.isVoter && this.voters.length === 1;
-    this.#commits = new CommitCheckpoint({ disk, directory, clock, logger, stored: storage.commit, isSoleVoter });
+    this.#commits = new CommitCheckpoint({ disk, directory, clock, logger, storedOffset, isSoleVoter });
     this.#delivery.register(this.#commits);
+    this.#conflict = new MetadataConflict(storage, options);
     this.losses = new LossMonitor({
       disk,
       clock,
       logger,
       commits: this.#commits,
+      conflict: this.#conflict,
       hasMarker: storage.hasLossMarker,
       hasLoss: () => options.raft.canBeVoter && this.hasLoss,
       isSoleVoter,
@@ -110,11 +115,11 @@ export class RaftDriver implements MetadataLog {
         end: () => this.#log.end(),
         endOfEpoch: (epoch) => this.#log.endOfEpoch(epoch) ?? startOfLog(storage),
         latestSnapshot: () => snapshots.latest,
+        samples: () => storage.sampler.samples,
       },
       random: options.random,
       state: storage.election,
-      committedOffset: Math.max(storage.commit.offset, snapshots.latest?.offset ?? 0) || -1,
-      samples: storage.samples,
+      committedOffset: Math.max(storedOffset, snapshots.latest?.offset ?? 0) || -1,
       staticVoters: options.staticVoters,
       votersInLog: storage.votersInLog,
       kraftVersionsInLog: storage.kraftVersionsInLog,
@@ -223,7 +228,7 @@ export class RaftDriver implements MetadataLog {
       );
     }
     this.#write(() => {
-      this.#log.append(bytes);
+      this.#appendBatch(bytes);
       const endOffset = this.#log.end().offset;
       this.#queue.push(this.#raft.step({ type: 'appended', endOffset }, this.#options.clock.monotonicMs()));
       this.#delivery.written(bytes, records);
@@ -244,6 +249,11 @@ export class RaftDriver implements MetadataLog {
       for (const effect of effects) if (effect.type === 'append-control') this.#perform(effect);
       this.#queue.push(effects.filter(({ type }) => type !== 'append-control'));
     });
+  }
+
+  #appendBatch(bytes: Uint8Array): void {
+    this.#log.append(bytes);
+    this.#storage.sampler.appended(batchBaseOffset(bytes, 0), batchIdentity(bytes, 0));
   }
 
   #requireLeadership(epoch: LeaderEpoch): void {
@@ -317,11 +327,11 @@ export class RaftDriver implements MetadataLog {
   }
 
   onResponse(correlation: number, response: RaftResponse): void {
-    this.#post({ type: 'response', correlation, response });
+    if (!this.#conflict.completes(correlation, response)) this.#post({ type: 'response', correlation, response });
   }
 
   onNoResponse(correlation: number): void {
-    this.#post({ type: 'no-response', correlation });
+    if (!this.#conflict.completes(correlation, null)) this.#post({ type: 'no-response', correlation });
   }
 
   /** Reports the complete set of nodes whose hosts have not responded for `silenceMs`. */
@@ -406,14 +416,15 @@ export class RaftDriver implements MetadataLog {
       case 'append-control': {
         const place = { baseOffset: this.endOffset(), epoch: effect.epoch, timestampMs: this.#options.clock.wallMs() };
         const bytes = controlBatch(this.#options.checksum, place, effect.records);
-        this.#log.append(bytes);
+        this.#appendBatch(bytes);
         return this.#delivery.writtenControl(bytes);
       }
       case 'append-batches':
-        for (const batch of effect.batches) this.#log.append(batch.bytes);
+        for (const batch of effect.batches) this.#appendBatch(batch.bytes);
         return;
       case 'truncate':
         this.#flusher.truncated(effect.offset);
+        this.#storage.sampler.truncated(effect.offset);
         return this.#log.truncate(effect.offset, (error) => {
           if (error !== null) this.#fail(error);
         });
@@ -429,6 +440,7 @@ export class RaftDriver implements MetadataLog {
         return this.#election.hold(() => this.#replies.respond(id, response, readFrom));
       }
       case 'high-watermark':
+        this.#conflict.resolved();
         return this.#delivery.highWatermark(effect.offset);
       case 'leader':
         if (effect.leaderId >= 0 && effect.leaderId !== this.nodeId) this.#onSuccessorElected?.();
@@ -451,6 +463,7 @@ export class RaftDriver implements MetadataLog {
         this.#flusher.installingSnapshot();
         return this.#snapshotManager.install(effect.id, (content) => {
           this.#flusher.snapshotInstalled();
+          if (content !== null) this.#storage.sampler.reset(effect.id.epoch);
           this.#post(content === null ? { type: 'snapshot-damaged' } : { type: 'snapshot-installed', ...content });
         });
     }

@@ -16,12 +16,7 @@ import { decodeVotersRecord, encodeVotersRecord } from '../protocol/generated/vo
 import { Reader } from '../protocol/reader.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { BatchBuilder } from '../protocol/records/batch-builder.ts';
-import {
-  batchBaseOffset,
-  batchIsControl,
-  batchLastOffset,
-  batchPartitionLeaderEpoch,
-} from '../protocol/records/batch-view.ts';
+import { batchBaseOffset, batchIdentity, batchIsControl, batchLastOffset } from '../protocol/records/batch-view.ts';
 import {
   type ControlRecordType,
   controlRecordType,
@@ -165,7 +160,7 @@ export function replicatedBatch(bytes: Uint8Array): ReplicatedBatch {
   return {
     baseOffset: batchBaseOffset(bytes, 0),
     lastOffset: batchLastOffset(bytes, 0),
-    epoch: batchPartitionLeaderEpoch(bytes, 0),
+    ...batchIdentity(bytes, 0),
     control,
     bytes,
   };

@@ -4,18 +4,17 @@ import type { Disk } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import { completed, promised } from '../base/promised.ts';
-import { batchLayout } from '../protocol/batch-layout.ts';
 import {
   batchBaseOffset,
+  batchIdentity,
   batchIsControl,
   batchLastOffset,
-  batchPartitionLeaderEpoch,
   isIntactBatch,
 } from '../protocol/records/batch-view.ts';
 import { BatchWalk } from '../protocol/records/split-batches.ts';
 import { LogSampler } from '../raft/log-sampler.ts';
-import type { ElectionState, LogSample, OffsetAndEpoch, Voter } from '../raft/types.ts';
-import { commitCheckpointFileName, type KnownCommit, noCommit, readCommitCheckpoint } from './commit-checkpoint.ts';
+import type { ElectionState, OffsetAndEpoch, Voter } from '../raft/types.ts';
+import { commitCheckpointFileName, readCommitCheckpoint } from './commit-checkpoint.ts';
 import type { SnapshotId } from './metadata-log.ts';
 import { readQuorumState } from './quorum-state-file.ts';
 import type { RaftLog } from './raft-log.ts';
@@ -26,6 +25,8 @@ import type { SnapshotSettings } from './snapshot-manager.ts';
 export const metadataLogDirectory = '__cluster_metadata-0';
 /** While this file exists, the node warns about lost metadata and has the controller skip producer IDs. */
 export const lossMarkerName = 'metadata-loss';
+/** This file exists from when the node refuses a leader until it commits records with the quorum again. */
+export const conflictMarkerName = 'metadata-conflict';
 
 /** What a directory contained when it was opened. */
 export interface RaftStorage {
@@ -34,8 +35,10 @@ export interface RaftStorage {
   readonly log: RaftLog;
   readonly snapshots: SnapshotStore;
   readonly election: ElectionState | null;
-  readonly commit: KnownCommit;
-  readonly samples: readonly LogSample[];
+  /** The offset in the commit checkpoint; 0 without one. */
+  readonly committedOffset: Offset;
+  readonly sampler: LogSampler;
+  readonly hasConflictMarker: boolean;
   readonly hasLossMarker: boolean;
   readonly votersInLog: readonly { readonly offset: Offset; readonly voters: readonly Voter[] }[];
   readonly kraftVersionsInLog: readonly { readonly offset: Offset; readonly version: number }[];
@@ -63,12 +66,10 @@ export async function openRaftStorage(
   const control = new ControlState();
   const { latest } = snapshots;
   if (latest !== null) await readSnapshotControl(snapshots, latest, checksum, control);
-  const stored = await readCommitCheckpoint(disk, directory);
-  const sampler = new LogSampler(stored.offset, latest?.epoch ?? 0);
+  const sampler = new LogSampler(latest?.epoch ?? 0);
   await readLog(log, latest?.offset ?? 0, checksum, logger, (bytes, at) => {
     if (batchIsControl(bytes, at)) control.take(bytes, at, (index) => batchBaseOffset(bytes, at) + index);
-    const header = new Uint8Array(bytes.subarray(at, at + batchLayout.attributes));
-    sampler.take(batchBaseOffset(bytes, at), batchPartitionLeaderEpoch(bytes, at), header);
+    sampler.appended(batchBaseOffset(bytes, at), batchIdentity(bytes, at));
   });
   return {
     disk,
@@ -76,21 +77,28 @@ export async function openRaftStorage(
     log,
     snapshots,
     election: await readQuorumState(disk, directory),
-    commit: await commitWithin(log, disk, stored),
-    samples: sampler.samples,
-    hasLossMarker: (await promised<number>((done) => disk.size(lossMarkerName, done))) >= 0,
+    committedOffset: await commitWithin(log, disk),
+    sampler,
+    hasConflictMarker: await hasFile(disk, conflictMarkerName),
+    hasLossMarker: await hasFile(disk, lossMarkerName),
     votersInLog: control.voters,
     kraftVersionsInLog: control.kraftVersions,
     clean: (settings, sum, nowMs) => cleanStorage(log, snapshots, settings, sum, nowMs),
   };
 }
 
+/** Throws DiskError. */
+export async function hasFile(disk: Disk, path: string): Promise<boolean> {
+  return (await promised<number>((done) => disk.size(path, done))) >= 0;
+}
+
 /** A checkpoint beyond the end of the log would otherwise be taken to cover the records that are fetched next. */
-async function commitWithin(log: RaftLog, disk: Disk, commit: KnownCommit): Promise<KnownCommit> {
-  if (commit.offset <= log.end().offset) return commit;
+async function commitWithin(log: RaftLog, disk: Disk): Promise<Offset> {
+  const { offset } = await readCommitCheckpoint(disk, metadataLogDirectory);
+  if (offset <= log.end().offset) return offset;
   await completed((done) => disk.remove(`${metadataLogDirectory}/${commitCheckpointFileName}`, done));
   await completed((done) => disk.syncDirectory(metadataLogDirectory, done));
-  return noCommit;
+  return 0;
 }
 
 /** The log's first offset, with the epoch of the snapshot that ends there. */

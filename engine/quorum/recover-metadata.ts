@@ -2,6 +2,7 @@
  * Prepares a damaged metadata directory for being opened. What cannot be used is moved to a subdirectory, and is
  * fetched from the leader again. Before that, `quorum-state` records how long the log can have been.
  */
+
 import type { NodeId, Uuid } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
 import type { DirectoryEntry, Disk } from '../base/disk.ts';
@@ -10,12 +11,13 @@ import type { Logger } from '../base/logger.ts';
 import { completed, promised } from '../base/promised.ts';
 import { fileSuffix, leaderEpochFileName, partitionMetadataFileName } from '../log/file-names.ts';
 import { isBadSector } from '../log/log-error.ts';
-import { isBehind, laterEnd, unknownEnd } from '../raft/log-loss.ts';
-import type { ElectionState, LogLoss } from '../raft/types.ts';
-import { commitCheckpointFileName, readCommitCheckpoint } from './commit-checkpoint.ts';
+import { emptyBytes } from '../protocol/types.ts';
+import { combinedLoss, emptyDisk, type LogLoss, mayLackRecords } from '../raft/loss-states.ts';
+import type { ElectionState } from '../raft/types.ts';
+import { commitCheckpointFileName, encodeCommitCheckpoint, readCommitCheckpoint } from './commit-checkpoint.ts';
 import { correctBitFlips } from './correct-bit-flips.ts';
 import { flushCheckpointFileName } from './flush-checkpoint.ts';
-import { findEvidence, type LossEvidence, lossOf, readSmallFile } from './loss-evidence.ts';
+import { findEvidence, type LossEvidence, lossOf, readSmallFile, withoutBadRecords } from './loss-evidence.ts';
 import { lossConsentPath, lossMarkerBytes } from './loss-monitor.ts';
 import { badRecordsAdvice } from './loss-texts.ts';
 import { type LogCut, MetadataSurvey } from './metadata-survey.ts';
@@ -28,7 +30,7 @@ import {
 } from './quorum-state-file.ts';
 import { MetadataCorruptError } from './raft-records.ts';
 import { snapshotFileName } from './raft-snapshots.ts';
-import { lossMarkerName, metadataLogDirectory } from './raft-startup.ts';
+import { conflictMarkerName, hasFile, lossMarkerName, metadataLogDirectory } from './raft-startup.ts';
 
 export interface MetadataRecovery {
   readonly disk: Disk;
@@ -47,10 +49,10 @@ const noElection: ElectionState = { epoch: 0, leaderId: -1, voted: null };
 /** Throws MetadataCorruptError or DiskError. */
 export async function recoverMetadata(context: MetadataRecovery): Promise<void> {
   const { disk, checksum } = context;
-  const hasConsent = (await promised<number>((done) => disk.size(lossConsentPath, done))) >= 0;
-  // A sole controller has nowhere to fetch from. It may have been restored from a broker, with that broker's checkpoint.
-  const isReplaced = hasConsent && !context.isAlone && (await readCommitCheckpoint(disk, metadataLogDirectory)).isNewer;
-  if (isReplaced) await setAllAside(context);
+  await moveOldConflictMark(disk);
+  // A sole controller has nowhere to fetch from.
+  const hasConflict = !context.isAlone && (await hasFile(disk, conflictMarkerName));
+  if (hasConflict && (await hasFile(disk, lossConsentPath))) await setAllAside(context);
   const damage = await uncorrectableDamage(context);
   await repair(context, await MetadataSurvey.of(disk, checksum, true), damage);
   // What remains now is a contradiction between leader epochs, which no checksum locates.
@@ -61,21 +63,29 @@ export async function recoverMetadata(context: MetadataRecovery): Promise<void> 
   await repair(context, distrusted, remaining);
 }
 
-/** The operator has chosen the quorum's metadata over this node's, which is newer. */
+async function moveOldConflictMark(disk: Disk): Promise<void> {
+  const { offset, hasOldConflictMark } = await readCommitCheckpoint(disk, metadataLogDirectory);
+  if (!hasOldConflictMark) return;
+  const path = `${metadataLogDirectory}/${commitCheckpointFileName}`;
+  await completed((done) => disk.replaceFile(conflictMarkerName, emptyBytes, done));
+  await completed((done) => disk.replaceFile(path, encodeCommitCheckpoint(offset), done));
+}
+
+/** The operator has chosen the quorum's metadata over this node's, which conflicts with it. */
 async function setAllAside(context: MetadataRecovery): Promise<void> {
   const { disk, logger } = context;
   const entries = await promised<readonly DirectoryEntry[]>((done) => disk.list(metadataLogDirectory, done));
-  const kept = [quorumStateFileName, commitCheckpointFileName, snapshotFileName({ offset: 0, epoch: 0 })];
+  const kept = [quorumStateFileName, snapshotFileName({ offset: 0, epoch: 0 })];
   const files = entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name);
   const names = files.filter((name) => !kept.includes(name) && `${metadataLogDirectory}/${name}` !== lossConsentPath);
   await completed((done) => disk.replaceFile(lossMarkerName, lossMarkerBytes(disk), done));
   await completed((done) => disk.remove(flushCheckpointFileName, done));
-  await writeElection(context, { ...noElection, loss: { end: unknownEnd, isCertain: true } });
-  // The checkpoint goes last, so that this is repeated after a crash.
+  await writeElection(context, { ...noElection, loss: emptyDisk });
   const all = entries.map(({ name }) => name);
-  const movedTo = await setAside(disk, all, [...names, commitCheckpointFileName], null);
-  await completed((done) => disk.remove(lossConsentPath, done));
-  logger.warn({ directory: `${disk.root}/${metadataLogDirectory}`, movedTo }, 'the newer metadata was set aside');
+  const movedTo = await setAside(disk, all, names, null);
+  // These go last, so that the files are still moved after a crash.
+  for (const path of [lossConsentPath, conflictMarkerName]) await completed((done) => disk.remove(path, done));
+  logger.warn({ directory: `${disk.root}/${metadataLogDirectory}`, movedTo }, 'the conflicting metadata was set aside');
 }
 
 async function uncorrectableDamage(context: MetadataRecovery): Promise<Error | null> {
@@ -94,10 +104,10 @@ async function repair(context: MetadataRecovery, survey: MetadataSurvey, damage:
   const evidence = await findEvidence(context, survey);
   const loss = lossOf(evidence);
   const isSole = isAlone && (survey.voters ?? []).every(({ id }) => id === nodeId);
-  const needsConsent = isSole && loss?.isInMiddle === true && isBehind(survey.end, loss.expected);
+  const lacksRecords = loss !== undefined && mayLackRecords(survey.end, loss.cause);
+  const needsConsent = isSole && lacksRecords && loss.cause.kind === 'bad-records';
   if (needsConsent) await requireConsent(context, evidence, loss, damage);
   // The log's own recovery removes a torn last write.
-  const lacksRecords = loss !== undefined && isBehind(survey.end, loss.expected);
   const cut = lacksRecords || survey.hasBatchAfterCut || survey.hasReadError ? survey.cut : null;
   const names = [...survey.damagedSnapshots.map(snapshotFileName), ...(cut?.segments.toReversed() ?? [])];
   for (const name of [leaderEpochFileName, partitionMetadataFileName]) {
@@ -131,8 +141,8 @@ function findingOf({ election, traces }: LossEvidence, isDamaged: boolean): stri
  */
 async function requireConsent(context: MetadataRecovery, evidence: LossEvidence, loss: LogLoss, damage: Error | null) {
   const { disk } = context;
-  if ((await promised<number>((done) => disk.size(lossConsentPath, done))) >= 0) return;
-  await recordLoss(context, evidence, { ...loss, isInMiddle: false });
+  if (await hasFile(disk, lossConsentPath)) return;
+  await recordLoss(context, evidence, withoutBadRecords(loss));
   const { damagedSnapshots, cut, end } = evidence.survey;
   const [name = cut?.segments[0]] = damagedSnapshots.map(snapshotFileName);
   const place = damagedSnapshots.length > 0 ? '' : ` at byte ${cut?.keptBytes}, offset ${end.offset}`;
@@ -145,14 +155,7 @@ function recordLoss(context: MetadataRecovery, { election, flushed }: LossEviden
   // A sole controller has led every epoch, so its checkpoint shows which ones its brokers may have seen.
   const forgotten = { ...noElection, epoch: context.isAlone ? (flushed?.epoch ?? 0) : 0 };
   const before = typeof election === 'string' ? forgotten : election;
-  const earlier = before.loss ?? found;
-  const loss = {
-    end: laterEnd(earlier.end, found.end),
-    isCertain: earlier.isCertain || found.isCertain,
-    expected: laterEnd(earlier.expected ?? earlier.end, found.expected ?? found.end),
-    isInMiddle: earlier.isInMiddle === true || found.isInMiddle === true,
-  };
-  return writeElection(context, { ...before, loss });
+  return writeElection(context, { ...before, loss: combinedLoss(before.loss ?? found, found) });
 }
 
 async function writeElection({ disk, clusterId, isController }: MetadataRecovery, state: ElectionState): Promise<void> {

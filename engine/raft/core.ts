@@ -1,12 +1,13 @@
 import { assert } from '../base/assert.ts';
 import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
+import type { ForkSearch } from '../base/fork-search.ts';
 import type { Random } from '../base/random.ts';
 import { RaftLeadership } from './leadership.ts';
 import { fenceLostEpochs, LogEnds } from './log-loss.ts';
+import { type LogLoss, type LossEvent, nextLoss } from './loss-states.ts';
 import type {
   ControlRecord,
   ElectionState,
-  LogLoss,
   LogSample,
   Obstacle,
   OffsetAndEpoch,
@@ -33,6 +34,8 @@ export type Role =
       readonly leaderId: NodeId;
       fetchDeadlineMs: number;
       hasFetched: boolean;
+      /** The comparison with the leader's log since the last loss of contact (leader-comparison.ts). */
+      comparison: ForkSearch<LogSample> | undefined;
       /** The earliest time for the next request to update this node's voter entry. */
       nextVoterChangeMs: number;
       /** With kraft.version 0, whether the leader has received this voter's details, which are not in the log. */
@@ -41,6 +44,8 @@ export type Role =
     }
   /** This node has given up leadership of the epoch, and notifies the other voters. */
   | { readonly name: 'resigned'; readonly deadlineMs: number; readonly unaware: Set<NodeId>; preferred: ReplicaKey[] };
+
+export type Follower = Extract<Role, { name: 'follower' }>;
 
 export interface PeerExchange {
   /** The request in flight; each peer has at most one. */
@@ -67,12 +72,11 @@ export class RaftCore {
   /** Leader of `epoch`, -1 if none is known. */
   leaderId: NodeId;
   voted: ReplicaKey | null;
-  /** See log-loss.ts. */
+  /** Undefined if the replica is intact. See loss-states.ts. */
   loss: LogLoss | undefined;
   logEnds = new LogEnds();
-  /** See rolled-back-leader.ts. */
+  /** See leader-comparison.ts. */
   olderLeaderSinceMs: number | undefined;
-  unverified: readonly LogSample[] = [];
   /** An earlier process saw the records below this offset committed. */
   committedAtStart: Offset = -1;
   role: Role;
@@ -183,11 +187,21 @@ export class RaftCore {
       leaderId,
       fetchDeadlineMs: this.nowMs + this.options.fetchTimeoutMs,
       hasFetched: false,
+      comparison: undefined,
       // The first few fetches may bring a newer voter set.
       nextVoterChangeMs: this.nowMs + this.options.fetchTimeoutMs,
       hasToldLeader: false,
       snapshot: null,
     });
+  }
+
+  /** Gives up the stored epoch and leader, which are those of another history of the quorum. */
+  replaceLeader(epoch: LeaderEpoch, leaderId: NodeId): void {
+    assert(epoch === this.epoch || !this.options.canBeVoter, 'only a broker may return to an earlier epoch');
+    this.olderLeaderSinceMs = undefined;
+    this.epoch = epoch;
+    this.leaderId = -1;
+    this.becomeFollower(epoch, leaderId);
   }
 
   becomeProspective(): void {
@@ -230,7 +244,6 @@ export class RaftCore {
     assert(ownVote, 'a leader must have recorded its vote for itself');
     const set = this.voters.latest;
     const start = this.end.offset;
-    this.unverified = [];
     this.voted = null;
     const leadership = new RaftLeadership(this.epoch, start, this.local, set, this.options.fetchTimeoutMs, this.nowMs);
     leadership.flushed(this.flushedOffset);
@@ -326,10 +339,11 @@ export class RaftCore {
     this.emit({ type: 'persist', state });
   }
 
-  setLoss(loss: LogLoss | undefined): void {
-    this.loss = loss;
+  advanceLoss(event: LossEvent): void {
+    if (this.loss === undefined) return;
+    this.loss = nextLoss(this.loss, event);
     this.#persist(false);
-    if (loss === undefined) this.setObstacle(null);
+    if (this.loss === undefined) this.setObstacle(null);
   }
 
   setObstacle(obstacle: Obstacle | null): void {

@@ -1,55 +1,83 @@
 /**
  * Raft never takes back a committed record, but an operator can: by restoring or emptying the directories of the
- * controllers. A replica that notices this stops following, because it may have the only copy of those records.
+ * controllers. A replica therefore compares its log with the leader's whenever it gains contact, before it acknowledges
+ * or appends anything. It refuses a leader that lacks its committed records, because it may have their only copy.
  */
-import type { LeaderEpoch, NodeId } from '../base/brands.ts';
-import type { RaftCore } from './core.ts';
-import type { FetchResponse, LogSample, OffsetAndEpoch, RaftResponse } from './types.ts';
+import { type LeaderEpoch, zeroUuid } from '../base/brands.ts';
+import { type BatchMatch, compareBatches, ForkSearch } from '../base/fork-search.ts';
+import type { Follower, RaftCore } from './core.ts';
+import type { FetchRequest, FetchResponse, LogSample, OffsetAndEpoch, RaftResponse, ReplicaKey } from './types.ts';
 
 /** A deposed leader resigns within three fetch timeouts. */
 const olderLeaderTimeouts = 5;
 
-/** Whether the log may be cut at this end. If not, the leader is reported as an obstacle. */
-export function mayDiscardAfter(core: RaftCore, { offset }: OffsetAndEpoch): boolean {
-  if (offset >= core.knownCommitted) return true;
-  core.setObstacle({ kind: 'leader-lacks-records', id: core.leaderId });
-  core.peer(core.leaderId).notBeforeMs = core.nowMs + core.options.fetchTimeoutMs;
-  return false;
+/** A leader serves requests without a replica ID, and takes them for no acknowledgement. */
+export const noReplica: ReplicaKey = { id: -1, directoryId: zeroUuid };
+
+export function readOnlyFetch(epoch: LeaderEpoch, from: OffsetAndEpoch): FetchRequest {
+  const position = { offset: from.offset, lastEpoch: from.epoch };
+  return { kind: 'fetch', replica: noReplica, epoch, ...position, highWatermark: -1, maxWaitMs: 0 };
 }
 
-/**
- * A quorum that was rolled back uses its epochs again, so that equal offsets and epochs no longer imply equal records.
- * The first fetches after a start therefore compare batches, oldest first, because a fetch acknowledges the records
- * before its offset. A leader that responds with a snapshot has deleted the batch.
- */
-export function verifySample(core: RaftCore, { before, epoch, header }: LogSample, response: FetchResponse): void {
-  const theirs = response.batches.at(0);
-  // The leader has yet to write at this offset.
-  if (theirs === undefined && response.snapshot === null) return;
-  const isSame = theirs === undefined || header.every((byte, at) => byte === theirs.bytes[at]);
-  if (isSame) core.unverified = core.unverified.slice(1);
-  else if (theirs.epoch === epoch) discardReusedEpoch(core, epoch);
-  else discardAfter(core, before);
+/** The batch to compare next; undefined if the follower may replicate. */
+export function nextSample(core: RaftCore, role: Follower): LogSample | undefined {
+  role.comparison ??= new ForkSearch(core.log.samples());
+  return role.comparison.next;
 }
 
-/** Gives up this replica's records of an epoch that the quorum has used again, and all later ones. */
-export function discardReusedEpoch(core: RaftCore, epoch: LeaderEpoch): void {
+/** The next process that responds at the leader's address may have other files. */
+export function loseContact(role: Follower): void {
+  role.hasFetched = false;
+  role.comparison = undefined;
+}
+
+/** Handles the response to a fetch of the search's next sample. Nothing is truncated before the search has ended. */
+export function compareSample(core: RaftCore, role: Follower, search: ForkSearch<LogSample>, response: FetchResponse) {
+  search.record(matchOf(search.next!, response));
+  const mayGoOn = response.diverging === null || mayDiscardAfter(core, sharedEnd(core, response.diverging));
+  if (!mayGoOn || (search.next === undefined && !discardUnshared(core, search))) role.comparison = undefined;
+}
+
+function matchOf(sample: LogSample, { snapshot, batches, epoch }: FetchResponse): BatchMatch {
+  if (snapshot !== null) return 'unknown';
+  if (batches.length > 0) return compareBatches(sample, batches[0]);
+  // A leader has all records of its own epoch.
+  return sample.epoch === epoch ? 'forked' : 'absent';
+}
+
+function discardUnshared(core: RaftCore, { unsharedEpoch: epoch, isFork }: ForkSearch<LogSample>): boolean {
+  if (epoch === undefined) return true;
   const endOffset = core.end.offset;
-  discardAfter(core, provenEndOfEpoch(core, epoch - 1));
-  if (core.end.offset < endOffset) core.emit({ type: 'epoch-reused', epoch, firstOffset: core.end.offset, endOffset });
+  if (!discardAfter(core, provenEndOfEpoch(core, epoch - 1))) return false;
+  if (isFork) core.emit({ type: 'epoch-reused', epoch, firstOffset: core.end.offset, endOffset });
+  return true;
+}
+
+/** How much of this log a leader can have that has responded with this diverging epoch. */
+export function sharedEnd(core: RaftCore, theirs: OffsetAndEpoch): OffsetAndEpoch {
+  const ours = provenEndOfEpoch(core, theirs.epoch);
+  return ours.epoch === theirs.epoch && ours.offset > theirs.offset ? theirs : ours;
 }
 
 /** If the snapshot has records of a later epoch, nothing is known to precede them. */
-export function provenEndOfEpoch({ log }: RaftCore, epoch: LeaderEpoch): OffsetAndEpoch {
+function provenEndOfEpoch({ log }: RaftCore, epoch: LeaderEpoch): OffsetAndEpoch {
   const end = log.endOfEpoch(epoch);
   return end.epoch <= epoch ? end : { offset: 0, epoch: 0 };
 }
 
-/** Truncates the log, unless that would take back committed records. */
-export function discardAfter(core: RaftCore, end: OffsetAndEpoch): void {
-  if (!mayDiscardAfter(core, end)) return;
-  core.unverified = [];
+/** Whether the log may be truncated to this end. If not, the leader is reported as an obstacle. */
+export function mayDiscardAfter(core: RaftCore, { offset }: OffsetAndEpoch): boolean {
+  if (offset >= core.knownCommitted) return true;
+  core.setObstacle({ kind: 'leader-lacks-records', id: core.leaderId, epoch: core.epoch });
+  core.peer(core.leaderId).notBeforeMs = core.nowMs + core.options.fetchTimeoutMs;
+  return false;
+}
+
+/** Truncates the log. Returns false instead if that would take back committed records. */
+export function discardAfter(core: RaftCore, end: OffsetAndEpoch): boolean {
+  if (!mayDiscardAfter(core, end)) return false;
   core.truncate(end);
+  return true;
 }
 
 /**
@@ -63,21 +91,18 @@ export function noteOlderLeader(core: RaftCore, from: number, response: RaftResp
   if (leaderId < 0 || !isFromLeader || (core.isVoter() && epoch < core.epoch)) return;
   core.olderLeaderSinceMs ??= core.nowMs;
   if (core.nowMs < core.olderLeaderSinceMs + olderLeaderTimeouts * core.options.fetchTimeoutMs) return;
-  if (epoch === core.epoch && leaderId !== core.local.id && canCompareEarlierEpoch(core)) replaceLeader(core, leaderId);
-  else core.setObstacle({ kind: 'older-leader', id: leaderId });
+  // A controller never lowers its epoch, because it may have voted in it.
+  const mayEnterEpoch = leaderId !== core.local.id && (epoch === core.epoch || !core.options.canBeVoter);
+  if (mayEnterEpoch && canCompareWithLeaderOf(core, epoch)) core.replaceLeader(epoch, leaderId);
+  else core.setObstacle({ kind: 'older-leader', id: leaderId, epoch });
 }
 
-/** Whether this replica is starting, and will compare a batch that precedes everything from its present leader. */
-function canCompareEarlierEpoch({ unverified, epoch }: RaftCore): boolean {
-  return unverified.length > 0 && unverified[0].epoch < epoch;
-}
-
-/**
- * One restored voter and one that stopped early can elect a leader in an epoch that was used before. The comparison
- * of the samples then removes the first leader's records, as it does under a leader of a later epoch.
- */
-function replaceLeader(core: RaftCore, leaderId: NodeId): void {
-  core.olderLeaderSinceMs = undefined;
-  core.leaderId = -1;
-  core.becomeFollower(core.epoch, leaderId);
+/** Whether the comparison can show that only the stored election, and not the committed log, contradicts the leader. */
+function canCompareWithLeaderOf({ end, highWatermark, log }: RaftCore, epoch: LeaderEpoch): boolean {
+  if (end.epoch !== epoch) return end.epoch < epoch;
+  // A running replica has applied its records of that epoch. A starting one can give them up, but must then have an
+  // earlier batch to compare.
+  const oldest = log.samples().at(0);
+  if (highWatermark >= 0 || oldest === undefined) return false;
+  return oldest.epoch < epoch || !oldest.isFirstOfEpoch || oldest.before.offset === 0;
 }

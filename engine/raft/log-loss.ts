@@ -2,20 +2,18 @@
  * A replica that may have lost records that it acknowledged is not a candidate, and votes as if it had the longest log
  * that it can have had. It is an ordinary replica again once its log is that long ("Protocol-Aware Recovery for
  * Consensus-Based Storage", FAST 2018). A leader lowers that bound, and so do the log ends of all other voters.
- * docs/decisions/0064 explains why both are safe.
+ * This file decides when the events of loss-states.ts happen, and docs/internals/recovery.md explains why they are safe.
  */
-import type { NodeId, Offset } from '../base/brands.ts';
+import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
 import type { RaftCore } from './core.ts';
-import type { FetchRequest, LogLoss, Obstacle, OffsetAndEpoch, VoteRequest } from './types.ts';
-
-/** The end of a log of which nothing is known. A replica that has lost its election state has this one. */
-export const unknownEnd: OffsetAndEpoch = { offset: Number.MAX_SAFE_INTEGER, epoch: 0x7fffffff };
+import { type LogLoss, laterEnd, mayLackRecords, reachesBound } from './loss-states.ts';
+import type { FetchRequest, OffsetAndEpoch, VoteRequest, Wait } from './types.ts';
 
 /** How long a replica waits for a leader if a power failure explains its loss, in fetch timeouts. */
-const uncertainLossTimeouts = 5;
+const tornWriteTimeouts = 5;
 /** A leader resigns within two of its check-quorum timeouts, each of which is 1.5 fetch timeouts. */
 const lostVoteTimeouts = 3;
-/** Before records are given up, intact voters have this long to elect a leader, and brokers to report newer metadata. */
+/** Before records are given up, intact voters have this long to elect a leader, and brokers to report longer logs. */
 const graceTimeouts = 2;
 
 /** What a voter with a loss has learned about the other copies of the log since it last heard from a leader. */
@@ -29,17 +27,9 @@ export class LogEnds {
   observed: { readonly id: NodeId; readonly offset: Offset } = { id: -1, offset: 0 };
 }
 
-/** Whether a log that ends at `a` is less up to date than one that ends at `b`. */
-export function isBehind(a: OffsetAndEpoch, b: OffsetAndEpoch): boolean {
-  return a.epoch < b.epoch || (a.epoch === b.epoch && a.offset < b.offset);
-}
-
-export function laterEnd(a: OffsetAndEpoch, b: OffsetAndEpoch): OffsetAndEpoch {
-  return isBehind(a, b) ? b : a;
-}
-
-function earlierEnd(a: OffsetAndEpoch, b: OffsetAndEpoch): OffsetAndEpoch {
-  return isBehind(a, b) ? a : b;
+/** Whether the replica can have neither voted nor acknowledged anything in this epoch before its loss. */
+function isAfterLoss(epoch: LeaderEpoch, { state }: LogLoss): boolean {
+  return state.name !== 'vote-unknown' && epoch > state.epoch;
 }
 
 /**
@@ -47,7 +37,7 @@ function earlierEnd(a: OffsetAndEpoch, b: OffsetAndEpoch): OffsetAndEpoch {
  * has kept a majority without it.
  */
 export function mayFetch(core: RaftCore): boolean {
-  if (core.loss?.end.epoch !== unknownEnd.epoch || !core.options.canBeVoter) return true;
+  if (core.loss?.state.name !== 'vote-unknown' || !core.options.canBeVoter) return true;
   return core.due(core.startedMs + lostVoteTimeouts * core.options.fetchTimeoutMs);
 }
 
@@ -56,8 +46,7 @@ export function mayFetch(core: RaftCore): boolean {
  * record is before its epoch or below its high watermark.
  */
 export function boundLoss(core: RaftCore, highWatermark: Offset): void {
-  const end = { offset: Math.max(0, highWatermark), epoch: core.epoch };
-  if (core.loss !== undefined && isBehind(end, core.loss.end)) core.setLoss({ ...core.loss, end });
+  core.advanceLoss({ type: 'leader-responded', bound: { offset: Math.max(0, highWatermark), epoch: core.epoch } });
 }
 
 /**
@@ -65,8 +54,8 @@ export function boundLoss(core: RaftCore, highWatermark: Offset): void {
  * acknowledged anything in a later epoch, and it moves the quorum to the next one, which fences all earlier leaders.
  */
 export function fenceLostEpochs(core: RaftCore, loss: LogLoss): void {
-  if (core.epoch > loss.end.epoch) return;
-  core.setLoss({ ...loss, end: earlierEnd(loss.end, { offset: unknownEnd.offset, epoch: core.epoch }) });
+  if (isAfterLoss(core.epoch, loss)) return;
+  core.advanceLoss({ type: 'no-leader', bound: { offset: 'unknown', epoch: core.epoch } });
   core.becomeUnattached(core.epoch + 1);
   core.becomeProspective();
 }
@@ -75,7 +64,7 @@ export function fenceLostEpochs(core: RaftCore, loss: LogLoss): void {
 export function noteVoterEnd(core: RaftCore, { candidate, epoch, lastOffset, lastEpoch }: VoteRequest): void {
   if (core.loss === undefined || !core.voters.latest.has(candidate)) return;
   core.logEnds.heard.add(candidate.id);
-  if (epoch > core.loss.end.epoch) core.logEnds.ofVoters.set(candidate.id, { offset: lastOffset, epoch: lastEpoch });
+  if (isAfterLoss(epoch, core.loss)) core.logEnds.ofVoters.set(candidate.id, { offset: lastOffset, epoch: lastEpoch });
 }
 
 /** Older fetch versions have no high watermark, and its default lies beyond every log. */
@@ -87,45 +76,56 @@ export function noteObserverEnd(core: RaftCore, { replica, offset, highWatermark
 /** An operator lets the replica take part in elections with what it has. */
 export function acceptLoss(core: RaftCore): void {
   if (core.loss === undefined) return;
-  if (isBehind(core.end, core.loss.expected ?? core.loss.end)) core.emit({ type: 'records-lost', end: core.end });
-  core.setLoss(undefined);
+  if (mayLackRecords(core.end, core.loss.cause)) core.emit({ type: 'records-lost', end: core.end });
+  core.advanceLoss({ type: 'accepted' });
 }
 
 export function pollLoss(core: RaftCore): void {
-  const { options } = core;
   if (core.loss === undefined) return;
   if (core.role.name === 'follower' && core.role.hasFetched) core.logEnds = new LogEnds();
   else if (core.isVoter()) core.setObstacle(settleOnBestLog(core, core.loss));
-  const { loss, end } = core;
-  const hasCaughtUp = core.flushedOffset === end.offset && !isBehind(end, loss.end);
-  if (hasCaughtUp || (!loss.isCertain && core.due(core.startedMs + uncertainLossTimeouts * options.fetchTimeoutMs))) {
-    core.setLoss(undefined);
-    // Its earlier pre-vote could not make this replica a candidate.
-    if (core.role.name === 'prospective' && core.mayBecomeCandidate()) core.becomeProspective();
-  }
+  const { loss, end, startedMs, options } = core;
+  if (core.flushedOffset === end.offset && reachesBound(end, loss.state)) core.advanceLoss({ type: 'caught-up' });
+  else if (loss.cause.kind === 'torn-write' && core.due(startedMs + tornWriteTimeouts * options.fetchTimeoutMs))
+    core.advanceLoss({ type: 'timed-out' });
+  // The pre-vote of a replica that has just recovered could not make it a candidate.
+  if (core.role.name === 'prospective' && core.mayBecomeCandidate()) core.becomeProspective();
 }
 
 /** Lowers the bound to the best log once all voters have reported theirs. Returns what prevents that. */
-function settleOnBestLog(core: RaftCore, loss: LogLoss): Obstacle | null {
+function settleOnBestLog(core: RaftCore, loss: LogLoss): Wait | null {
   const { logEnds, options } = core;
   const { voters } = core.voters.latest;
+  const cause = loss.cause.kind;
   const ids = voters.map(({ id }) => id).filter((id) => id !== core.local.id && !logEnds.ofVoters.has(id));
   const silent = ids.filter((id) => !logEnds.heard.has(id));
-  if (ids.length > 0) return { kind: 'absent-voters', ids: silent.length > 0 ? silent : ids };
-  if (core.epoch <= loss.end.epoch) return null;
+  if (ids.length > 0) return { kind: 'absent-voters', cause, ids: silent.length > 0 ? silent : ids };
   const best = [...logEnds.ofVoters.values()].reduce(laterEnd, core.end);
-  if (!isBehind(best, loss.end)) return null;
-  const { expected = loss.end } = loss;
-  // Only leftovers that name no cluster suggest a loss, and all logs are empty: the cluster is new.
-  const isNewCluster = expected.epoch === unknownEnd.epoch && best.offset === 0;
-  const losesRecords = !isNewCluster && isBehind(best, expected);
+  if (!isAfterLoss(core.epoch, loss) || reachesBound(best, loss.state)) return null;
+  const outcome = outcomeOf(core, loss, best);
+  const isInDoubt = outcome !== 'complete';
   logEnds.completeMs ??= core.nowMs;
-  if (losesRecords && !core.due(logEnds.completeMs + graceTimeouts * options.fetchTimeoutMs)) return null;
-  if (best.offset < logEnds.observed.offset) return { kind: 'newer-on-broker', id: logEnds.observed.id };
-  if (losesRecords && loss.isInMiddle === true) return { kind: 'bad-records' };
+  if (isInDoubt && !core.due(logEnds.completeMs + graceTimeouts * options.fetchTimeoutMs)) return null;
+  const { id, offset: brokerOffset } = logEnds.observed;
+  if (best.offset < brokerOffset) return { kind: 'longer-on-broker', cause, id, brokerOffset, bestOffset: best.offset };
+  if (isInDoubt && cause === 'bad-records') return { kind: 'bad-records', cause };
   // The lost records may have added the controllers that only the configuration names.
-  if (losesRecords && options.bootstrapServers > voters.length) return { kind: 'voters-in-doubt' };
-  if (losesRecords) core.emit({ type: 'records-lost', end: best });
-  core.setLoss({ end: best, isCertain: true, expected: best });
+  if (isInDoubt && options.bootstrapServers > voters.length) return { kind: 'voters-in-doubt', cause };
+  if (outcome === 'may-lack-records') core.emit({ type: 'records-lost', end: best });
+  core.advanceLoss({ type: 'logs-reported', bound: best });
   return null;
+}
+
+/**
+ * What is known about the best log. `held-by-others`: every majority includes a voter that has kept its disk, so the
+ * log has all committed records, provided that this replica knows the right voters.
+ */
+function outcomeOf(core: RaftCore, { state, cause }: LogLoss, best: OffsetAndEpoch) {
+  if (!mayLackRecords(best, cause)) return 'complete';
+  // A bound with an offset comes from a log that another replica has had.
+  if (cause.kind !== 'empty-disk' || state.name === 'catching-up') return 'may-lack-records';
+  // If all logs are empty, the cluster is new.
+  if (best.offset === 0) return 'complete';
+  const emptyCount = 1 + [...core.logEnds.ofVoters.values()].filter(({ offset }) => offset === 0).length;
+  return emptyCount < core.voters.latest.majority ? 'held-by-others' : 'may-lack-records';
 }

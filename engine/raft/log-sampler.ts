@@ -1,33 +1,46 @@
 import type { LeaderEpoch, Offset } from '../base/brands.ts';
+import type { BatchIdentity } from '../base/fork-search.ts';
 import type { LogSample } from './types.ts';
 
 /**
- * Chooses the batches that a starting replica compares with the leader's (rolled-back-leader.ts): the one at the commit
- * checkpoint or else the first after the snapshot, the first of each later epoch, and the last. One process writes all
- * batches of an epoch, so one stands for the others. The last is needed if the leader has deleted the earlier ones.
+ * Remembers the batches that a replica compares with its leader's (leader-comparison.ts): the first that this process
+ * has seen of each epoch, and the last of the log.
  */
 export class LogSampler {
-  readonly #committedOffset: Offset;
   #epoch: LeaderEpoch;
-  #chosen: LogSample[] = [];
+  #firsts: LogSample[] = [];
   #last: LogSample | undefined;
 
   /** @param epochBefore the epoch of the snapshot that precedes the batches. */
-  constructor(committedOffset: Offset, epochBefore: LeaderEpoch) {
-    this.#committedOffset = committedOffset;
+  constructor(epochBefore: LeaderEpoch) {
     this.#epoch = epochBefore;
   }
 
   /** In the order of the log. */
-  get samples(): LogSample[] {
-    return this.#last === undefined ? [] : [...new Set([...this.#chosen, this.#last])];
+  get samples(): readonly LogSample[] {
+    return this.#last === undefined ? this.#firsts : [...this.#firsts, this.#last];
   }
 
-  take(baseOffset: Offset, epoch: LeaderEpoch, header: Uint8Array): void {
-    const sample = { before: { offset: baseOffset, epoch: this.#epoch }, epoch, header };
-    if (baseOffset < this.#committedOffset || this.#last === undefined) this.#chosen = [sample];
-    else if (epoch !== this.#epoch) this.#chosen.push(sample);
+  appended(baseOffset: Offset, { epoch, crc }: BatchIdentity): void {
+    const before = { offset: baseOffset, epoch: this.#epoch };
+    const sample = { before, epoch, crc, isFirstOfEpoch: epoch !== before.epoch };
     this.#epoch = epoch;
-    this.#last = sample;
+    this.#last = epoch === this.#firsts.at(-1)?.epoch ? sample : undefined;
+    if (this.#last === undefined) this.#firsts.push(sample);
+  }
+
+  truncated(offset: Offset): void {
+    const removed = this.samples.find(({ before }) => before.offset >= offset);
+    if (removed === undefined) return;
+    this.#firsts = this.#firsts.filter(({ before }) => before.offset < offset);
+    this.#last = undefined;
+    this.#epoch = removed.before.epoch;
+  }
+
+  /** The log is empty, and continues after a snapshot of this epoch. */
+  reset(epoch: LeaderEpoch): void {
+    this.#firsts = [];
+    this.#last = undefined;
+    this.#epoch = epoch;
   }
 }

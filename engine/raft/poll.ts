@@ -1,8 +1,9 @@
 import type { NodeId } from '../base/brands.ts';
 import type { RaftCore, Role } from './core.ts';
+import { loseContact, nextSample, readOnlyFetch } from './leader-comparison.ts';
 import { mayFetch, pollLoss } from './log-loss.ts';
 import { respondToParked } from './requests.ts';
-import type { Voter } from './types.ts';
+import type { OffsetAndEpoch, Voter } from './types.ts';
 import { expireVoterChanges, sendOwnVoterUpdate } from './voter-changes.ts';
 
 /** How long a leader may hold back a fetch that finds nothing new. */
@@ -106,7 +107,7 @@ function pollFollower(core: RaftCore, role: RoleOf<'follower'>) {
   if (late && core.mayBecomeProspective()) return core.becomeProspective();
   // An observer that has lost contact with its leader must grant votes again: it may have been added as a voter without
   // knowing it, and be needed for a majority.
-  if (late) role.hasFetched = false;
+  if (late) loseContact(role);
   if (role.snapshot !== null) {
     core.send(role.leaderId, {
       kind: 'fetch-snapshot',
@@ -117,22 +118,19 @@ function pollFollower(core: RaftCore, role: RoleOf<'follower'>) {
     });
   } else if (late) fetchFromAnyone(core);
   // Before starting an election, check whether the silent leader is still alive.
-  else if (!sendOwnVoterUpdate(core, role)) fetchFrom(core, role.leaderId, role.hasFetched ? fetchMaxWaitMs : 0);
+  else if (!sendOwnVoterUpdate(core, role))
+    fetchFrom(core, role.leaderId, role.hasFetched ? fetchMaxWaitMs : 0, nextSample(core, role)?.before);
 }
 
-/** A fetch acknowledges everything below its offset, so it waits until that is flushed. */
-function fetchFrom(core: RaftCore, to: NodeId, maxWaitMs: number) {
+/**
+ * A fetch acknowledges everything below its offset, so it waits until that is flushed. With `readOnlyFrom`, it
+ * acknowledges nothing.
+ */
+function fetchFrom(core: RaftCore, to: NodeId, maxWaitMs: number, readOnlyFrom: OffsetAndEpoch | undefined) {
   if (core.flushedOffset < core.end.offset || !mayFetch(core)) return;
-  const from = core.unverified[0]?.before ?? core.end;
-  core.send(to, {
-    kind: 'fetch',
-    replica: core.local,
-    epoch: core.epoch,
-    offset: from.offset,
-    lastEpoch: from.epoch,
-    highWatermark: core.knownCommitted,
-    maxWaitMs,
-  });
+  const fetch = readOnlyFetch(core.epoch, readOnlyFrom ?? core.end);
+  if (readOnlyFrom !== undefined) core.send(to, fetch);
+  else core.send(to, { ...fetch, replica: core.local, highWatermark: core.knownCommitted, maxWaitMs });
 }
 
 /**
@@ -148,9 +146,12 @@ function fetchFromAnyone(core: RaftCore) {
     if (peer.request !== null && !(isChoosy && silentHosts.has(id)) && !core.due(peer.deadlineMs)) return;
   }
   const { bootstrapServers } = core.options;
-  if (bootstrapServers > 0 && !isChoosy) return fetchFrom(core, -2 - core.random.below(bootstrapServers), 0);
+  // A voter must not acknowledge records that it has yet to compare.
+  const readOnlyFrom = core.isVoter() && core.end.offset > 0 ? core.end : undefined;
+  if (bootstrapServers > 0 && !isChoosy)
+    return fetchFrom(core, -2 - core.random.below(bootstrapServers), 0, readOnlyFrom);
   const asked = isChoosy ? responding : voters;
-  if (asked.length > 0) fetchFrom(core, asked[core.random.below(asked.length)].id, 0);
+  if (asked.length > 0) fetchFrom(core, asked[core.random.below(asked.length)].id, 0, readOnlyFrom);
 }
 
 function pollResigned(core: RaftCore, role: RoleOf<'resigned'>) {

@@ -10,7 +10,6 @@ import { handleDisconnect, handleResponse, handleSilentHosts } from './responses
 import type {
   ElectionState,
   KraftUpgradeRejection,
-  LogSample,
   OffsetAndEpoch,
   RaftEffect,
   RaftEvent,
@@ -29,8 +28,6 @@ export interface RaftStart {
   readonly state: ElectionState | null;
   /** An earlier process saw the records below this offset committed. */
   readonly committedOffset?: Offset;
-  /** Batches that are compared with the leader's before the log is continued, in order. */
-  readonly samples?: readonly LogSample[];
   /** Configured voters (controller.quorum.voters), in force if neither log nor snapshot has any. */
   readonly staticVoters: readonly Voter[];
   /** Voters records of the newest snapshot (at its last offset) and of the log after it, in order. */
@@ -54,7 +51,7 @@ export interface QuorumView {
  * A replica outside of the voter set is an observer, and only ever unattached or follower.
  *
  * Invariants: messages never contradict what was persisted; an epoch has one leader, unless files were restored
- * (rolled-back-leader.ts); the high watermark never falls, and nothing below it is truncated; a fetch acknowledges only
+ * (leader-comparison.ts); the high watermark never falls, and nothing below it is truncated; a fetch acknowledges only
  * flushed records.
  */
 export class Raft {
@@ -71,7 +68,6 @@ export class Raft {
     const state = start.state ?? { epoch: 0, leaderId: -1, voted: null };
     this.#core = new RaftCore(start.options, start.log, start.random, history, state);
     this.#core.committedAtStart = start.committedOffset ?? -1;
-    this.#core.unverified = start.samples ?? [];
   }
 
   step(event: RaftEvent, nowMs: number): RaftEffect[] {
@@ -172,7 +168,9 @@ export class Raft {
       core.votersChanged();
     }
     core.advanceHighWatermark(core.end.offset);
-    if (core.role.name === 'follower') core.role.snapshot = null;
+    if (core.role.name !== 'follower') return;
+    core.role.snapshot = null;
+    core.role.comparison = undefined;
   }
 
   /** Retries after a backoff, because the leader's disk may return the same corrupt bytes. */

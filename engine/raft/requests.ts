@@ -1,7 +1,9 @@
 import { backoffDelayMs } from '../base/backoff.ts';
 import type { LeaderEpoch, NodeId } from '../base/brands.ts';
 import { emptySnapshot, type RaftCore } from './core.ts';
-import { isBehind, laterEnd, noteObserverEnd, noteVoterEnd } from './log-loss.ts';
+import { loseContact } from './leader-comparison.ts';
+import { noteObserverEnd, noteVoterEnd } from './log-loss.ts';
+import { isBehind, reachesBound } from './loss-states.ts';
 import type {
   BeginEpochRequest,
   EndEpochRequest,
@@ -60,7 +62,8 @@ function handleVote(core: RaftCore, id: number, request: VoteRequest) {
 
 function canGrantVote(core: RaftCore, request: VoteRequest): boolean {
   const { end, role, loss } = core;
-  const upToDate = !isBehind({ offset: request.lastOffset, epoch: request.lastEpoch }, laterEnd(end, loss?.end ?? end));
+  const theirs = { offset: request.lastOffset, epoch: request.lastEpoch };
+  const upToDate = !isBehind(theirs, end) && (loss === undefined || reachesBound(theirs, loss.state));
   if (request.preVote) {
     // A node in touch with a leader rejects the pre-vote: a replica that was partitioned away must not depose the
     // leader when it returns.
@@ -119,7 +122,7 @@ function handleEndEpoch(core: RaftCore, id: number, request: EndEpochRequest) {
     const backoffMs =
       position === 0 ? 0 : backoffDelayMs(options.retryBackoffMs, options.electionBackoffMaxMs, position);
     role.fetchDeadlineMs = core.nowMs + backoffMs + (position === 0 ? 0 : core.random.below(options.retryBackoffMs));
-    role.hasFetched = false;
+    loseContact(role);
   }
   respond('none');
 }

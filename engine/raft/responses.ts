@@ -1,21 +1,21 @@
 import type { NodeId } from '../base/brands.ts';
 import type { RaftCore } from './core.ts';
+import {
+  compareSample,
+  discardAfter,
+  loseContact,
+  mayDiscardAfter,
+  nextSample,
+  noteOlderLeader,
+  sharedEnd,
+} from './leader-comparison.ts';
 import { boundLoss } from './log-loss.ts';
 import { acceptLeader } from './requests.ts';
-import {
-  discardAfter,
-  discardReusedEpoch,
-  mayDiscardAfter,
-  noteOlderLeader,
-  provenEndOfEpoch,
-  verifySample,
-} from './rolled-back-leader.ts';
 import type {
   FetchRequest,
   FetchResponse,
   FetchSnapshotRequest,
   FetchSnapshotResponse,
-  OffsetAndEpoch,
   RaftRequest,
   RaftResponse,
   ReplicatedBatch,
@@ -30,9 +30,9 @@ export function handleResponse(core: RaftCore, from: number, request: RaftReques
   const epochBefore = core.epoch;
   const isAccepted = acceptLeader(core, response.leaderId, response.epoch);
   if (!isAccepted || (response.kind === 'fetch' && response.epoch < core.epoch)) noteOlderLeader(core, from, response);
-  // If a response contradicts what this node has persisted about the leader, the other node is wrong. But a voter that
-  // has lost its state may have led the epoch without remembering it.
-  if (!isAccepted && (core.loss === undefined || response.kind !== 'vote')) return;
+  // If a response contradicts what this node has persisted about the leader, the other node is wrong. Its vote still
+  // counts, or voters that remember different leaders of an epoch would never elect one in the next.
+  if (!isAccepted && response.kind !== 'vote') return;
   if (core.epoch !== epochBefore || response.error === 'fenced-epoch') return;
   if (request.kind === 'vote' && response.kind === 'vote') handleVoteResponse(core, from, request, response);
   else if (request.kind === 'fetch' && response.kind === 'fetch') handleFetchResponse(core, request, response);
@@ -60,7 +60,7 @@ export function handleDisconnect(core: RaftCore, from: number, request: RaftRequ
   const { role } = core;
   const isFetch = request.kind === 'fetch' || request.kind === 'fetch-snapshot';
   if (role.name === 'follower' && from === role.leaderId && isFetch) {
-    role.hasFetched = false;
+    loseContact(role);
     role.fetchDeadlineMs = Math.min(role.fetchDeadlineMs, core.nowMs + 2 * retryBackoffMs + spreadMs(core));
   }
   if (role.name === 'candidate' && request.kind === 'vote' && request.epoch === core.epoch) {
@@ -115,15 +115,20 @@ function handleFetchResponse(core: RaftCore, request: FetchRequest, response: Fe
   if (role.name !== 'follower' || response.error !== 'none' || response.epoch !== core.epoch) return;
   // The request went to a bootstrap server or a former leader: a node that responds without error in this epoch is the
   // leader.
-  const sample = core.unverified.at(0);
-  if (request.epoch !== core.epoch || request.offset !== (sample?.before ?? core.end).offset) return;
+  if (request.epoch !== core.epoch) return;
   role.fetchDeadlineMs = core.nowMs + core.options.fetchTimeoutMs;
   role.hasFetched = true;
   core.olderLeaderSinceMs = undefined;
-  if (response.diverging !== null) {
-    const theirs = response.diverging;
-    if (theirs.epoch >= 0 && theirs.offset >= 0) discardDiverging(core, theirs);
-  } else if (sample !== undefined) verifySample(core, sample, response);
+  const sample = nextSample(core, role);
+  const { diverging } = response;
+  // A fetch that has only discovered the leader is neither a comparison nor replication.
+  const isExpected =
+    sample === undefined
+      ? request.replica.id === core.local.id && request.offset === core.end.offset
+      : request.offset === sample.before.offset;
+  if (!isExpected || (diverging !== null && (diverging.epoch < 0 || diverging.offset < 0))) return;
+  if (sample !== undefined) compareSample(core, role, role.comparison!, response);
+  else if (diverging !== null) discardAfter(core, sharedEnd(core, diverging));
   else if (response.snapshot !== null) {
     if (mayDiscardAfter(core, response.snapshot)) role.snapshot = { id: response.snapshot, positionBytes: 0 };
   } else {
@@ -131,15 +136,6 @@ function handleFetchResponse(core: RaftCore, request: FetchRequest, response: Fe
     boundLoss(core, response.highWatermark);
     appendAsFollower(core, response.batches);
     core.advanceHighWatermark(Math.min(response.highWatermark, core.end.offset));
-  }
-}
-
-function discardDiverging(core: RaftCore, theirs: OffsetAndEpoch): void {
-  // A leader has all records of its own epoch, so those of this replica are from before the quorum was rolled back.
-  if (theirs.epoch === core.epoch) discardReusedEpoch(core, theirs.epoch);
-  else {
-    const ours = provenEndOfEpoch(core, theirs.epoch);
-    discardAfter(core, ours.epoch === theirs.epoch && ours.offset > theirs.offset ? theirs : ours);
   }
 }
 

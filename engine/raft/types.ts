@@ -1,4 +1,6 @@
 import type { DirectoryId, LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
+import type { BatchIdentity, EpochSample } from '../base/fork-search.ts';
+import type { LogLoss, LossCause } from './loss-states.ts';
 
 /**
  * Identifies a replica. A node that returns with an empty disk keeps its ID but has a new directory ID. The zero UUID
@@ -40,32 +42,36 @@ export interface RaftLogView {
   /** The end of the largest epoch not above `epoch`; the log's start if there is none. */
   endOfEpoch(epoch: LeaderEpoch): OffsetAndEpoch;
   latestSnapshot(): OffsetAndEpoch | null;
+  /** The batches to compare with a leader's, in order. */
+  samples(): readonly LogSample[];
 }
 
-/** Records that a replica may have acknowledged, and no longer has. */
-export interface LogLoss {
-  /** No such record lies beyond this end. */
-  readonly end: OffsetAndEpoch;
-  /** False if a power failure can have left the log like this, so that the records may never have been durable. */
-  readonly isCertain: boolean;
-  /** Going on with a log that ends earlier gives up durable records. The default is `end`. */
-  readonly expected?: OffsetAndEpoch;
-  /** Bad records lie before intact ones, so only an operator may give them up. */
-  readonly isInMiddle?: boolean;
-}
-
-/** Why a replica neither takes part in an election nor follows the leader. */
-export type Obstacle =
-  /** It has a loss, and these voters have not reported their log ends. */
+/** Why a voter with a loss takes no part in elections. */
+export type Wait = { readonly cause: LossCause['kind'] } /** These voters have not reported their log ends. */ & (
   | { readonly kind: 'absent-voters'; readonly ids: readonly NodeId[] }
-  /** No voter has what it has lost, but this observer has. */
-  | { readonly kind: 'newer-on-broker'; readonly id: NodeId }
+  /** This observer has more committed records than the best voter. */
+  | {
+      readonly kind: 'longer-on-broker';
+      readonly id: NodeId;
+      readonly brokerOffset: Offset;
+      readonly bestOffset: Offset;
+    }
   | { readonly kind: 'bad-records' }
   | { readonly kind: 'voters-in-doubt' }
-  /** Following this leader would discard committed records. */
-  | { readonly kind: 'leader-lacks-records'; readonly id: NodeId }
-  /** This leader keeps its majority in an epoch that the replica has left. */
-  | { readonly kind: 'older-leader'; readonly id: NodeId };
+);
+
+/** Why a replica does not follow the leader with this ID and epoch. */
+export interface Conflict {
+  /**
+   * - `leader-lacks-records`: following it would discard committed records.
+   * - `older-leader`: it keeps its majority in an epoch that the replica has left, or knows another leader of.
+   */
+  readonly kind: 'leader-lacks-records' | 'older-leader';
+  readonly id: NodeId;
+  readonly epoch: LeaderEpoch;
+}
+
+export type Obstacle = Wait | Conflict;
 
 /** What must be durable before any response is sent: the file `quorum-state`. */
 export interface ElectionState {
@@ -89,21 +95,17 @@ export type ControlRecord =
   | { readonly kind: 'other' };
 
 /** A batch from the leader, unchanged. The driver owns `bytes`; the machine only passes them on. */
-export interface ReplicatedBatch {
+export interface ReplicatedBatch extends BatchIdentity {
   readonly baseOffset: Offset;
   readonly lastOffset: Offset;
-  readonly epoch: LeaderEpoch;
   readonly control: readonly ControlRecord[] | null;
   readonly bytes: Uint8Array;
 }
 
 /** A batch of this replica's log that the leader must have unchanged, unless one of the two has truncated it. */
-export interface LogSample {
+export interface LogSample extends BatchIdentity, EpochSample {
   /** The end of the log before the batch. */
   readonly before: OffsetAndEpoch;
-  readonly epoch: LeaderEpoch;
-  /** The batch's first bytes, which include its checksum. */
-  readonly header: Uint8Array;
 }
 
 /** The reasons for rejecting a kraft.version change. */

@@ -80,7 +80,12 @@ test('a broker keeps metadata that its restored controller lacks, until it is co
     for (const node of [broker, controller]) await node.stop();
     replaceDirectory(controller.directory, backup);
     await controller.start();
-    assert.match(await refusal(broker), /is newer than the metadata of the active controller, node 1.* a copy of this/);
+    const message = await refusal(broker);
+    assert.match(message, /conflicts with the metadata of the active controller, node 1.* move the \S+ of each aside/);
+    assert.match(
+      message,
+      /This node's copy has 2 topics \(only it has new\).* The copy of node 1 has 1 topic and 0 ACLs/,
+    );
   };
   await rollBack();
   await controller.stop();
@@ -115,7 +120,7 @@ test('a sole controller with a damaged log refuses to start while its broker has
   assert.deepEqual(readFileSync(segment), damaged);
 
   truncateSync(segment, at);
-  assert.match(await refusal(controller), /broker 2 has newer metadata than every controller/);
+  assert.match(await refusal(controller), /broker 2 has a longer metadata log than every controller/);
 
   await broker.stop();
   replaceDirectory(own!, copy!);

@@ -14,7 +14,7 @@ import {
   quorumStateFileName,
 } from '#engine/quorum/quorum-state-file.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
-import { unknownEnd } from '#engine/raft/log-loss.ts';
+import { emptyDisk } from '#engine/raft/loss-states.ts';
 import type { ElectionState } from '#engine/raft/types.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { readPropertiesAsWritten } from '#features/common/properties-file.ts';
@@ -39,12 +39,7 @@ export interface InitialFormat {
  * Nothing on a new machine shows whether its node has voted before. A controller with this state neither leads nor
  * votes until it has found a leader, or until all other voters have reported their logs.
  */
-const unknownHistory: ElectionState = {
-  epoch: 0,
-  leaderId: -1,
-  voted: null,
-  loss: { end: unknownEnd, isCertain: true },
-};
+const unknownHistory: ElectionState = { epoch: 0, leaderId: -1, voted: null, loss: emptyDisk };
 
 /** Throws CommandError. */
 export function readInitialFormat(directory: string): InitialFormat {

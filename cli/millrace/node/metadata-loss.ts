@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { errnoOf } from '#engine/io/disk/errors.ts';
 import { commitCheckpointFileName, decodeCommitCheckpoint } from '#engine/quorum/commit-checkpoint.ts';
 import { lossConsentPath } from '#engine/quorum/loss-monitor.ts';
-import { metadataLossAdvice } from '#engine/quorum/loss-texts.ts';
+import { doubtText, metadataLossAdvice } from '#engine/quorum/loss-texts.ts';
 import { decodeQuorumState, QuorumStateError, quorumStateFileName } from '#engine/quorum/quorum-state-file.ts';
-import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
-import type { LogLoss } from '#engine/raft/types.ts';
+import { conflictMarkerName, metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
+import type { LogLoss } from '#engine/raft/loss-states.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import type { Diagnostic } from '#features/common/diagnostic.ts';
 
@@ -24,26 +24,28 @@ function lossIn(directory: string): LogLoss | undefined {
 
 export function metadataLossWarnings(directory: string): Diagnostic[] {
   try {
-    const what = `the controller in ${directory} may have lost its vote or committed metadata`;
     const loss = lossIn(directory);
-    return loss === undefined ? [] : [{ what, advice: metadataLossAdvice(directory, loss) }];
+    if (loss === undefined) return [];
+    const what = `the controller in ${directory} ${doubtText(loss.cause.kind)}`;
+    return [{ what, advice: metadataLossAdvice(directory, loss) }];
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     return [{ what: `the controller in ${directory} cannot be examined`, advice: error.message }];
   }
 }
 
-/** Whether the node has found its metadata to be newer than that of the controllers. */
-function isNewer(directory: string): boolean {
+/** Whether the node has found its metadata to conflict with that of the controllers. */
+function hasConflict(directory: string): boolean {
+  if (existsSync(join(directory, conflictMarkerName))) return true;
   const path = join(directory, metadataLogDirectory, commitCheckpointFileName);
-  return existsSync(path) && decodeCommitCheckpoint(readFileSync(path)).isNewer;
+  return existsSync(path) && decodeCommitCheckpoint(readFileSync(path)).hasOldConflictMark;
 }
 
 /** Returns the message for the operator. Throws CommandError. */
 export function acceptMetadataLoss(directory: string): string {
   const isWaiting = lossIn(directory) !== undefined;
   try {
-    const setsAside = isNewer(directory);
+    const setsAside = hasConflict(directory);
     if (isWaiting || setsAside) writeFileSync(join(directory, lossConsentPath), '');
     if (setsAside) return 'At its next start, the node sets its metadata aside and fetches that of the controllers.';
   } catch (error) {

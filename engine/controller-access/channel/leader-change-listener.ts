@@ -1,35 +1,23 @@
-import type { MetadataListener } from '../../quorum/metadata-log.ts';
+import { PassiveListener } from '../../quorum/passive-listener.ts';
 
 /** Reports when the quorum has a new leader. It ignores the records. */
-export class LeaderChangeListener implements MetadataListener {
-  readonly isInTransaction = false;
+export class LeaderChangeListener extends PassiveListener {
   readonly #changed: () => void;
 
   constructor(changed: () => void) {
+    super();
     this.#changed = changed;
   }
 
-  leaderChanged(): void {
+  override leaderChanged(): void {
     this.#changed();
   }
 
-  becameLeader(): void {
+  override becameLeader(): void {
     this.#changed();
   }
 
-  resigned(): void {
+  override resigned(): void {
     this.#changed();
-  }
-
-  replay(): void {}
-
-  committed(): void {}
-
-  beginSnapshot(): void {}
-
-  endSnapshot(): void {}
-
-  snapshotRecords(): null {
-    return null;
   }
 }

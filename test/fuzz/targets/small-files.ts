@@ -156,12 +156,12 @@ const quorumState: FileKind = {
 
 const commitCheckpoint: FileKind = {
   name: 'commit-checkpoint',
-  make: (random) => encodeCommitCheckpoint({ offset: random.below(100_000), isNewer: random.oneIn(2) }),
+  make: (random) => encodeCommitCheckpoint(random.below(100_000)),
   read: (bytes) => {
     const commit = decodeCommitCheckpoint(bytes);
-    return commit === noCommit ? undefined : commit;
+    return commit === noCommit ? undefined : commit.offset;
   },
-  write: (commit) => encodeCommitCheckpoint(commit),
+  write: (offset) => encodeCommitCheckpoint(offset),
 };
 
 const configWords = [

@@ -1,11 +1,9 @@
 import type { Clock } from '#engine/base/clock.ts';
 import type { Logger } from '#engine/base/logger.ts';
-import type { Random } from '#engine/base/random.ts';
 import { BrokerRegistration } from '#engine/controller-access/channel/broker-registration.ts';
 import type { SendRequest } from '#engine/controller-access/channel/controller-client.ts';
 import type { ImpairedLogDir } from '#engine/protocol/generated/broker-heartbeat-request.js';
 import type { SilentHost } from '#engine/protocol/silent-hosts.ts';
-import { randomUuid } from '#engine/protocol/uuid.ts';
 import { supportedFeatures } from '../../support/worlds/controller-fixture.ts';
 import { clusterId, directoryIdOf, voterOf } from './setup.ts';
 
@@ -13,7 +11,7 @@ export interface BrokerEnvironment {
   readonly nodeId: number;
   readonly isController: boolean;
   readonly clock: Clock;
-  readonly random: Random;
+  readonly incarnationId: string;
   readonly logger: Logger;
   readonly previousBrokerEpoch: number;
   readonly ask: SendRequest;
@@ -33,9 +31,9 @@ export class BrokerPart {
   isUnfenced = false;
 
   constructor(environment: BrokerEnvironment) {
-    const { nodeId, isController, clock, random, logger, previousBrokerEpoch, ask, imageOffset, failed } = environment;
+    const { nodeId, isController, clock, logger, previousBrokerEpoch, ask, imageOffset, failed } = environment;
     const { endpoints } = voterOf(nodeId);
-    this.incarnationId = randomUuid(random);
+    this.incarnationId = environment.incarnationId;
     this.registration = new BrokerRegistration({
       nodeId,
       clusterId,

@@ -10,7 +10,9 @@ import { apiRow } from '#engine/protocol/api-table.ts';
 import { metadataVersionFeature } from '#engine/protocol/features.ts';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import { Reader } from '#engine/protocol/reader.ts';
+import { randomUuid } from '#engine/protocol/uuid.ts';
 import { Writer } from '#engine/protocol/writer.ts';
+import { FormerRegistration } from '#engine/quorum/former-registration.ts';
 import { RestoreNeededError } from '#engine/quorum/loss-monitor.ts';
 import { MetadataCorruptError } from '#engine/quorum/raft-records.ts';
 import type { RaftRequest, RaftResponse } from '#engine/raft/types.ts';
@@ -172,6 +174,11 @@ export class SimulatedNode {
     if (hasData && this.isBroker) data = this.#makeShard(life, clock, { disk, directory }, quorum, wire!);
     if (hosts !== undefined)
       quorum.driver.register(new LeaderChangeListener(() => this.broker?.registration.hostsChanged()));
+    const incarnationId = randomUuid(random);
+    if (data !== null) {
+      data.former = new FormerRegistration(this.id, incarnationId);
+      quorum.driver.register(data.former);
+    }
     await quorum.driver.start();
     if (!life.isAlive) return;
     this.quorum = quorum;
@@ -181,7 +188,7 @@ export class SimulatedNode {
       wire?.toController.ask ?? ((apiKey, request, onResponse) => this.#ask(life, clock, apiKey, request, onResponse));
     const hasLostMetadata = () => quorum.driver.losses.hasLostMetadata;
     const shared = { nodeId: this.id, clock, random, logger, ask, hasLostMetadata };
-    if (this.isBroker) this.#register(shared, quorum, data, hosts);
+    if (this.isBroker) this.#register({ ...shared, incarnationId }, quorum, data, hosts);
     else this.#controllerPart = new ControllerPart(shared);
     checkers.tell((checker) => checker.epoch?.(this.observed!, quorum.driver.epoch()));
   }
@@ -196,7 +203,7 @@ export class SimulatedNode {
   }
 
   #register(
-    shared: Pick<BrokerEnvironment, 'nodeId' | 'clock' | 'random' | 'logger' | 'ask' | 'hasLostMetadata'>,
+    shared: Pick<BrokerEnvironment, 'nodeId' | 'clock' | 'incarnationId' | 'logger' | 'ask' | 'hasLostMetadata'>,
     quorum: QuorumPart,
     data: ShardPart | null,
     hosts: HostMonitor | undefined,
@@ -221,9 +228,6 @@ export class SimulatedNode {
     const { broker } = this;
     if (broker === null || data === null || data.isPublishing) return;
     const { epoch } = broker.registration;
-    const registered = quorum.image.committed.brokers.get(this.id);
-    if (registered !== undefined && registered.incarnationId !== broker.incarnationId)
-      data.formerBrokerEpoch = registered.epoch;
     if (epoch < 0 || quorum.image.committed.offset < epoch) return;
     data.start().then(
       () => {

@@ -51,7 +51,7 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'votes and pre-votes are granted to candidates with outdated logs',
     file: 'engine/raft/requests.ts',
-    from: '!isBehind({ offset: request.lastOffset, epoch: request.lastEpoch }, laterEnd(end, loss?.end ?? end));',
+    from: '!isBehind(theirs, end) && (loss === undefined || reachesBound(theirs, loss.state));',
     to: 'request.lastEpoch >= 0;',
     seeds: 200,
   },
@@ -78,7 +78,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a voter does not truncate a log that diverges from the leader’s',
-    file: 'engine/raft/rolled-back-leader.ts',
+    file: 'engine/raft/leader-comparison.ts',
     from: 'core.truncate(end);',
     to: '',
     seeds: 200,

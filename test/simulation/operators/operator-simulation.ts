@@ -93,7 +93,7 @@ export class OperatorSimulation {
   /** A node has logged an error. */
   alarm(nodeId: number, what: string): void {
     if (this.#done.size === 0) this.#world.fail(new InvariantViolated('healthy data raises no alarm', what));
-    else if (/is newer than|has newer metadata|has bad records/.test(what))
+    else if (/conflicts with the metadata|has a longer metadata log|has bad records/.test(what))
       this.#accept(this.#cluster.node(nodeId), what);
   }
 

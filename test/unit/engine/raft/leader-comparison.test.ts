@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LogSampler } from '#engine/raft/log-sampler.ts';
 import { freshSeeds } from '../../../support/samples/seeds.ts';
+import { MemoryLog } from './memory-log.ts';
 import { Cluster, type Node, seededRandom, textOf } from './raft-cluster.ts';
 
 /** Control records of the same kind differ only in their bytes. */
@@ -12,9 +12,7 @@ const endOf = ({ log }: Node, text: string): number =>
   log.all().find((batch) => textOf(batch).endsWith(`:${text}`))!.lastOffset + 1;
 
 function startWithCheckpoint(node: Node, committedOffset: number): void {
-  const sampler = new LogSampler(committedOffset, node.log.start().epoch);
-  for (const { baseOffset, epoch, bytes } of node.log.batches) sampler.take(baseOffset, epoch, bytes);
-  node.start({ committedOffset, samples: sampler.samples });
+  node.start({ committedOffset });
 }
 
 /**
@@ -184,7 +182,10 @@ const unprovenStarts: Readonly<Record<string, (late: Node) => void>> = {
     late.log.takeSnapshot(endOf(late, 'registration'));
     startWithCheckpoint(late, endOf(late, 'registration'));
   },
-  'it has already compared its batches': (late) => late.start({ committedOffset: endOf(late, 'ACL') }),
+  'its snapshot covers the whole log': (late) => {
+    late.log.takeSnapshot(late.log.end().offset);
+    startWithCheckpoint(late, endOf(late, 'ACL'));
+  },
 };
 
 for (const [condition, start] of Object.entries(unprovenStarts)) {
@@ -193,7 +194,104 @@ for (const [condition, start] of Object.entries(unprovenStarts)) {
     const before = contentOf(late);
     start(late);
     cluster.advance(30_000);
-    assert.deepEqual(late.obstacle, { kind: 'older-leader', id: leader.id });
+    assert.deepEqual(late.obstacle, { kind: 'older-leader', id: leader.id, epoch: leader.state!.epoch });
     assert.deepEqual(contentOf(late), before);
   });
 }
+
+/** A quorum whose volumes can be unmounted, so that its voters begin a second history on empty ones. */
+function withVolumes(seed: number, voters: number[]) {
+  const random = seededRandom(seed);
+  const cluster = new Cluster({ seed, voters, observers: [4], latencyMs: () => 1 + random.below(20) });
+  const write = (name: string, count: number): Node => {
+    cluster.advance(10_000);
+    const leader = [...cluster.nodes.values()].find(({ raft }) => raft?.canAppend === true)!;
+    for (let at = 0; at < count; at++) leader.append(`${name} ${at}`);
+    cluster.advance(2000);
+    return leader;
+  };
+  /** Restarts the node on a volume, and returns the one that it had. */
+  const mount = (node: Node, volume: Pick<Node, 'log' | 'state'> = { log: new MemoryLog(), state: null }) => {
+    node.crash();
+    const { log, state } = node;
+    Object.assign(node, volume).start();
+    return { log, state };
+  };
+  for (const node of cluster.nodes.values()) node.start();
+  return { cluster, write, mount };
+}
+
+test('a running voter neither continues its log with another history, nor acknowledges that one', () => {
+  for (const seed of freshSeeds(20)) {
+    const { cluster, write, mount } = withVolumes(seed, [1, 2, 3]);
+    const [first, second, real] = [1, 2, 3].map((id) => cluster.node(id));
+    write('real', 10);
+    for (const node of cluster.nodes.values()) node.crash();
+    for (const node of [first, second]) mount(node);
+    write('unmounted', 2);
+    second.crash();
+    cluster.advance(10_000);
+    const before = [first, real].map(contentOf);
+    const { highWatermark } = first;
+    startWithCheckpoint(real, real.log.end().offset);
+    cluster.advance(30_000);
+    assert.ok(
+      [first, real].some(({ obstacle }) => obstacle !== null),
+      `seed ${seed}`,
+    );
+    assert.deepEqual([first.highWatermark, real.highWatermark], [highWatermark, -1], `seed ${seed}`);
+    for (const [at, node] of [first, real].entries())
+      assert.deepEqual(contentOf(node).slice(0, before[at].length), before[at], `seed ${seed}`);
+    assert.doesNotMatch(contentOf(first).join(), /real/, `seed ${seed}`);
+  }
+});
+
+test('a running voter refuses a second leader of the epoch whose records it has applied', () => {
+  let refusedCount = 0;
+  for (let seed = 0; seed < 20; seed++) {
+    const { cluster, write, mount } = withVolumes(seed, [1, 2, 3]);
+    const running = write('real', 3);
+    const others = [1, 2, 3].filter((id) => id !== running.id);
+    for (const id of others) cluster.cuts.add(`${id}-${running.id}`).add(`${running.id}-${id}`);
+    for (const id of others) mount(cluster.node(id));
+    const leader = write('unmounted', 10);
+    if (leader.state!.epoch !== running.state!.epoch) continue;
+    const before = contentOf(running);
+    cluster.cuts.clear();
+    cluster.advance(30_000);
+    assert.deepEqual(running.obstacle, { kind: 'older-leader', id: leader.id, epoch: leader.state!.epoch });
+    assert.deepEqual(contentOf(running), before);
+    refusedCount++;
+  }
+  assert.ok(refusedCount > 0, 'an epoch had two leaders');
+});
+
+test('a running broker notices that its controller leads the same epoch again on an empty volume', () => {
+  const { cluster, write, mount } = withVolumes(1, [1]);
+  const [controller, broker] = [write('real', 2), cluster.node(4)];
+  const before = contentOf(broker);
+  mount(controller);
+  for (let at = 0; at < 10; at++) controller.append(`unmounted ${at}`);
+  cluster.advance(10_000);
+  assert.deepEqual(broker.obstacle, { kind: 'leader-lacks-records', id: 1, epoch: 1 });
+  assert.deepEqual(contentOf(broker), before);
+});
+
+test('a broker that has refused a controller of a later epoch follows the real one again', () => {
+  const { cluster, write, mount } = withVolumes(1, [1]);
+  const [controller, broker] = [write('real', 2), cluster.node(4)];
+  const committedOffset = broker.highWatermark;
+  broker.crash();
+  const volume = mount(controller);
+  for (let restart = 0; restart < 5; restart++) mount(controller, { log: controller.log, state: controller.state });
+  startWithCheckpoint(broker, committedOffset);
+  cluster.advance(5000);
+  assert.equal(broker.obstacle?.kind, 'leader-lacks-records');
+  broker.crash();
+  mount(controller, volume);
+  assert.ok(broker.state!.epoch > controller.state!.epoch);
+  startWithCheckpoint(broker, committedOffset);
+  write('remounted', 1);
+  assert.equal(broker.obstacle, null);
+  assert.deepEqual(contentOf(broker), contentOf(controller));
+});

@@ -1,10 +1,12 @@
 /** Voters that lose acknowledged records or their votes, in seeded runs. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Random } from '#engine/base/random.ts';
-import { laterEnd, unknownEnd } from '#engine/raft/log-loss.ts';
+import { combinedLoss, emptyDisk, type LogExtent, type LogLoss, stateWithin } from '#engine/raft/loss-states.ts';
 import type { ElectionState, RaftRequest, RaftResponse } from '#engine/raft/types.ts';
 import { freshSeeds } from '../../../support/samples/seeds.ts';
+import { MemoryLog } from './memory-log.ts';
 import { QuorumChecker } from './quorum-checker.ts';
 import { Cluster, type Node, seededRandom, textOf } from './raft-cluster.ts';
 
@@ -12,11 +14,15 @@ import { Cluster, type Node, seededRandom, textOf } from './raft-cluster.ts';
 function damage(node: Node, random: Random, keepsLog = false): void {
   node.crash();
   const state: ElectionState = node.state ?? { epoch: 0, leaderId: -1, voted: null };
-  const ends = [node.log.end(), { offset: unknownEnd.offset, epoch: state.epoch }, unknownEnd];
-  const end = laterEnd(ends[random.below(3)]!, state.loss?.end ?? node.log.end());
+  const upTo = (durable: LogExtent): LogLoss => ({
+    state: stateWithin(durable),
+    cause: { kind: 'missing-data', durable },
+  });
+  const losses = [upTo(node.log.end()), upTo({ offset: 'unknown', epoch: state.epoch }), emptyDisk];
+  const loss = combinedLoss(losses[random.below(3)]!, state.loss ?? losses[0]!);
   if (!keepsLog) node.log.truncate(random.below(node.log.end().offset + 1));
-  const kept = end === unknownEnd ? { epoch: 0, leaderId: -1, voted: null } : state;
-  node.state = { ...kept, loss: { end, isCertain: true } };
+  const kept = loss.state.name === 'vote-unknown' ? { epoch: 0, leaderId: -1, voted: null } : state;
+  node.state = { ...kept, loss };
   node.start();
 }
 
@@ -127,3 +133,33 @@ function runSeeds(isUnlimited: boolean): void {
 test('no committed record is lost while a minority of the voters is damaged, and all recover', () => runSeeds(false));
 
 test('voters that may all have lost votes and records elect the best log without an operator', () => runSeeds(true));
+
+for (const [voterCount, replacedCount, mayLose] of [
+  [2, 1, false],
+  [4, 2, false],
+  [3, 2, true],
+  [5, 3, true],
+] as const) {
+  test(`new disks for ${replacedCount} of ${voterCount} voters ${mayLose ? 'report a' : 'report no'} loss`, () => {
+    for (const seed of freshSeeds(10)) {
+      const cluster = new Cluster({ seed, voters: [1, 2, 3, 4, 5].slice(0, voterCount) });
+      const nodes = [...cluster.nodes.values()];
+      const bootstrap = (chosen: Node[]): boolean => {
+        for (const node of chosen) {
+          node.crash();
+          node.log = new MemoryLog();
+          node.state = { epoch: 0, leaderId: -1, voted: null, loss: emptyDisk };
+          node.start();
+        }
+        cluster.advance(60_000);
+        assert.ok(
+          nodes.every(({ highWatermark }) => highWatermark > 0),
+          `seed ${seed}`,
+        );
+        return nodes.some(({ reportedLossCount }) => reportedLossCount > 0);
+      };
+      assert.equal(bootstrap(nodes), false, `the first start, seed ${seed}`);
+      assert.equal(bootstrap(nodes.slice(0, replacedCount)), mayLose, `seed ${seed}`);
+    }
+  });
+}

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import type { OffsetAndEpoch, RaftLogView, ReplicatedBatch } from '#engine/raft/types.ts';
+import { LogSampler } from '#engine/raft/log-sampler.ts';
+import type { LogSample, OffsetAndEpoch, RaftLogView, ReplicatedBatch } from '#engine/raft/types.ts';
 
 /** An in-memory log that loses unflushed records when its node crashes. */
 export class MemoryLog implements RaftLogView {
@@ -24,6 +25,12 @@ export class MemoryLog implements RaftLogView {
 
   latestSnapshot(): OffsetAndEpoch | null {
     return this.snapshot;
+  }
+
+  samples(): readonly LogSample[] {
+    const sampler = new LogSampler(this.base.epoch);
+    for (const batch of this.batches) sampler.appended(batch.baseOffset, batch);
+    return sampler.samples;
   }
 
   append(batch: ReplicatedBatch): void {

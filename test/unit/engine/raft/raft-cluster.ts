@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { crc32 } from 'node:zlib';
 import { zeroUuid } from '#engine/base/brands.ts';
 import type { Random } from '#engine/base/random.ts';
 import { Raft, type RaftStart } from '#engine/raft/raft.ts';
@@ -95,6 +96,7 @@ export class Node {
   highWatermark = -1;
   obstacle: Obstacle | null = null;
   readonly reusedEpochs: number[] = [];
+  reportedLossCount = 0;
   incarnation = 0;
   #incoming: Uint8Array[] = [];
 
@@ -106,7 +108,7 @@ export class Node {
     this.random = seededRandom(seed * 1000 + id);
   }
 
-  start(stored: Pick<RaftStart, 'samples' | 'committedOffset'> = {}): void {
+  start(stored: Pick<RaftStart, 'committedOffset'> = {}): void {
     const { dynamic, voters, spares = [], joiners = [], bootstrap } = this.cluster.options;
     const initial = this.disks === 1 ? voters.map((id) => voterOf(id)) : [];
     const inLog = this.log
@@ -139,6 +141,7 @@ export class Node {
     });
     this.log.flushed = this.log.end().offset;
     this.highWatermark = -1;
+    this.obstacle = null;
     this.step({ type: 'start' });
   }
 
@@ -178,7 +181,14 @@ export class Node {
     if (this.raft?.canAppend !== true) return this.cluster.note(`${this.id}: cannot append`);
     const { offset } = this.log.end();
     const bytes = new TextEncoder().encode(text);
-    this.log.append({ baseOffset: offset, lastOffset: offset, epoch: this.raft.epoch, control: null, bytes });
+    this.log.append({
+      baseOffset: offset,
+      lastOffset: offset,
+      epoch: this.raft.epoch,
+      control: null,
+      bytes,
+      crc: crc32(bytes),
+    });
     this.cluster.note(`${this.id}: appends ${offset}@${this.raft.epoch}:${text}`);
     this.step({ type: 'appended', endOffset: offset + 1 });
   }
@@ -230,6 +240,9 @@ export class Node {
       case 'epoch-reused':
         this.reusedEpochs.push(effect.epoch);
         return;
+      case 'records-lost':
+        this.reportedLossCount++;
+        return;
       case 'obstacle':
         this.obstacle = effect.obstacle;
         return;
@@ -243,7 +256,7 @@ export class Node {
     const lastOffset = baseOffset + records.length - 1;
     // A real batch has a timestamp too, which tells two uses of an epoch apart.
     const bytes = new TextEncoder().encode(`${this.id} at ${this.cluster.nowMs}.`);
-    const batch = { baseOffset, lastOffset, epoch, control: records, bytes };
+    const batch = { baseOffset, lastOffset, epoch, control: records, bytes, crc: crc32(bytes) };
     this.log.append(batch);
     this.cluster.note(`${this.id}: appends ${textOf(batch)}`);
   }

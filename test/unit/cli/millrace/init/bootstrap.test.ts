@@ -3,7 +3,7 @@ import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, statSyn
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { decodeQuorumState } from '#engine/quorum/quorum-state-file.ts';
-import { unknownEnd } from '#engine/raft/log-loss.ts';
+import { emptyDisk } from '#engine/raft/loss-states.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { fails, filesIn, initialized, succeeds } from './commands.ts';
 
@@ -25,10 +25,7 @@ test('a node is formatted once, as a voter that does not know its history', asyn
   }
   assert.match(await succeeds(...bootstrap), /^Formatting .*\nRunning for node 1: true\n$/);
   assert.equal(statSync(join(config, 'server.properties')).mode & 0o777, 0o600);
-  assert.deepEqual(
-    decodeQuorumState(readFileSync(join(data, '__cluster_metadata-0/quorum-state'))).loss?.end,
-    unknownEnd,
-  );
+  assert.deepEqual(decodeQuorumState(readFileSync(join(data, '__cluster_metadata-0/quorum-state'))).loss, emptyDisk);
   const before = filesIn(data);
   for (const more of [[], ['--replace']]) assert.doesNotMatch(await succeeds(...bootstrap, ...more), /Formatting/);
   assert.deepEqual(filesIn(data), before);

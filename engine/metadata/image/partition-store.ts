@@ -150,11 +150,17 @@ export class PartitionStore implements OverlayStore {
   }
 }
 
-/** Whether the partition gets another leader, which was neither in sync nor eligible (KIP-966). */
-function isUnclean(block: PartitionBlock, index: number, { leader }: PooledState): boolean {
+/**
+ * Whether the partition gets another leader, which is neither in sync nor eligible (KIP-966). The previous ISR alone does
+ * not tell, because the record that completes a reassignment adds a replica to the ISR and elects it at once.
+ */
+function isUnclean(block: PartitionBlock, index: number, { leader, shape }: PooledState): boolean {
   if (leader === noLeader || index >= block.count || leader === block.leader(index)) return false;
-  const { isr, elr } = block.shape(index);
-  return !isr.includes(leader) && !elr.includes(leader);
+  const { isr, elr, addingReplicas } = block.shape(index);
+  if (isr.includes(leader) || elr.includes(leader)) return false;
+  // Cancelling a reassignment can remove every in-sync replica, and does not mark the new leader as recovering.
+  const isReverted = !addingReplicas.includes(leader) && isr.every((id) => addingReplicas.includes(id));
+  return shape.leaderRecoveryState !== 0 || isReverted;
 }
 
 /**

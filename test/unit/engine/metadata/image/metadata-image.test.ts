@@ -295,6 +295,19 @@ describe('metadata image', () => {
     assert.equal(elections({ leader: 2, isr: [2], elr: [] }), 0, 'an eligible one has all committed records');
     assert.equal(elections({ leader: 3, isr: [3], leaderRecoveryState: 1 }), 1);
     assert.equal(elections({ isr: [3, 2], leaderRecoveryState: 0 }), 0);
+    const reassign = (change: PartitionChange): void => {
+      elections({ replicas: [1, 2, 3], leader: 1, isr: [1], leaderRecoveryState: 0, ...change });
+    };
+    const ended = { leader: 2, isr: [2], replicas: [2], addingReplicas: [], removingReplicas: [] };
+    reassign({ addingReplicas: [2], removingReplicas: [1, 3] });
+    assert.equal(elections(ended), 0, 'an added replica has caught up');
+    reassign({ removingReplicas: [1, 3] });
+    assert.equal(elections(ended), 0, 'a remaining replica has caught up');
+    reassign({ addingReplicas: [1, 3] });
+    assert.equal(elections(ended), 1, 'a cancellation has removed the only replica in sync');
+    reassign({ addingReplicas: [2], removingReplicas: [1, 3] });
+    assert.equal(elections({ leader: 2, isr: [2], leaderRecoveryState: 1 }), 1, 'an added replica has not caught up');
+    assert.equal(elections({ leader: 3, isr: [3] }), 1, 'the previous leader was still recovering');
   });
 
   it('reports the differences between a snapshot and the previous state', () => {

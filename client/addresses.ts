@@ -1,6 +1,13 @@
+import type { NodeIdentity } from '#engine/protocol/identity-check.ts';
+
 export interface Address {
   readonly host: string;
   readonly port: number;
+}
+
+export interface NodeAddress extends Address {
+  /** If set, a connection is used only if it leads to this node. */
+  readonly identity?: NodeIdentity;
 }
 
 export function addressText({ host, port }: Address): string {

@@ -1,3 +1,4 @@
+import { rpcLimits } from '#engine/base/limits.ts';
 import { apiRow, apiKey as keys } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { encodeApiVersionsRequest } from '#engine/protocol/generated/api-versions-request.js';
@@ -5,6 +6,13 @@ import {
   type ApiVersionsResponse,
   decodeApiVersionsResponse,
 } from '#engine/protocol/generated/api-versions-response.js';
+import {
+  identityCheckVersion,
+  identityOutcome,
+  identityRequest,
+  type NodeIdentity,
+  wrongPeerText,
+} from '#engine/protocol/identity-check.ts';
 import { carrierOf } from '#engine/protocol/private-api-keys.ts';
 import { Reader } from '#engine/protocol/reader.ts';
 import { emptyBytes } from '#engine/protocol/types.ts';
@@ -15,6 +23,7 @@ import { type ApiKey, apiName, type RequestOf, type ResponseOf } from './api.ts'
 import { ClientConnection, type ConnectionOptions } from './connection.ts';
 import { KafkaError, NoResponse, throwIfError } from './errors.ts';
 import { sendInVersion } from './older-versions.ts';
+import { monotonicMs } from './timers.ts';
 
 interface VersionRange {
   readonly minVersion: number;
@@ -31,6 +40,8 @@ export interface BrokerCallOptions {
 export class KnownBroker {
   readonly connection: ClientConnection;
   private readonly supportedVersions: ReadonlyMap<number, VersionRange>;
+  private readonly openedMs = monotonicMs();
+  private identityCheck: (NodeIdentity & { readonly done: Promise<void> }) | undefined;
 
   private constructor(connection: ClientConnection, served: ReadonlyMap<number, VersionRange>) {
     this.connection = connection;
@@ -56,6 +67,31 @@ export class KnownBroker {
       await connection.close();
       throw error;
     }
+  }
+
+  /**
+   * Disconnects and throws NoResponse (`unreachable`) if the peer is another node. A peer that cannot tell is
+   * disconnected once its connection is old and idle, so that its name is resolved again.
+   */
+  async checkIdentity(identity: NodeIdentity): Promise<void> {
+    if ((this.supportedVersions.get(keys.ApiVersions)?.maxVersion ?? 0) < identityCheckVersion) {
+      const isOld = monotonicMs() - this.openedMs >= rpcLimits.uncheckedMaxAgeMs;
+      if (isOld && this.connection.isIdle) this.connection.disconnect('the connection was replaced');
+      return;
+    }
+    if (this.identityCheck?.nodeId !== identity.nodeId || this.identityCheck.clusterId !== identity.clusterId) {
+      this.identityCheck = { ...identity, done: this.sendIdentityCheck(identity) };
+    }
+    await this.identityCheck.done;
+  }
+
+  private async sendIdentityCheck(identity: NodeIdentity): Promise<void> {
+    const { connection } = this;
+    const request = identityRequest(identity, manifest.version);
+    const response = await connection.exchange(keys.ApiVersions, identityCheckVersion, request);
+    if (identityOutcome(response) !== 'rejected') return;
+    connection.disconnect(wrongPeerText(identity));
+    throw new NoResponse('unreachable', `${connection.peer}: ${wrongPeerText(identity)}`);
   }
 
   serves(apiKey: number): boolean {

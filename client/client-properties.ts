@@ -25,6 +25,8 @@ export const timeoutKeys: Readonly<Record<string, keyof ConnectSettings>> = {
   'socket.connection.setup.timeout.ms': 'connectTimeoutMs',
 };
 
+export const identityCheckKey = 'metadata.cluster.check.enable';
+
 /** Properties files preserve trailing whitespace, which Apache Kafka's clients trim. */
 export function trimmed(properties: Iterable<readonly [string, string]>): Map<string, string> {
   return new Map(Array.from(properties, ([key, value]) => [key, value.trim()]));
@@ -72,8 +74,13 @@ function settingsOf(properties: ReadonlyMap<string, string>, jaas: () => string 
     }
     settings[setting] = Number(text);
   }
+  const check = properties.get(identityCheckKey)?.toLowerCase();
+  if (check !== undefined && check !== 'true' && check !== 'false') {
+    throw new ConfigError(`Invalid value ${check} for configuration ${identityCheckKey}: true or false is expected`);
+  }
   return {
     ...settings,
+    ...(check !== undefined && { checksIdentity: check === 'true' }),
     ...(properties.get('client.dns.lookup') === 'resolve_canonical_bootstrap_servers_only' && {
       canonicalizesBootstrap: true,
     }),

@@ -121,6 +121,11 @@ export class Client implements AsyncDisposable {
     return new ShareConsumer(this.cluster, settings);
   }
 
+  /** Call this if the bootstrap addresses have led to the wrong cluster. Later requests resolve them again. */
+  rebootstrap(): Promise<void> {
+    return this.cluster.rebootstrap();
+  }
+
   /** Closes all connections, and rejects in-flight requests. */
   close(): Promise<void> {
     return this.cluster.close();

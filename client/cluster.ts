@@ -6,7 +6,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { DescribeClusterResponse } from '#engine/protocol/generated/describe-cluster-response.js';
 import type { MetadataResponse, MetadataResponseTopic } from '#engine/protocol/generated/metadata-response.js';
 import type { SaslClients } from '#engine/security/sasl/sasl-clients.ts';
-import { type Address, addressText, parseAddresses } from './addresses.ts';
+import { type Address, addressText, type NodeAddress, parseAddresses } from './addresses.ts';
 import { Attempts } from './attempts.ts';
 import type { KnownBroker } from './broker.ts';
 import { ClientConnections } from './connections.ts';
@@ -65,11 +65,12 @@ export class KnownCluster implements AsyncDisposable {
   private readonly tls: (() => Promise<TlsClient>) | undefined;
   private readonly authenticate: SaslClients | undefined;
   private readonly abort = new AbortController();
-  private readonly nodes = new Map<number, Address>();
+  private readonly nodes = new Map<number, NodeAddress>();
   private readonly topics = new Map<string, CachedTopic>();
   /** For each topic, the address of the broker that last reported it. */
   private readonly reporters = new Map<string, string>();
   private readonly coordinators = new Map<string, number>();
+  private clusterId: string | null = null;
   private controllerId = -1;
   private readonly lookUps = new Map<boolean | string, LookUp>();
   private canonicalBootstrap: readonly Address[] | undefined;
@@ -112,6 +113,13 @@ export class KnownCluster implements AsyncDisposable {
     return this.close();
   }
 
+  /** Forgets the cluster, and starts again from the bootstrap addresses, which have led to another one. */
+  async rebootstrap(): Promise<void> {
+    await this.connections.disconnect('the address belongs to another cluster');
+    for (const cache of [this.nodes, this.topics, this.reporters, this.coordinators]) cache.clear();
+    this.canonicalBootstrap = undefined;
+  }
+
   /** Connects to any available node, rotating through the known nodes and falling back to the bootstrap list. */
   async anyNode(): Promise<KnownBroker> {
     const known = this.settings.localNode < 0 ? [...this.nodes.values()] : [];
@@ -136,7 +144,7 @@ export class KnownCluster implements AsyncDisposable {
   }
 
   /** Throws KafkaError (BROKER_NOT_AVAILABLE) for an unknown node. */
-  async addressOf(nodeId: number): Promise<Address> {
+  async addressOf(nodeId: number): Promise<NodeAddress> {
     if (!this.nodes.has(nodeId)) await this.readNodes();
     const address = nodeId >= 0 && nodeId === this.settings.localNode ? this.bootstrap[0] : this.nodes.get(nodeId);
     if (address === undefined) {
@@ -249,12 +257,13 @@ export class KnownCluster implements AsyncDisposable {
   async coordinatorOf(kind: CoordinatorKind, key: string): Promise<number> {
     const known = this.coordinators.get(`${kind} ${key}`);
     if (known !== undefined) return known;
+    if (this.settings.checksIdentity && this.nodes.size === 0) await this.readNodes();
     const broker = await this.anyNode();
     const request = { keyType: coordinatorKeyType[kind], coordinatorKeys: [key] };
     const [found] = (await broker.call(apiKey.FindCoordinator, request)).coordinators;
     if (found === undefined) throw new KafkaError(errorCode.COORDINATOR_NOT_AVAILABLE, `${kind} ${key}`);
     throwIfError(found.errorCode, `${kind} ${key}`, found.errorMessage);
-    this.nodes.set(found.nodeId, { host: found.host, port: found.port });
+    this.addBroker(found);
     this.coordinators.set(`${kind} ${key}`, found.nodeId);
     return found.nodeId;
   }
@@ -282,10 +291,17 @@ export class KnownCluster implements AsyncDisposable {
     return lookUp.errors;
   }
 
-  private updateBrokers({ brokers, controllerId }: MetadataResponse): void {
+  private updateBrokers({ brokers, controllerId, clusterId }: MetadataResponse): void {
     this.nodes.clear();
-    for (const { nodeId, host, port } of brokers) this.nodes.set(nodeId, { host, port });
+    this.clusterId = clusterId;
+    for (const broker of brokers) this.addBroker(broker);
     this.controllerId = controllerId;
+  }
+
+  private addBroker({ nodeId, host, port }: Address & { readonly nodeId: number }): void {
+    const { clusterId } = this;
+    const isChecked = this.settings.checksIdentity && clusterId !== null;
+    this.nodes.set(nodeId, isChecked ? { host, port, identity: { clusterId, nodeId } } : { host, port });
   }
 
   private updateControllers({ brokers, controllerId }: DescribeClusterResponse): void {

@@ -239,6 +239,15 @@ export class ClientConnection implements AsyncDisposable {
     await this.drain;
   }
 
+  get isIdle(): boolean {
+    return this.inFlight.length === 0 && this.socket.writableLength === 0;
+  }
+
+  /** Like `close`, but in-flight requests fail with a retriable error. */
+  disconnect(why: string): void {
+    this.fail('disconnected', why);
+  }
+
   /** Rejects all in-flight requests. */
   async close(): Promise<void> {
     this.fail('closed', 'the connection was closed by this client');

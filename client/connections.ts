@@ -1,4 +1,4 @@
-import { type Address, addressText } from './addresses.ts';
+import { type Address, addressText, type NodeAddress } from './addresses.ts';
 import { KnownBroker } from './broker.ts';
 import type { ConnectionOptions } from './connection.ts';
 import { NoResponse } from './errors.ts';
@@ -18,14 +18,22 @@ export class ClientConnections implements AsyncDisposable {
   }
 
   /** Throws NoResponse or KafkaError. */
-  async to(address: Address): Promise<KnownBroker> {
+  async to(address: NodeAddress): Promise<KnownBroker> {
     const key = addressText(address);
     for (;;) {
       if (this.isClosed) throw new NoResponse('closed', 'the client was closed');
       const known = this.brokers.get(key) ?? this.connect(key, address);
       const broker = await known;
+      if (address.identity !== undefined && !broker.connection.isClosed) await broker.checkIdentity(address.identity);
       if (!broker.connection.isClosed) return broker;
       if (this.brokers.get(key) === known) this.brokers.delete(key);
+    }
+  }
+
+  /** Ends all connections, so that later requests resolve their host names again. */
+  async disconnect(why: string): Promise<void> {
+    for (const each of await Promise.allSettled(this.brokers.values())) {
+      if (each.status === 'fulfilled') each.value.connection.disconnect(why);
     }
   }
 

@@ -11,6 +11,11 @@ export interface ConnectSettings {
   readonly canonicalizesBootstrap?: boolean;
   /** The ID of the broker at the first bootstrap address, which is then used instead of its advertised one. */
   readonly localNode?: number;
+  /**
+   * Asks each broker whether it is the node that the metadata names (KIP-1242). Commands do not by default, because they
+   * also work where one forwarded port stands for all brokers.
+   */
+  readonly checksIdentity?: boolean;
   readonly clientId?: string;
   readonly connectTimeoutMs?: number;
   /** How long one request may take. */
@@ -40,6 +45,7 @@ export type ClientSettings = Required<
 export const defaultSettings: ClientSettings = {
   canonicalizesBootstrap: false,
   localNode: -1,
+  checksIdentity: false,
   clientId: 'millrace',
   connectTimeoutMs: 10_000,
   requestTimeoutMs: 30_000,

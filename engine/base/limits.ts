@@ -441,6 +441,10 @@ export const rpcLimits = {
   reconnectBackoffMaxMs: 1000,
   /** The connection timeout, like Kafka's socket.connection.setup.timeout.ms. */
   connectMs: 10_000,
+  /** A connection to a peer that cannot check its identity is replaced at this age, which resolves its name again. */
+  uncheckedMaxAgeMs: 60_000,
+  /** The same for a connection whose responses suggest that it leads to another node. */
+  suspectedMaxAgeMs: 1000,
 } as const;
 
 /** The HTTP pages for monitoring (engine/io/net/http-server.ts). */

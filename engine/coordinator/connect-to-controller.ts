@@ -51,6 +51,7 @@ export function connectToController(node: NodeOptions, metadata: MetadataSide, l
         maxResponseBytes: limits.responseBytes,
         authentication,
         host,
+        expectedPeer: { clusterId: metadata.clusterId, nodeId: id, softwareVersion: millraceVersion() },
         failures: metadata.nodeFailures.ofNode(id, host, port),
       }),
     failed: (error) => fatal('a request to the controller failed', error),

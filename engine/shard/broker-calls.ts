@@ -113,6 +113,7 @@ export class BrokerCalls {
       maxResponseBytes: maxBrokerResponseBytes,
       authentication,
       host,
+      expectedPeer: { clusterId: cluster().clusterId, nodeId: node, softwareVersion },
       failures: this.options.failures?.ofNode(node, host, port),
     });
     const peer = { address, client, versions: new ServedVersions(client, softwareVersion, requestTimeoutMs) };

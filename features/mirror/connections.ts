@@ -14,10 +14,14 @@ import type { Destination, MirrorSource } from './fetch/clusters.ts';
 /** Before this version, Metadata can have stale leader epochs during a reassignment (KAFKA-9212). */
 const firstMetadataWithEpochs = 9;
 
-export function sourceOf(cluster: KnownCluster): MirrorSource {
+export function sourceOf(cluster: KnownCluster, clusterId: string): MirrorSource {
   return {
     async readMetadata(names) {
       const response = await cluster.readMetadata(names);
+      if (response.clusterId !== clusterId) {
+        await cluster.rebootstrap();
+        return response;
+      }
       if ((await cluster.anyNode()).versionOf(apiKey.Metadata) >= firstMetadataWithEpochs) return response;
       const topics = response.topics.map((topic) => ({
         ...topic,

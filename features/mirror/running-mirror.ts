@@ -62,7 +62,7 @@ export class RunningMirror {
     this.destination = new LocalBroker(this.local, host.nodeId, name);
     const { clock, logger, maxRequestBytes } = host;
     const environment = {
-      source: sourceOf(this.source),
+      source: sourceOf(this.source, definition.sourceClusterId),
       destination: this.destination,
       store: host.storeOf(name),
       maxRequestBytes,

@@ -65,7 +65,12 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
   validateAddresses(bootstrapServer);
   const access = accessSettings((key) => properties.get(key) ?? null);
   const logger = loggerTo(context);
-  const settings = { clientId: 'millrace-gateway', ...clientSettings(properties), bootstrap: bootstrapServer };
+  const settings = {
+    clientId: 'millrace-gateway',
+    checksIdentity: true,
+    ...clientSettings(properties),
+    bootstrap: bootstrapServer,
+  };
   const mechanisms = mechanismsOf(properties);
   const kerberosService = mechanisms.includes('GSSAPI') ? kerberosServiceOf(properties) : undefined;
   const allowed = namesIn(`${allowedHosts},${properties.get('millrace.http.allowed.hosts') ?? ''}`);

@@ -11,6 +11,7 @@ import {
 } from '../../protocol/features.ts';
 import type { ApiVersionsRequest } from '../../protocol/generated/api-versions-request.js';
 import type { ApiVersionsResponse } from '../../protocol/generated/api-versions-response.js';
+import { identityCheckVersion } from '../../protocol/identity-check.ts';
 import type { Init } from '../../protocol/types.ts';
 import { verifyForwardedAddress } from '../../security/forwarded-address.ts';
 import { decoded, type Handle, type HandlerFactory } from '../api.ts';
@@ -24,8 +25,6 @@ import type { Request } from '../request.ts';
  */
 const softwareName = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 const softwareSince = 3;
-/** From this version on, clients identify the node that they want to reach, if they know it (KIP-1242). */
-const addresseeSince = 5;
 
 /** Extracts the cluster information for ApiVersions from a listener's services. */
 type ClusterOf<Services> = (services: Services) => ClusterView;
@@ -92,7 +91,7 @@ function responseOf(
     context.peer.clientSoftwareName = clientSoftwareName;
     context.peer.clientSoftwareVersion = clientSoftwareVersion;
   }
-  if (context.version >= addresseeSince) {
+  if (context.version >= identityCheckVersion) {
     const code = checkClusterAndNode(request, cluster.clusterId, nodeId);
     if (code !== errorCode.NONE) return { errorCode: code };
   }

@@ -96,6 +96,8 @@ export class RaftNetwork {
 
   #onUnsupported(correlation: number, to: NodeId, peer: Peer, request: RaftRequest): void {
     this.#warnOnce(to, peer, `it supports no compatible version of api ${rpcOf(request).apiKey}`);
+    peer.client.suspectPeer();
+    peer.served.forget();
     this.#options.requester.onNoResponse(correlation);
   }
 
@@ -131,7 +133,9 @@ export class RaftNetwork {
   }
 
   #client(address: ControllerAddress, id: NodeId = -1): RpcClient {
-    const { connect, clock, clientId, wire } = this.#options;
+    const { connect, clock, clientId, wire, softwareVersion } = this.#options;
+    // A broker only fetches, and any controller may refer it to the leader, whatever ID its configuration gives it.
+    const isChecked = id >= 0 && wire.endpoints.length > 0;
     const askedBytes = Math.max(wire.fetchMaxBytes, wire.fetchSnapshotMaxBytes, largestBatchBytes);
     return new RpcClient({
       connect: (events, connected) => connect(address, events, connected),
@@ -140,6 +144,7 @@ export class RaftNetwork {
       maxResponseBytes: askedBytes + responseOverheadBytes,
       authentication: this.#options.authentication,
       host: address.host,
+      expectedPeer: isChecked ? { clusterId: wire.clusterId, nodeId: id, softwareVersion } : undefined,
       failures: this.#options.failures?.ofNode(id, address.host, address.port),
     });
   }
@@ -155,6 +160,7 @@ export class RaftNetwork {
         return;
       }
       const decoded = this.#decode(to, peer, request, response, version);
+      if (decoded === null || suggestsOtherNode(to, decoded.response)) peer.client.suspectPeer();
       if (decoded === null) {
         requester.onNoResponse(correlation);
         return;
@@ -183,6 +189,16 @@ export class RaftNetwork {
     const { host, port } = peer.address;
     this.#options.logger.warn({ node: to, host, port, complaint: lastWarning }, 'a request to a controller failed');
   }
+}
+
+/**
+ * Apache Kafka's controllers do not check their identity, so only their responses show that an address leads elsewhere.
+ * They are no proof: a voter may have a new disk, and a leader may have resigned.
+ */
+function suggestsOtherNode(to: NodeId, { kind, error, leaderId }: RaftResponse): boolean {
+  if (error === 'not-leader') return leaderId === to;
+  if (error === 'none') return kind === 'fetch' && to >= 0 && leaderId >= 0 && leaderId !== to;
+  return error === 'invalid-voter-key';
 }
 
 /** The first ApiVersions version that lists features with a minimum level of 0 (KIP-1022). */

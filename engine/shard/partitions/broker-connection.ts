@@ -15,6 +15,7 @@ export type Connect = (host: string, port: number, events: TransportEvents, conn
 
 export interface BrokerConnectionOptions {
   readonly nodeId: NodeId;
+  readonly softwareVersion: string;
   readonly clock: Clock;
   readonly connect: Connect;
   readonly authentication?: RpcAuthentication | undefined;
@@ -71,7 +72,7 @@ export class BrokerConnection implements LeaderConnection {
     timeoutMs: number,
     onResponse: (response: Uint8Array | null) => void,
   ): void {
-    const { cluster, listener, clock, connect, nodeId, authentication } = this.options;
+    const { cluster, listener, clock, connect, nodeId, authentication, softwareVersion } = this.options;
     const broker = cluster().brokers.find(({ id }) => id === this.leader);
     const endpoint = broker?.endpoints.find((each) => each.listener === listener);
     if (endpoint === undefined) {
@@ -93,6 +94,7 @@ export class BrokerConnection implements LeaderConnection {
       keptResponseBytes: this.use.sharesBuffer ? rpcLimits.keptResponseBytes : 0,
       authentication,
       host,
+      expectedPeer: { clusterId: cluster().clusterId, nodeId: this.leader, softwareVersion },
       failures: this.options.failures?.ofNode(this.leader, host, port),
     });
     this.client.send(apiKey, version, body, timeoutMs, (response) => {

@@ -129,6 +129,7 @@ export class ShardReplication {
     const settings = () => fixedSettings;
     const route = {
       nodeId,
+      softwareVersion: environment.softwareVersion ?? 'unknown',
       clock,
       connect,
       authentication: this.authentication,

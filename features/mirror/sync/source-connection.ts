@@ -1,6 +1,6 @@
 /** How brokers connect to the source of a mirror. */
 
-import { connectSettings, jaasOf, timeoutKeys } from '#client/client-properties.ts';
+import { connectSettings, identityCheckKey, jaasOf, timeoutKeys } from '#client/client-properties.ts';
 import type { ConnectSettings } from '#client/settings.ts';
 import type { ClientProperties } from '#engine/base/mirror.ts';
 import { loadMaterial } from '#engine/io/tls/load-material.ts';
@@ -15,7 +15,14 @@ export const registryTokenKey = 'schema.registry.bearer.auth.token';
 
 const tokenUrlKey = 'sasl.oauthbearer.token.endpoint.url';
 
-const commonKeys = ['security.protocol', 'client.id', registryUserKey, registryTokenKey, ...Object.keys(timeoutKeys)];
+const commonKeys = [
+  'security.protocol',
+  'client.id',
+  identityCheckKey,
+  registryUserKey,
+  registryTokenKey,
+  ...Object.keys(timeoutKeys),
+];
 const tlsKeys = ['ssl.enabled.protocols', 'ssl.cipher.suites', 'ssl.endpoint.identification.algorithm'];
 const saslKeys = [
   'sasl.mechanism',
@@ -38,6 +45,7 @@ export function sourceSettings(bootstrapServers: string, properties: ClientPrope
   }
   return {
     clientId: 'millrace-mirror',
+    checksIdentity: true,
     ...connectSettings(new Map(Object.entries(properties)), () => properties['sasl.jaas.config'] ?? null),
     bootstrap: bootstrapServers,
   };

@@ -16,6 +16,7 @@ export async function listSource(context: SyncContext, names: readonly string[] 
   // A broker without metadata reports that no topics exist.
   if (cluster.brokerIds.length === 0) throw new Error('a broker of the source has not loaded its metadata yet');
   if ((cluster.clusterId ?? '') === sourceClusterId) return cluster;
+  await context.fromSource((source) => source.rebootstrap());
   throw new FatalSyncError(
     `the cluster at ${bootstrapServers} has the ID ${cluster.clusterId}, not ${sourceClusterId}`,
   );

@@ -33,7 +33,7 @@ export interface FoundOffset extends TopicPartition {
 }
 
 /** The special timestamps of ListOffsets. */
-const special = {
+export const specialTimestamps = {
   earliest: -2,
   latest: -1,
   'max-timestamp': -3,
@@ -43,7 +43,7 @@ const special = {
 } as const;
 
 /** An older broker would treat these as ordinary timestamps, and return the first record. */
-const firstVersionWith: Readonly<Partial<Record<keyof typeof special, number>>> = {
+const firstVersionWith: Readonly<Partial<Record<keyof typeof specialTimestamps, number>>> = {
   'max-timestamp': 7,
   'earliest-local': 8,
   'latest-tiered': 9,
@@ -72,7 +72,7 @@ export async function listOffsets(
       name,
       partitions: partitions.map(({ partition, at }) => ({
         partitionIndex: partition,
-        timestamp: BigInt(typeof at === 'string' ? special[at] : at.timestampMs),
+        timestamp: BigInt(typeof at === 'string' ? specialTimestamps[at] : at.timestampMs),
       })),
     }));
     const request = { replicaId: -1, isolationLevel: isolationLevels[isolation], topics, timeoutMs };

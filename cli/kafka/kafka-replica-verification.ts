@@ -1,14 +1,15 @@
 /** `bin/kafka-replica-verification.sh`: compares the replicas of partitions until it is stopped. */
 import type { Client } from '#client/client.ts';
+import { NoResponse } from '#client/errors.ts';
 import type { OffsetSpec } from '#client/list-offsets.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import type { Command } from '../kit/command.ts';
+import { fetchReplicas, type ReplicaFetchSettings } from '../kit/fetch-replicas.ts';
 import { namePattern } from '../kit/name-pattern.ts';
 import { type ParsedOptions, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { withClient } from '../kit/with-client.ts';
-import { fetchReplicas, type ReplicaFetchSettings } from './replica-verification/fetch-replicas.ts';
 import { OffsetMismatch, PartitionReplicas } from './replica-verification/partition-replicas.ts';
 
 const program: OptionProgram = {
@@ -82,11 +83,15 @@ async function verify(
     const responses = await Promise.all(
       brokers.map((node) => {
         const own = partitions.filter(({ replicas }) => replicas.includes(node));
-        return fetchReplicas(client, node, own, settings);
+        return fetchReplicas(client, node, own, settings).catch((error: unknown) => {
+          // The lag shows a broker that does not respond.
+          if (error instanceof NoResponse) return null;
+          throw error;
+        });
       }),
     );
     for (const partition of partitions) {
-      partition.compare(responses.flatMap((each) => each.get(partition) ?? [])).forEach(say);
+      partition.compare(responses.flatMap((each) => each?.get(partition) ?? [])).forEach(say);
     }
     if (performance.now() - reportedAtMs <= settings.reportMs) continue;
     reportedAtMs = performance.now();

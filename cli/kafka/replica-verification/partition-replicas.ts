@@ -1,12 +1,7 @@
+import { throwIfError } from '#client/errors.ts';
 import { batchCrc, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { BatchWalk } from '#engine/protocol/records/split-batches.ts';
-
-/** One replica's response. */
-export interface FetchedReplica {
-  readonly replica: number;
-  readonly highWatermark: number;
-  readonly records: Uint8Array;
-}
+import type { FetchedReplica } from '../../kit/fetch-replicas.ts';
 
 /** The replicas of a partition returned different offsets, so the comparison cannot continue. */
 export class OffsetMismatch extends Error {
@@ -38,9 +33,12 @@ export class PartitionReplicas {
 
   /**
    * Advances `offset` past the batches that all replicas have, and returns those that differ. Compares nothing unless
-   * every replica responded. Throws OffsetMismatch.
+   * every replica responded. Throws OffsetMismatch or KafkaError.
    */
   compare(responses: readonly FetchedReplica[]): string[] {
+    for (const { replica, errorCode } of responses) {
+      throwIfError(errorCode, `replica ${replica} of partition ${this.name} at offset ${this.offset}`);
+    }
     const [first, ...others] = responses;
     if (first === undefined) return [];
     const differences: string[] = [];

@@ -17,9 +17,12 @@ export function addScrub(program: Command, context: Context): void {
     .option('--topic <name>', 'only this topic; can be repeated', collect)
     .option('--broker <id>', 'only this broker', wholeNumber(0))
     .option('--throttle <bytes>', 'the maximum read rate per second of each broker, such as 50MB', parseRate)
-    .action(async (options: ScrubOptions, command: Command) => {
-      const { runScrub } = await import('../scrub/run.ts');
-      await context.withClient(command, (client, { format }) => runScrub(client, { ...options, format }, context));
+    .option('--compare-replicas', 'instead, find replicas with different records at the same offset; changes nothing')
+    .action(async (options: ScrubOptions & { readonly compareReplicas?: true }, command: Command) => {
+      const run = options.compareReplicas
+        ? (await import('../scrub/compare-replicas.ts')).compareReplicas
+        : (await import('../scrub/run.ts')).runScrub;
+      await context.withClient(command, (client, { format }) => run(client, { ...options, format }, context));
     });
   scrub
     .command('status')

@@ -13,7 +13,7 @@ import { failureText, offsetsText } from '#features/health/scrub-texts.ts';
 import type { CommonOptions, Context } from '../context.ts';
 
 const pollMs = 250;
-const progressMs = 5000;
+export const progressMs = 5000;
 const noScrubber = 'It runs Apache Kafka or a release without a scrubber.';
 
 export interface ScrubOptions extends Pick<CommonOptions, 'format'> {

@@ -11,7 +11,12 @@ const whole = log(batch(0, 3), batch(3, 2), batch(5, 1));
 
 const partition = () =>
   new PartitionReplicas({ topic: 'orders', topicId: 'id', partition: 1, replicas: [1, 2], offset: 0 });
-const replica = (id: number, highWatermark: number, records: Uint8Array) => ({ replica: id, highWatermark, records });
+const replica = (id: number, highWatermark: number, records: Uint8Array) => ({
+  replica: id,
+  errorCode: 0,
+  highWatermark,
+  records,
+});
 
 test('replicas are compared up to their common committed offset', () => {
   const table = [

@@ -26,7 +26,7 @@ import {
 import { PartitionChangeCache } from './partition-change-cache.ts';
 import { assertValidChange } from './partition-invariants.ts';
 import { defaultDirectory, hasOnlineDirectory, isActive } from './placement.ts';
-import { type PartitionChange, partitionChangeRecord } from './records.ts';
+import { type PartitionChange, partitionChangeRecord, partitionStateRecord } from './records.ts';
 
 /**
  * Collects the changes of partitions that one decision makes, and its records. Later steps see the earlier changes, so
@@ -89,6 +89,17 @@ export class PartitionChanger {
     this.records.push(record);
     const after = mergePartition(partition, record.message);
     if (known === undefined) assertValidChange(partition, after);
+    return this.#remember(topicId, index, after);
+  }
+
+  /** Gives the partition's recovered leader a later epoch, and changes nothing else. Returns the new state. */
+  raiseLeaderEpoch(topicId: TopicId, index: number, partition: PartitionState, leaderEpoch: number): PartitionState {
+    const after = { ...partition, leaderEpoch, leaderRecoveryState: 0, partitionEpoch: partition.partitionEpoch + 1 };
+    this.records.push(partitionStateRecord(topicId, index, after, partitionRecordVersion(this.#metadataVersion)));
+    return this.#remember(topicId, index, after);
+  }
+
+  #remember(topicId: TopicId, index: number, after: PartitionState): PartitionState {
     let changed = this.#changed.get(topicId);
     if (changed === undefined) {
       changed = [];

@@ -24,7 +24,7 @@ import { metadataVersionFeature } from '../protocol/features.ts';
 import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-request.js';
 import { randomUuid } from '../protocol/uuid.ts';
 import { Publisher } from '../publisher/publisher.ts';
-import { FormerRegistration } from '../quorum/former-registration.ts';
+import { foreignSnapshotText, OwnRegistrations } from '../quorum/own-registrations.ts';
 import { isOutdated } from '../replica/recovery/unclean-recovery.ts';
 import { CoordinatorThread } from './coordinator-thread.ts';
 import type { DirectoryJournals } from './directory-journals.ts';
@@ -76,7 +76,7 @@ export class BrokerSide {
   private columns: SharedMetadata | undefined;
   private assignments: DirectoryAssignments | undefined;
   readonly incarnationId: Uuid;
-  private readonly former: FormerRegistration;
+  private readonly registrations: OwnRegistrations;
   private monitors: readonly DirectoryMonitor[] = [];
   private isPublishing = false;
   private isLeaving = false;
@@ -85,7 +85,7 @@ export class BrokerSide {
     this.options = options;
     this.shared = new SharedMetadataWriter(tableLimits, homeShards(options.node.config, options.shards));
     this.incarnationId = randomUuid(options.metadata.random);
-    this.former = new FormerRegistration(options.node.config.nodeId, this.incarnationId);
+    this.registrations = new OwnRegistrations(options.node.config.nodeId, this.incarnationId);
     this.warnings = new DynamicConfigWarnings(options.node.config, options.failures.clientLog);
     const { metadata } = options;
     this.journals = options.directories.map((directory) =>
@@ -106,7 +106,7 @@ export class BrokerSide {
       directoryIds: () => this.directoryIds,
       lastStop: () => ({
         metadataOffset: metadata.openedEndOffset,
-        isOutdated: isOutdated(previousBrokerEpoch(options.directories), this.former.epoch),
+        isOutdated: isOutdated(previousBrokerEpoch(options.directories), this.registrations.formerEpoch),
         journalLosses: this.journals.reduce((sum, { lossCount }) => sum + lossCount, 0),
       }),
       writeCheckpoints: async (which) => this.checkpoints?.write(which === 'all' ? undefined : ['logStartOffset']),
@@ -142,7 +142,7 @@ export class BrokerSide {
   attach(): void {
     const { metadata } = this.options;
     const { config, codec, fatal } = this.options.node;
-    metadata.raft.register(this.former);
+    metadata.raft.register(this.registrations);
     this.publisher = new Publisher({
       image: metadata.image,
       shared: this.shared,
@@ -186,7 +186,8 @@ export class BrokerSide {
   /** The committed image changed. */
   publish(changes: ImageChanges): void {
     this.warnings.topicsChanged(changes, this.options.metadata.image.committed);
-    if (this.isPublishing) this.publisher.publish(changes);
+    if (this.registrations.isCurrentGone) this.options.node.fatal(foreignSnapshotText, undefined, exitStatus.refused);
+    else if (this.isPublishing) this.publisher.publish(changes);
     else {
       // No shard reads the image yet, so requests that wait for it need not wait for the shards.
       this.options.metadata.published(changes.imageOffset);
@@ -261,7 +262,10 @@ export class BrokerSide {
   private claimNewDirectories(): Promise<void> {
     const { metadata, directories, node } = this.options;
     const { storage, image } = metadata;
-    const known = () => [...this.former.logDirs, ...directoriesOfReplicas(image.committed, storage.nodeId)];
+    const known = () => [
+      ...this.registrations.formerLogDirs,
+      ...directoriesOfReplicas(image.committed, storage.nodeId),
+    ];
     return claimNewDirectories(directories, storage, known, node);
   }
 

@@ -52,7 +52,7 @@ export type LossEvent =
   | { readonly type: 'caught-up' | 'timed-out' | 'accepted' };
 
 /** An event that a state does not list cannot happen in it. */
-export const lossTransitions: Readonly<
+const lossTransitions: Readonly<
   Record<LossState['name'], Partial<Record<LossEvent['type'], LossState['name'] | 'intact'>>>
 > = {
   'vote-unknown': {

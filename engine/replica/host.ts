@@ -75,6 +75,8 @@ export interface DeadLetterSink {
 export interface IsrChange extends ProposedChange {
   readonly topicId: TopicId;
   readonly partition: number;
+  /** Asks for a leader epoch above this one, instead of another ISR (recovery/epoch-raises.ts). */
+  readonly logEpoch?: number;
 }
 
 /** What partitions with followers need from the node. */

@@ -115,7 +115,7 @@ export class IsrChanges {
 
   private requestOf(changes: readonly IsrChange[]): Init<AlterPartitionRequest> {
     const topics = new Map<TopicId, Init<PartitionData>[]>();
-    for (const { topicId, partition, leaderEpoch, partitionEpoch, isr } of changes) {
+    for (const { topicId, partition, leaderEpoch, partitionEpoch, isr, logEpoch } of changes) {
       const partitions = topics.get(topicId) ?? [];
       if (partitions.length === 0) topics.set(topicId, partitions);
       partitions.push({
@@ -124,6 +124,7 @@ export class IsrChanges {
         newIsrWithEpochs: isr.map(({ brokerId, brokerEpoch }) => ({ brokerId, brokerEpoch: BigInt(brokerEpoch) })),
         leaderRecoveryState: 0,
         partitionEpoch,
+        ...(logEpoch !== undefined && { logEpoch }),
       });
     }
     return {

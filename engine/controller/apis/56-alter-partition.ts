@@ -1,5 +1,6 @@
 import type { NodeId, TopicId } from '../../base/brands.ts';
 import { isUnwritable } from '../../base/directory-health.ts';
+import { restoreEpochStep } from '../../base/restore.ts';
 import { noLeader, type PartitionState } from '../../metadata/image/partition-state.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { AlterPartitionRequest, PartitionData } from '../../protocol/generated/alter-partition-request.js';
@@ -52,8 +53,12 @@ function alterOne(
   const code = alterError(context, brokerId, partition, wanted, isr);
   if (code !== 0) return refuse(code);
   if (addsUnwritable(changer, topicId, partition, isr)) return refuse(errorCode.INELIGIBLE_REPLICA);
-  const { leaderRecoveryState } = wanted;
-  const after = changer.change(topicId, partitionIndex, { isr, leaderRecoveryState, election }) ?? partition;
+  const { leaderRecoveryState, logEpoch = -1 } = wanted;
+  if (logEpoch - partition.leaderEpoch >= restoreEpochStep) return refuse(errorCode.INVALID_REQUEST);
+  const after =
+    logEpoch > partition.leaderEpoch
+      ? changer.raiseLeaderEpoch(topicId, partitionIndex, partition, logEpoch + 1)
+      : (changer.change(topicId, partitionIndex, { isr, leaderRecoveryState, election }) ?? partition);
   // The change may complete a reassignment that moves leadership away from the requesting broker.
   if (after.leader !== brokerId) return refuse(errorCode.NEW_LEADER_ELECTED);
   return {

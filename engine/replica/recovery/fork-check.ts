@@ -5,7 +5,7 @@ import { type BatchMatch, compareBatches, type EpochSample, ForkSearch } from '.
 import { completed, promised } from '../../base/promised.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import type { ReadLocation } from '../../log/reader.ts';
-import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
+import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import {
   batchBaseOffset,
@@ -29,7 +29,7 @@ export type ForkFinding =
   /** The local records from `offset` on are not the peer's. Only `fork` proves that an epoch was used twice. */
   | { readonly kind: 'unshared' | 'fork'; readonly offset: number; readonly epoch: number; readonly peer: PeerRange };
 
-/** The first batch from `offset` on that both logs still have as it was written, within one epoch. */
+/** The first batch from `offset` on that can be compared, within one epoch. */
 interface Sample extends EpochSample {
   readonly offset: number;
   readonly epochEndOffset: number;
@@ -72,10 +72,12 @@ export class ForkCheck {
     if (typeof peer === 'number') return { kind: retriableErrors.has(peer) ? 'retry' : 'none' };
     const search = new ForkSearch(samplesOf(local.partition.log, peer));
     for (let sample = search.next; sample !== undefined; sample = search.next) {
-      const match = sample.offset >= peer.endOffset ? 'absent' : await this.compare(sample);
+      const match = await this.compareInEpoch(sample, peer);
       if (match === 'retry') return { kind: 'retry' };
       // No leader of this history has written in an epoch above the current one.
-      search.record(match !== 'same' && sample.epoch > local.leaderEpoch ? 'forked' : match);
+      if (match !== 'same' && sample.epoch > local.leaderEpoch) search.record('forked');
+      // The epochs just before a fork are replicated again unless they are proven to be shared.
+      else search.record(match === 'unknown' && search.isFork ? 'absent' : match);
     }
     const { unsharedEpoch: epoch, isFork } = search;
     const { log } = local.partition;
@@ -94,6 +96,23 @@ export class ForkCheck {
     const theirs = await peers.identityAt(node, local, offset, batchSizeBytes(header, 0));
     if (typeof theirs === 'number') return retriableErrors.has(theirs) ? 'retry' : 'undecided';
     return compareBatches(batchIdentity(header, 0), theirs) === 'same' ? 'none' : 'undecided';
+  }
+
+  /** If the peer has ended the epoch before the sample, its last record of that epoch is compared instead. */
+  private async compareInEpoch(sample: Sample, peer: PeerRange): Promise<BatchMatch | 'retry'> {
+    const match = sample.offset >= peer.endOffset ? 'absent' : await this.compare(sample);
+    if (sample.isFirstOfEpoch || (match !== 'absent' && match !== 'unknown')) return match;
+    const { errorCode: code, diverging } = await this.peers.read(
+      this.node,
+      this.local,
+      sample.epochEndOffset,
+      sample.epoch,
+      1,
+    );
+    if (retriableErrors.has(code)) return 'retry';
+    if (diverging?.epoch === sample.epoch) return this.compare({ ...sample, offset: diverging.endOffset - 1 });
+    // The peer may have written beyond the sample since it reported its end.
+    return sample.offset >= peer.endOffset && code === 0 && diverging === null ? this.compare(sample) : match;
   }
 
   private async compare(sample: Sample): Promise<BatchMatch | 'retry'> {
@@ -155,7 +174,17 @@ function samplesOf(log: PartitionLog, peer: PeerRange): Sample[] {
 function matchOf(ours: Uint8Array, theirs: Uint8Array): BatchMatch {
   if (batchBaseOffset(ours, 0) >= batchNextOffset(theirs, 0)) return 'unknown';
   const match = compareBatches(batchIdentity(ours, 0), batchIdentity(theirs, 0));
-  return match === 'same' || (isAsWritten(ours) && isAsWritten(theirs)) ? match : 'unknown';
+  return match === 'same' || (isAsWritten(ours) && isAsWritten(theirs)) || differInOrigin(ours, theirs)
+    ? match
+    : 'unknown';
+}
+
+/** Compaction keeps a batch's offsets, producer and sequence. An empty batch may stand for several lost ones. */
+function differInOrigin(a: Uint8Array, b: Uint8Array): boolean {
+  if (batchRecordCount(a, 0) === 0 || batchRecordCount(b, 0) === 0) return false;
+  const originOf = (batch: Uint8Array): string =>
+    `${batchBaseOffset(batch, 0)} ${batchNextOffset(batch, 0)} ${batch.subarray(batchLayout.producerId, batchLayout.recordCount).join()}`;
+  return originOf(a) !== originOf(b);
 }
 
 function isIntact(batch: Uint8Array, checksum: Checksum): boolean {

@@ -159,11 +159,19 @@ export class LogComparison implements ComparedLog {
     }
   }
 
+  /** Such a log was written before the controllers were restored. It may extend this one, but never truncates it. */
+  private hasLaterEpoch(node: NodeId): boolean {
+    return (this.ends.get(node)?.epoch ?? -1) > this.leaderEpoch;
+  }
+
   /** Returns whether the peer's log may continue this one. */
   private async prepareToCopy(node: NodeId): Promise<boolean> {
     const finding = await new ForkCheck(this.options.peers, node, this).run('replica');
-    if (finding.kind === 'fork') this.forked.add(node);
-    if (finding.kind !== 'unshared') return finding.kind === 'none';
+    if (finding.kind === 'none' || finding.kind === 'retry') return finding.kind === 'none';
+    if (finding.kind === 'fork' || this.hasLaterEpoch(node)) {
+      this.forked.add(node);
+      return false;
+    }
     return (await new Promise((done) => this.follower.truncateToOffset(finding.offset, done))) === 'ok';
   }
 
@@ -183,9 +191,12 @@ export class LogComparison implements ComparedLog {
       // A tiered log cannot start later without the state of the segments before it.
       if (start > offset && !partition.logConfig.isTiered) await step((done) => follower.beginAt(start, done));
     } else if (read.errorCode !== 0) return false;
-    else if (diverging !== null) await step((done) => follower.truncateTo(diverging.epoch, diverging.endOffset, done));
-    else await step((done) => follower.append({ ...read, recordsStart: 0, recordsEnd: bytes.length }, done));
+    else if (diverging === null)
+      await step((done) => follower.append({ ...read, recordsStart: 0, recordsEnd: bytes.length }, done));
+    else if (!this.hasLaterEpoch(node))
+      await step((done) => follower.truncateTo(diverging.epoch, diverging.endOffset, done));
     const { logEndOffset } = partition.log;
+    if (logEndOffset === offset && this.hasLaterEpoch(node)) this.forked.add(node);
     if (logEndOffset > Math.max(offset, this.copiedOffset)) {
       this.copiedOffset = logEndOffset;
       this.noteProgress(node);

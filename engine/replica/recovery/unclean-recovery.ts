@@ -5,6 +5,7 @@ import { confirmEnd } from '../damaged-logs.ts';
 import type { FollowedPartition } from '../follower.ts';
 import type { Assignment } from '../leadership.ts';
 import type { Partition } from '../partition.ts';
+import { EpochRaises } from './epoch-raises.ts';
 import { checkAgainstLeader } from './leader-check.ts';
 import { LogComparison } from './log-comparison.ts';
 import { type PeerCalls, PeerLogs } from './peer-logs.ts';
@@ -49,6 +50,7 @@ const processCrashShare = 1 / 10;
 export class UncleanRecovery {
   private readonly options: UncleanRecoveryOptions;
   private readonly peers: PeerLogs;
+  private readonly raises: EpochRaises;
   private readonly running = new Map<Partition, LogComparison>();
   private readonly comparedEpochs = new WeakMap<Partition, number>();
   private stoppedAtOffset = 0;
@@ -57,6 +59,7 @@ export class UncleanRecovery {
 
   constructor(options: UncleanRecoveryOptions) {
     this.options = options;
+    this.raises = new EpochRaises(options.compared);
     this.peers = new PeerLogs(options.calls, options.clock);
   }
 
@@ -110,7 +113,11 @@ export class UncleanRecovery {
   }
 
   /** Returns whether the elected replica, whose log is open, must not lead yet. It is then a follower. */
-  defers(partition: Partition, { leaderEpoch, replicas, isRecovering }: Assignment): boolean {
+  defers(partition: Partition, assignment: Assignment): boolean {
+    return this.compares(partition, assignment) || this.raises.defers(partition, assignment);
+  }
+
+  private compares(partition: Partition, { leaderEpoch, replicas, isRecovering }: Assignment): boolean {
     const { log, host } = partition;
     const isInDoubt = log.expectedEnd !== null || (isRecovering === true && log.latestEpoch < leaderEpoch);
     if (!isInDoubt || !partition.isOnline || this.comparedEpochs.get(partition) === leaderEpoch) return false;

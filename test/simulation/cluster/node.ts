@@ -12,8 +12,8 @@ import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import { Reader } from '#engine/protocol/reader.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import { FormerRegistration } from '#engine/quorum/former-registration.ts';
 import { RestoreNeededError } from '#engine/quorum/loss-monitor.ts';
+import { foreignSnapshotText, OwnRegistrations } from '#engine/quorum/own-registrations.ts';
 import { MetadataCorruptError } from '#engine/quorum/raft-records.ts';
 import type { RaftRequest, RaftResponse } from '#engine/raft/types.ts';
 import { ownIdentity } from '#engine/security/identity.ts';
@@ -156,6 +156,7 @@ export class SimulatedNode {
       votersChanged: () => wire?.votersChanged(),
       hosts,
       committed: (changes) => {
+        if (data?.registrations?.isCurrentGone === true) return this.#refused(life, new Error(foreignSnapshotText));
         if (changes.brokersChanged) hosts?.update(quorum.image.committed.brokers);
         if (data?.isPublishing === true) data.publish(changes);
         else quorum.controller.published(changes.imageOffset);
@@ -176,8 +177,8 @@ export class SimulatedNode {
       quorum.driver.register(new LeaderChangeListener(() => this.broker?.registration.hostsChanged()));
     const incarnationId = randomUuid(random);
     if (data !== null) {
-      data.former = new FormerRegistration(this.id, incarnationId);
-      quorum.driver.register(data.former);
+      data.registrations = new OwnRegistrations(this.id, incarnationId);
+      quorum.driver.register(data.registrations);
     }
     await quorum.driver.start();
     if (!life.isAlive) return;

@@ -15,7 +15,7 @@ import { StaleCheckpoints } from '#engine/coordinator/stale-checkpoints.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { ImageChanges } from '#engine/metadata/image/states.ts';
 import { Publisher } from '#engine/publisher/publisher.ts';
-import type { FormerRegistration } from '#engine/quorum/former-registration.ts';
+import type { OwnRegistrations } from '#engine/quorum/own-registrations.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { isOutdated } from '#engine/replica/recovery/unclean-recovery.ts';
 import type { ForwardMessage } from '#engine/threads/forwarding.ts';
@@ -64,7 +64,7 @@ export class ShardPart {
   readonly columns: SharedMetadata;
   isPublishing = false;
   readonly #stoppedAtOffset: number;
-  former: FormerRegistration | undefined;
+  registrations: OwnRegistrations | undefined;
   #firstPublished: (() => void) | null = null;
   readonly #environment: ShardEnvironment;
   readonly #shared: SharedMetadataWriter;
@@ -120,7 +120,7 @@ export class ShardPart {
     });
     await finder.find();
     const { reporter, directory } = this.#environment;
-    const isOld = directory !== undefined && isOutdated(directory.previousBrokerEpoch, this.former?.epoch);
+    const isOld = directory !== undefined && isOutdated(directory.previousBrokerEpoch, this.registrations?.formerEpoch);
     const lastStop = { metadataOffset: this.#stoppedAtOffset, isOutdated: isOld };
     if (reporter === undefined) this.threads.recover([], lastStop);
     else {

@@ -15,6 +15,8 @@ export class CommittedRecords {
   readonly name: string;
   /** The highest offset in any DeleteRecords request. */
   deletedBelow = 0;
+  /** The partition may have two histories, and either may win. The records of the other must still be kept. */
+  mayFork = false;
   /** Every record that was ever committed. No node may destroy one. */
   readonly #committed: RecordSet = new Map();
   /** The committed records that readers must get, by offset. */
@@ -38,7 +40,8 @@ export class CommittedRecords {
   /** The record was acknowledged, or lies below a high watermark. */
   commit(record: string, offset: number): void {
     const other = this.#readable.get(offset) ?? record;
-    if (other !== record) throw new InvariantViolated(notSkipped, `${this.name}: ${record} has replaced ${other}`);
+    if (other !== record && !this.mayFork)
+      throw new InvariantViolated(notSkipped, `${this.name}: ${record} has replaced ${other}`);
     this.#committed.set(record, offset);
     this.#readable.set(offset, record);
   }

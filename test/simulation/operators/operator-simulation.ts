@@ -1,11 +1,14 @@
 /**
  * An operator stops the cluster, changes the directories of one, some or all nodes (./actions.ts), and starts the nodes
  * in any order. With all of them present, the cluster must come back with the best copy of each log, destroy nothing,
- * and ask for consent only where metadata was lost.
+ * and ask for consent only where metadata was lost. Many histories have a second round: after more writes, the operator
+ * corrects the mistake by putting the original directories back.
  */
+
 import { producerIdFloor } from '#engine/base/producer-id-floor.ts';
 import { lossConsentPath, RestoreNeededError } from '#engine/quorum/loss-monitor.ts';
 import { metaPropertiesFileName } from '#engine/quorum/meta-properties.ts';
+import { foreignSnapshotText } from '#engine/quorum/own-registrations.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { pick, SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
@@ -20,6 +23,7 @@ import { isOfPartition } from '../losses/stored-records.ts';
 import { dataTopic } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type ActionName, actionNames, actions, type Files, type Means } from './actions.ts';
+import { checkSameMetadata, checkSameRecords } from './same-history.ts';
 
 const layouts = {
   'one node': { voters: [1], observers: [], controllersOnly: [] },
@@ -33,6 +37,8 @@ export const operatorPaths = [
   ...Object.keys(layouts),
   ...actionNames.flatMap((name) => [`${name} on some nodes`, `${name} on all nodes`]),
   'a node refuses to give up newer metadata',
+  'a mistake is corrected within one history',
+  'a correction begins a second history',
   'producer IDs are skipped',
 ];
 
@@ -83,25 +89,86 @@ export class OperatorSimulation {
     await workload.until('all nodes have the metadata', () => cluster.isWhole);
     await workload.pass(1_500);
     await this.#end(pick(this.#random, endings));
+    const originals: Copies = new Map(cluster.nodes.map((node) => [node, { ...node.disk.contents() }]));
     for (const name of names) this.#act(name, { old, recent, running }, names.length === 1);
     await this.#formatAgain();
     this.#expectBestCopies();
-    await this.#startAll();
+    await this.#start(cluster.nodes);
     await this.#recover();
+    if (names.some((name) => actions[name].metadata !== 'kept') || this.#random.oneIn(4))
+      await this.#correct(originals);
+  }
+
+  /** The second round. The corrected nodes may serve for a while before the others return. */
+  async #correct(originals: Copies): Promise<void> {
+    const [cluster, workload, random] = [this.#cluster, this.#workload, this.#random];
+    await workload.work(2 + random.below(8));
+    for (let count = random.below(3); count > 0; count--) await this.#copyStopped();
+    await workload.pass(1_500);
+    await this.#end(pick(random, endings));
+    const corrected = [...this.#done.keys()].filter((_, at) => at === 0 || !random.oneIn(5));
+    this.#putBack(corrected, originals);
+    const mayFork = this.#mayLoseMetadata;
+    this.#world.coverage.count(
+      mayFork ? 'a correction begins a second history' : 'a mistake is corrected within one history',
+    );
+    if (mayFork) {
+      workload.isReading = false;
+      for (const model of this.#models) model.mayFork = true;
+      const early = cluster.nodes.filter((node) => corrected.includes(node) || random.oneIn(3));
+      await this.#start(early);
+      await workload.pass(random.below(2 * recoveryTimeoutMs), true);
+      await this.#start(cluster.nodes.filter((node) => !early.includes(node)));
+    } else {
+      this.#expectBestCopies();
+      await this.#start(cluster.nodes);
+    }
+    await workload.until('all nodes join again', () => cluster.nodes.every(({ hasJoined }) => hasJoined));
+    if (mayFork && workload.partitionStates.includes(undefined)) await workload.createTopics();
+    await workload.untilWritable('partitions become writable again');
+    if (!mayFork) await workload.readAll();
+    await this.#checkInSync();
+  }
+
+  #putBack(nodes: readonly SimulatedNode[], originals: Copies): void {
+    const { voters } = this.#cluster;
+    this.#world.trace.note(`CORRECTION: the original directories are put back on ${nodes.map(({ id }) => id)}`);
+    this.#world.checkers.isOn = false;
+    const isMajority = (isSuch: (node: SimulatedNode) => boolean) => voters.filter(isSuch).length > voters.length / 2;
+    this.#mayLoseMetadata ||=
+      isMajority((node) => nodes.includes(node)) ||
+      isMajority((node) => this.#did(node, (each) => each.metadata === 'rolled back'));
+    for (const node of nodes) {
+      node.disk.replaceAll(originals.get(node)!);
+      node.markedEpoch = -1;
+    }
+    for (const model of this.#models)
+      for (const node of this.#cluster.nodes) model.afterFault(node, node.disk.durableContents());
+  }
+
+  async #checkInSync(): Promise<void> {
+    const cluster = this.#cluster;
+    await this.#workload.until('all nodes catch up', () => cluster.isWhole && this.#workload.isInSync);
+    checkSameMetadata(cluster.nodes);
+    for (const model of this.#models) {
+      for (const node of cluster.nodes) model.audit(node, 'an overwrite');
+      checkSameRecords(cluster.brokers, model.topic, model.index);
+    }
   }
 
   /** A node has logged an error. */
   alarm(nodeId: number, what: string): void {
     if (this.#done.size === 0) this.#world.fail(new InvariantViolated('healthy data raises no alarm', what));
-    else if (/conflicts with the metadata|has a longer metadata log|has bad records/.test(what))
-      this.#accept(this.#cluster.node(nodeId), what);
+    else if (/has a longer metadata log|has bad records/.test(what)) this.#accept(this.#cluster.node(nodeId), what);
+    else if (what.includes('conflicts with the metadata')) this.refused(this.#cluster.node(nodeId), what);
   }
 
   refused(node: SimulatedNode, error: unknown): boolean {
-    if (!(error instanceof RestoreNeededError) && !String(error).includes('accept-metadata-loss')) return false;
+    const needsConsent = error instanceof RestoreNeededError || String(error).includes('accept-metadata-loss');
+    if (!needsConsent && !(this.#mayLoseMetadata && String(error).includes(foreignSnapshotText))) return false;
     this.#world.coverage.count('a node refuses to give up newer metadata');
     node.kill();
-    this.#accept(node, String(error));
+    if (needsConsent) this.#accept(node, String(error));
     node.start();
     return true;
   }
@@ -224,9 +291,9 @@ export class OperatorSimulation {
     }
   }
 
-  async #startAll(): Promise<void> {
+  async #start(chosen: readonly SimulatedNode[]): Promise<void> {
     const random = this.#random;
-    const nodes = this.#shuffled(this.#cluster.nodes);
+    const nodes = this.#shuffled(chosen);
     const lateIndex = random.oneIn(2) ? nodes.length - 1 : -1;
     for (const [index, node] of nodes.entries()) {
       if (index === lateIndex) await this.#workload.pass(random.below(recoveryTimeoutMs / 2));
@@ -252,8 +319,7 @@ export class OperatorSimulation {
       if (replicas.some(({ log }) => log.logEndOffset < model.deletedBelow)) model.deletedBelow = offset;
     }
     await workload.readAll();
-    await workload.until('all nodes catch up', () => cluster.isWhole && workload.isInSync);
-    for (const node of cluster.nodes) for (const model of this.#models) model.audit(node, 'an overwrite');
+    await this.#checkInSync();
     const image = cluster.leadersImage!;
     const isRestored = cluster.voters.every((node) => this.#did(node, (each) => each.metadata === 'rolled back'));
     if (!this.#mayLoseMetadata && !isRestored) workload.changes.check(image);

@@ -34,6 +34,9 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withOperators: true }, [377, 883], 'the model allows what a restored leader or an unflushed gap loses'],
   [{ withOperators: true }, [1848, 2541], 'a flush tolerates indexes that were removed with the checkpoints'],
   [{ withOperators: true }, [2562], 'the model takes a voter without visible and hidden files for a new disk'],
+  [{ withOperators: true }, [1581, 8], 'a replica sets the records of a reused epoch aside, also in a compacted log'],
+  [{ withOperators: true }, [51], 'a leader whose log has later epochs than the metadata gets followers'],
+  [{ withOperators: true }, [50], 'a running broker deletes no log because of a snapshot from another history'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];
 

@@ -31,6 +31,8 @@ export class ReplicaController {
   private readonly lost = new Set<string>();
   /** How often a leader tried to add a lost replica to the ISR. */
   lostWanted = 0;
+  /** False models Apache Kafka's controller, which ignores the epoch of a leader's log. */
+  raisesEpochs = true;
 
   register(id: number): void {
     this.nextBrokerEpoch += 1;
@@ -168,6 +170,9 @@ export class ReplicaController {
     if (isLost) this.lostWanted += 1;
     if (!isEligible || isLost) return failed(errorCode.INELIGIBLE_REPLICA);
     this.change(topic!, partitionIndex, { isr, leaderRecoveryState: 0 });
+    const { logEpoch } = wanted;
+    if (logEpoch !== undefined && this.raisesEpochs)
+      topic!.partitions[partitionIndex] = { ...topic!.partitions[partitionIndex]!, leaderEpoch: logEpoch + 1 };
     const after = topic!.partitions[partitionIndex]!;
     return {
       partitionIndex,

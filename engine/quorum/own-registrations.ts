@@ -1,0 +1,47 @@
+import type { NodeId, Uuid } from '../base/brands.ts';
+import type { RegisterBrokerRecord } from '../protocol/generated/register-broker-record.js';
+import type { MetadataRecord } from '../protocol/record-frame.ts';
+import { recordKey } from '../protocol/record-keys.ts';
+import { PassiveListener } from './passive-listener.ts';
+
+export const foreignSnapshotText =
+  "the active controller's snapshot lacks the registration of this running broker, so it may be from another history of the cluster. Check that every node has the right volume, and start this node again. It then keeps the logs of topics that the snapshot lacks as stray logs";
+
+/**
+ * Follows this broker's registrations. It reads the records, because one image can bring an earlier registration
+ * together with that of this process, and then shows only the latter.
+ */
+export class OwnRegistrations extends PassiveListener {
+  /** The broker epoch of the last process; undefined if the broker has not registered before. */
+  formerEpoch: number | undefined;
+  formerLogDirs: readonly Uuid[] = [];
+  #current: 'not-yet' | 'present' | 'gone' = 'not-yet';
+  readonly #nodeId: NodeId;
+  readonly #incarnationId: Uuid;
+
+  constructor(nodeId: NodeId, incarnationId: Uuid) {
+    super();
+    this.#nodeId = nodeId;
+    this.#incarnationId = incarnationId;
+  }
+
+  /** A snapshot has replaced the metadata with this process's registration. Applying it could delete every log. */
+  get isCurrentGone(): boolean {
+    return this.#current === 'gone';
+  }
+
+  override beginSnapshot(): void {
+    if (this.#current === 'present') this.#current = 'gone';
+  }
+
+  override replay({ apiKey, message }: MetadataRecord): void {
+    if (apiKey !== recordKey.registerBroker) return;
+    const { brokerId, incarnationId, brokerEpoch, logDirs } = message as RegisterBrokerRecord;
+    if (brokerId !== this.#nodeId) return;
+    if (incarnationId === this.#incarnationId) this.#current = 'present';
+    else {
+      this.formerEpoch = Number(brokerEpoch);
+      this.formerLogDirs = logDirs ?? [];
+    }
+  }
+}

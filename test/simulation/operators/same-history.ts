@@ -1,0 +1,42 @@
+/** Whatever an operator has done, nodes that count as being in sync must have the same records. */
+import { batchBaseOffset, batchCrc } from '#engine/protocol/records/batch-view.ts';
+import { splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
+import { InvariantViolated } from '../checkers/checker.ts';
+import type { SimulatedNode } from '../cluster/node.ts';
+import { scanSegments } from '../losses/stored-records.ts';
+
+/** The records of a node's log, each with its offset. */
+type RecordsOf = (node: SimulatedNode) => Iterable<readonly [string, number]>;
+
+function checkSame(name: string, nodes: readonly SimulatedNode[], recordsOf: RecordsOf): void {
+  const seen = new Map<number, { readonly id: number; readonly record: string }>();
+  for (const node of nodes) {
+    for (const [record, offset] of recordsOf(node)) {
+      const other = seen.get(offset) ?? { id: node.id, record };
+      seen.set(offset, other);
+      if (other.record === record) continue;
+      const detail = `${name}: node ${other.id} has ${other.record}, and node ${node.id} has ${record}`;
+      throw new InvariantViolated('replicas in sync have the same records', detail);
+    }
+  }
+}
+
+export function checkSameMetadata(nodes: readonly SimulatedNode[]): void {
+  checkSame(metadataLogDirectory, nodes, ({ disk }) =>
+    Object.entries(disk.contents())
+      .filter(([path]) => path.startsWith(`${metadataLogDirectory}/0`) && path.endsWith('.log'))
+      .flatMap(([, bytes]) => splitBatches(bytes))
+      .map(
+        (batch) => [`CRC ${batchCrc(batch, 0)} at ${batchBaseOffset(batch, 0)}`, batchBaseOffset(batch, 0)] as const,
+      ),
+  );
+}
+
+export function checkSameRecords(brokers: readonly SimulatedNode[], topic: string, index: number): void {
+  const name = `${topic}-${index}`;
+  checkSame(name, brokers, ({ disk, data }) => {
+    const startOffset = data!.columns.runtime.logStartOffset(data!.rowOf(topic, index));
+    return [...scanSegments(disk.contents(name)).records].filter(([, offset]) => offset >= startOffset);
+  });
+}

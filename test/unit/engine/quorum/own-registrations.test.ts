@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { recordKey } from '#engine/protocol/record-keys.ts';
+import { OwnRegistrations } from '#engine/quorum/own-registrations.ts';
+
+const registration = (brokerId: number, incarnationId: string, brokerEpoch: bigint) => ({
+  apiKey: recordKey.registerBroker,
+  version: 3,
+  message: { brokerId, incarnationId, brokerEpoch, logDirs: [incarnationId] },
+});
+
+test('a missed registration is found although the new one follows it in the same image', () => {
+  const own = new OwnRegistrations(1, 'current');
+  const records = [registration(1, 'restored', 5n), registration(1, 'missed', 9n), registration(2, 'other', 10n)];
+  for (const record of [...records, registration(1, 'current', 12n)]) own.replay(record);
+  assert.deepEqual([own.formerEpoch, own.formerLogDirs], [9, ['missed']]);
+});
+
+test('only a snapshot that lacks a registration which was already replayed counts as foreign', () => {
+  const own = new OwnRegistrations(1, 'current');
+  const isGoneAfter = (incarnationId: string): boolean => {
+    own.beginSnapshot();
+    own.replay(registration(1, incarnationId, 5n));
+    return own.isCurrentGone;
+  };
+  assert.deepEqual(['former', 'current', 'current', 'foreign'].map(isGoneAfter), [false, false, false, true]);
+});

@@ -14,6 +14,8 @@ export interface DeltaParts {
   readonly clusterId: string;
   readonly kraftVersion: number;
   readonly kraftVersionChanged: boolean;
+  readonly hasDurableTopics: boolean;
+  readonly durabilityChanged: boolean;
 }
 
 /** Builds each shard's full delta, which has all non-partition state but only the given partition rows. */
@@ -84,7 +86,7 @@ export function incrementalDeltas(parts: DeltaParts, written: WrittenRows, chang
     removedTopics: [...changes.removedTopics.values()].map(({ topic: { name, id } }) => ({ name, id })),
     hasNewTopics: changes.createdTopics.size > 0,
     topicConfigs: written.topicConfigs,
-    brokerConfigs: brokers ? brokerConfigs(parts) : null,
+    brokerConfigs: brokers || parts.durabilityChanged ? brokerConfigs(parts) : null,
     resourceConfigs,
     credentials: credentials(parts.image, changes.changedRetained),
     acls: changedAcls(parts.image.retained, changes.changedRetained),
@@ -112,7 +114,7 @@ function credentials(image: CommittedView, keys: Iterable<string>): CredentialCh
   return changes;
 }
 
-function brokerConfigs({ image, nodeId }: DeltaParts): BrokerConfigs {
+function brokerConfigs({ image, nodeId, hasDurableTopics }: DeltaParts): BrokerConfigs {
   const pairs = (name: string): ConfigPair[] => [...image.configs(configResourceType.broker, name)];
-  return { cluster: pairs(''), broker: pairs(String(nodeId)) };
+  return { cluster: pairs(''), broker: pairs(String(nodeId)), hasDurableTopics };
 }

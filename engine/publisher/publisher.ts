@@ -2,6 +2,7 @@ import { assert } from '../base/assert.ts';
 import type { NodeId, Offset, ThreadIndex } from '../base/brands.ts';
 import type { SegmentMessage, SharedMetadataWriter } from '../metadata/columns/shared-metadata.ts';
 import type { PublisherMessage, ShardDelta } from '../metadata/delta.ts';
+import { DurableTopics } from '../metadata/durable-topics.ts';
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { ColumnPublisher } from './publisher-columns.ts';
@@ -40,6 +41,7 @@ type Job =
 export class Publisher {
   readonly #options: PublisherOptions;
   readonly #columns: ColumnPublisher;
+  readonly #durableTopics = new DurableTopics();
   /** Null until `start`. */
   #jobs: Job[] | null = null;
   /** Set while the next change is blocked, or the next part of the image is deferred to a later turn. */
@@ -182,21 +184,26 @@ export class Publisher {
     if (whole.isDone) this.#sentOffset = whole.offset;
     if (this.#hasStarted) return additionalPartitionDeltas(this.#options.image.committed, rows, this.#sentOffset);
     this.#hasStarted = true;
+    const { committed } = this.#options.image;
+    this.#durableTopics.update(committed, committed.allConfigs.values());
     return fullDeltas(this.#parts(), rows, this.#sentOffset);
   }
 
   #publishChanges(changes: ImageChanges): ShardDelta[] {
     const written = this.#columns.write(changes);
     this.#sentOffset = changes.imageOffset;
-    return incrementalDeltas(this.#parts(), written, changes);
+    const { committed } = this.#options.image;
+    const durabilityChanged = this.#durableTopics.update(committed, changes.changedConfigs.values());
+    return incrementalDeltas(this.#parts(durabilityChanged), written, changes);
   }
 
-  #parts(): DeltaParts {
+  #parts(durabilityChanged = false): DeltaParts {
     const { image, nodeId, clusterId } = this.#options;
     const kraftVersion = this.#options.kraftVersion();
     const kraftVersionChanged = kraftVersion !== this.#sentKraftVersion;
     this.#sentKraftVersion = kraftVersion;
-    return { image: image.committed, nodeId, clusterId, kraftVersion, kraftVersionChanged };
+    const durability = { hasDurableTopics: !this.#durableTopics.isEmpty, durabilityChanged };
+    return { image: image.committed, nodeId, clusterId, kraftVersion, kraftVersionChanged, ...durability };
   }
 
   /** Returns whether any segments were sent. */

@@ -12,6 +12,7 @@ import { type BrokerConfig, parseBrokerConfig, parseConnectionOverrides } from '
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import { type TopicConfig, topicConfig } from '../metadata/config/topic-config.ts';
 import type { BrokerConfigs } from '../metadata/delta.ts';
+import { withInheritedDurability } from '../metadata/durable-topics.ts';
 import { noRetention, remoteMetadataTopic } from '../metadata/image/states.ts';
 import type { TopicSettings } from '../replica/host.ts';
 import { throttledPartitions } from '../replica/throttle.ts';
@@ -45,6 +46,7 @@ export class ShardConfig {
   private schemaIds: SharedArrayBuffer | undefined;
   private readonly settings = new Map<TopicRow, { generation: number; settings: TopicSettings }>();
   private defaults: TopicSettings | undefined;
+  private hasDurableTopics = false;
   private mirrors: ReadonlyMap<string, MirrorDefinition> = new Map();
 
   constructor(
@@ -85,6 +87,7 @@ export class ShardConfig {
     });
     this.perIpOverrides = this.resolveIpOverrides();
     this.mirrors = mirrorsIn(this.effective.dynamic.clusterWide);
+    this.hasDurableTopics = configs.hasDurableTopics === true;
     this.settings.clear();
     this.defaults = undefined;
   }
@@ -110,19 +113,22 @@ export class ShardConfig {
 
   topicSettings(row: TopicRow): TopicSettings {
     const bytes = this.topics.configOf(row);
-    if (bytes.length === 0) return (this.defaults ??= this.derive(new Map()));
+    if (bytes.length === 0 && !this.hasDurableTopics) return this.defaultSettings;
     const generation = this.topics.generationOf(row);
     const known = this.settings.get(row);
     if (known !== undefined && known.generation === generation) return known.settings;
-    const overrides = this.decode(bytes);
-    // Retention on the remote log metadata topic would delete records of live segments. Brokers trim it themselves.
     const name = this.topics.nameOf(row);
-    const settings = this.derive(
-      name === remoteMetadataTopic ? new Map([...overrides, ...noRetention]) : overrides,
-      name,
-    );
+    let overrides = bytes.length === 0 ? new Map<string, string>() : this.decode(bytes);
+    if (this.hasDurableTopics) overrides = withInheritedDurability(name, overrides);
+    // Retention on the remote log metadata topic would delete records of live segments. Brokers trim it themselves.
+    if (name === remoteMetadataTopic) overrides = new Map([...overrides, ...noRetention]);
+    const settings = overrides.size === 0 ? this.defaultSettings : this.derive(overrides, name);
     this.settings.set(row, { generation, settings });
     return settings;
+  }
+
+  private get defaultSettings(): TopicSettings {
+    return (this.defaults ??= this.derive(new Map()));
   }
 
   private derive(overrides: ReadonlyMap<string, string>, name = ''): TopicSettings {

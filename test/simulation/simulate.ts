@@ -16,7 +16,7 @@ import {
   withTiering,
 } from './cluster/setup.ts';
 import type { Coverage } from './coverage.ts';
-import { withDurability } from './durability/durable-setup.ts';
+import { durableConfigs, withDurability } from './durability/durable-setup.ts';
 import { BitFlips } from './faults/bit-flips.ts';
 import { Damage } from './faults/damage.ts';
 import { DegradedDisks, withDegradedDisks } from './faults/degraded-disks.ts';
@@ -397,6 +397,7 @@ class Simulation {
       assignments: [],
       configs: [
         ...configs(setup.dataSegmentBytes),
+        ...durableConfigs(setup),
         ...(this.#options.withDelays === true ? delayedConfigs : []),
         ...(this.#tiering === undefined ? [] : tieredConfigs),
       ],

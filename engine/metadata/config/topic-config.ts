@@ -43,16 +43,17 @@ export interface TopicConfig extends LogConfig {
 export function topicValues(overrides: ReadonlyMap<string, string>, broker: ConfigValues): ConfigValues {
   const values = new Map<string, ConfigValue>();
   for (const key of topicKeys.values()) {
-    const own = overrides.get(key.name);
-    const value = own === undefined ? undefined : tryParse(() => parseValue(key, own));
+    const value = ownValue(overrides, key.name);
     values.set(key.name, value === undefined ? topicDefault(key.name, broker) : value);
   }
   return new ConfigValues(values);
 }
 
-function tryParse(parse: () => ConfigValue): ConfigValue | undefined {
+/** Undefined unless the topic overrides the key with a valid value. */
+export function ownValue(overrides: ReadonlyMap<string, string>, name: string): ConfigValue | undefined {
+  const own = overrides.get(name);
   try {
-    return parse();
+    return own === undefined ? undefined : parseValue(topicKeys.get(name)!, own);
   } catch (error) {
     if (error instanceof ConfigError) return undefined;
     throw error;

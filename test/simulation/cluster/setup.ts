@@ -61,7 +61,7 @@ export interface Setup {
   readonly disks?: { readonly areOnlyFault: boolean };
   /** Brokers have several shards, which hand partitions to each other (../handoffs). */
   readonly handoffs?: { readonly everyMs: number; readonly isFaultless: boolean; readonly killsShards: boolean };
-  /** All topics have `flush.messages=1`, and brokers have journals (../durability). */
+  /** All topics with records have `flush.messages=1`, and brokers have journals (../durability). */
   readonly isDurable?: boolean;
   /** Whether a single shard's checkpoint requests are written to disk, as they always are with several shards. */
   readonly writesCheckpoints?: boolean;

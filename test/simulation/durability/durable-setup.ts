@@ -1,4 +1,4 @@
-/** Every topic has `flush.messages=1`, so any number of nodes may lose power at any time (docs/decisions/0068). */
+/** All records are durable, so any number of nodes may lose power at any time (docs/decisions/0068). */
 import { isJournalName } from '#engine/log/journal/journal-file.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
@@ -7,6 +7,8 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 import type { Setup } from '../cluster/setup.ts';
 import type { Coverage } from '../coverage.ts';
+
+const brokerKey = 'log.flush.interval.messages';
 
 export const durablePaths = [
   'power failure',
@@ -21,11 +23,17 @@ export const durablePaths = [
 export function withDurability(setup: Setup, random: SeededRandom): Setup {
   const properties = new Map([
     ...setup.properties,
-    ['log.flush.interval.messages', '1'],
     ['millrace.journal.bytes', String(32_768 << random.below(4))],
     ['millrace.unclean.recovery.timeout.ms', String([0, 1_000, 10_000][random.below(3)])],
   ]);
+  // Otherwise only the workload's topics set it, and the internal topics must follow.
+  if (random.oneIn(4)) properties.set(brokerKey, '1');
   return { ...setup, isDurable: true, writesCheckpoints: true, properties };
+}
+
+/** The configs that a topic of the workload needs to be durable. */
+export function durableConfigs({ isDurable, properties }: Setup): { name: string; value: string }[] {
+  return isDurable === true && !properties.has(brokerKey) ? [{ name: 'flush.messages', value: '1' }] : [];
 }
 
 /** Counts what the journals of a node have been through, before it loses power. */

@@ -19,6 +19,14 @@ export const durabilityMutations: readonly Mutation[] = [
     ...durable,
   },
   {
+    name: 'internal topics do not inherit durability',
+    file: 'engine/metadata/durable-topics.ts',
+    from: 'isSystemTopic(name) ||',
+    to: '',
+    withTransactions: true,
+    ...durable,
+  },
+  {
     name: 'a follower reports an offset before it is durable',
     file: 'engine/replica/follower.ts',
     from: 'partition.log.submit((error) => {',

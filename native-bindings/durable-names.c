@@ -191,6 +191,42 @@ static int run_remove_directory(struct task *task) {
   return outcome == 0 && rmdir(task->path) < 0 && errno != ENOENT ? errno : outcome;
 }
 
+/*
+ * Only clean pages can be evicted, so the dirty ones are written first. A failure of that is not reported: those pages
+ * are then clean too, and their reader sees what the disk has.
+ */
+static int evict_file(int directory, const char *name) {
+  struct stat found;
+  if (fstatat(directory, name, &found, 0) < 0) return errno;
+  /* Closing a descriptor of `.lock` would release this process's lock. */
+  if (!S_ISREG(found.st_mode) || found.st_size == 0 || name[0] == '.') return 0;
+  int outcome = 0;
+#ifdef __linux__
+  int fd = openat(directory, name, O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return errno;
+  /* The first call returns early if it has an older failure to report. */
+  unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  if (sync_file_range(fd, 0, 0, flags) < 0) fdatasync(fd);
+  outcome = posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+  close(fd);
+#endif
+  return outcome;
+}
+
+static int run_evict_files(struct task *task) {
+  DIR *directory = opendir(task->path);
+  if (directory == NULL) return errno == ENOENT ? 0 : errno;
+  struct dirent *entry;
+  int outcome = 0;
+  while ((errno = 0, entry = readdir(directory)) != NULL) {
+    int failed = evict_file(dirfd(directory), entry->d_name);
+    if (outcome == 0) outcome = failed;
+  }
+  if (outcome == 0) outcome = errno;
+  closedir(directory);
+  return outcome;
+}
+
 static void execute(napi_env env, void *data) {
   (void)env;
   struct task *task = data;
@@ -255,6 +291,7 @@ static struct function functions[] = {
     {"makeDirectory", run_make_directory, 0},
     {"syncDirectory", run_sync_directory, 0},
     {"syncFile", run_sync_file, 0},
+    {"evictFiles", run_evict_files, 0},
     {"removeDirectory", run_remove_directory, 0},
     {"replaceFile", run_replace_file, 1},
     {"writeFiles", run_write_files, 1},

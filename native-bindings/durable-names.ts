@@ -9,6 +9,8 @@ export interface DurableNames {
   makeDirectory(path: string): Promise<number>;
   syncDirectory(path: string): Promise<number>;
   syncFile(path: string): Promise<number>;
+  /** Evicts the directory's files, except hidden ones, from the page cache. A missing directory has none. */
+  evictFiles(path: string): Promise<number>;
   /** Removes the directory and its contents; a missing one counts as removed. */
   removeDirectory(path: string): Promise<number>;
   /**

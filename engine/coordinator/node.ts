@@ -30,6 +30,7 @@ import { claimNewDirectories } from './new-directories.ts';
 import { NodeObserver } from './node-observer.ts';
 import type { NodeOptions } from './node-options.ts';
 import { registeredEndpoint, supportedFeatures } from './node-settings.ts';
+import { evictDoubtfulPages } from './page-cache.ts';
 import { plannedShards } from './planned-shards.ts';
 import { ShardFailures } from './shard-failures.ts';
 import { bootThreads, type ShardRunner } from './shard-pool.ts';
@@ -165,7 +166,7 @@ export class Node {
     this.allDirectories = [...opened.directories, opened.metadata];
     this.locks = opened.locks;
     const { directories } = this;
-    await Promise.all(directories.map(readCleanShutdown));
+    await Promise.all([evictDoubtfulPages(opened, options.logger), ...directories.map(readCleanShutdown)]);
     await this.startTiering();
     const addSegments = observer.addSegments.bind(observer);
     if (threads !== undefined) {

@@ -67,7 +67,7 @@ export const journalLimits = {
   minBytes: 32 * 1024,
   /** Recovery reads a journal into memory. */
   maxBytes: 1024 * mib,
-  /** A journal takes at most this share of its volume's free space. */
+  /** A node's journals on a volume together take at most this share of its free space. */
   freeSpaceShare: 1 / 16,
   /** The largest frame. A journal keeps two in memory. */
   frameBytes: 8 * mib,

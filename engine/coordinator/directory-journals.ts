@@ -20,6 +20,8 @@ export interface DirectoryJournalsOptions {
   readonly logger: Logger;
   /** millrace.journal.bytes */
   readonly journalBytes: number;
+  /** How many journals the node can have, one for each shard and log directory. They get equal shares of the space. */
+  readonly maxJournalCount: number;
   /** The free space of the directory's volume; undefined if it is unknown. */
   usableBytes(): Promise<number | undefined>;
   /** meta.properties was replaced. */
@@ -76,10 +78,11 @@ export class DirectoryJournals {
 
   /** Resolves with null if the directory can have none at present. */
   async create(shard: number): Promise<NewJournal | null> {
-    const { directory, random, checksum, logger, journalBytes, usableBytes } = this.#options;
+    const { directory, random, checksum, logger, journalBytes, usableBytes, maxJournalCount } = this.#options;
     const created = await this.#exclusively(async () => {
       const { blockBytes, minBytes, freeSpaceShare } = journalLimits;
-      const allowedBytes = Math.min(journalBytes, ((await usableBytes()) ?? 0) * freeSpaceShare);
+      const budgetBytes = ((await usableBytes()) ?? 0) * freeSpaceShare;
+      const allowedBytes = Math.min(journalBytes, budgetBytes / maxJournalCount);
       const sizeBytes = Math.floor(allowedBytes / blockBytes) * blockBytes;
       if (this.#isClosing || sizeBytes < minBytes || this.#disk.health?.isFull === true) return null;
       this.#disk.health?.take(0, sizeBytes);

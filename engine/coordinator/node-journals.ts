@@ -4,6 +4,7 @@ import { SystemRandom } from '../io/random.ts';
 import { DirectoryJournals } from './directory-journals.ts';
 import type { NodeDirectory } from './log-directories.ts';
 import type { NodeOptions } from './node-options.ts';
+import { plannedShards } from './planned-shards.ts';
 import { markRunning } from './running-marker.ts';
 
 /**
@@ -23,6 +24,7 @@ export function journalsOf(
     checksum,
     logger,
     journalBytes: config.values.number('millrace.journal.bytes'),
+    maxJournalCount: plannedShards(config) * config.logDirs.length,
     usableBytes: () => new Promise((resolve) => volumeSpace(directory.path, (space) => resolve(space?.usableBytes))),
     // The marker names the file meta.properties, which is now another one.
     rewritten: async () => (markedEpoch() < 0 ? undefined : markRunning(directory, markedEpoch())),

@@ -198,7 +198,8 @@ export class ShardPart {
     const journalBytes = Number(properties.get('millrace.journal.bytes') ?? 0);
     if (journalBytes === 0) return undefined;
     const options = { clock, random, checksum, logger, journalBytes, rewritten: async () => {} };
-    return new DirectoryJournals({ ...options, directory: this.#directory, usableBytes: async () => 2 ** 30 });
+    const space = { usableBytes: async () => 2 ** 30, maxJournalCount: 8 };
+    return new DirectoryJournals({ ...options, ...space, directory: this.#directory });
   }
 
   #makePublisher(): Publisher {

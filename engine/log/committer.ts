@@ -1,6 +1,8 @@
 import type { ByteRanges } from '../base/byte-ranges.ts';
 import { Fifo } from '../base/fifo.ts';
 import { journalLimits } from '../base/io-limits.ts';
+import type { LogConfig } from '../base/log-config.ts';
+import { isDurableMarkerStale, updateDurableMarker } from './durable-marker.ts';
 import type { Flusher } from './flusher.ts';
 import { storeJournalId } from './journal/journal-id.ts';
 import type { Finished, LogFailure } from './log-error.ts';
@@ -19,6 +21,7 @@ interface PendingCommit {
   readonly endOffset: number;
   /** The segment that has the last of them. */
   readonly segment: Segment | null;
+  readonly config: LogConfig;
   readonly waiting: Finished[];
   /** How many writes of the journal, or flushes, it waits for. */
   openCount: number;
@@ -34,6 +37,7 @@ export class Committer {
   readonly #pending = new Fifo<PendingCommit>();
   #failure: LogFailure | null = null;
   #isStoringId = false;
+  #isUpdatingMarker = false;
 
   constructor(state: LogState, flusher: Flusher) {
     this.#state = state;
@@ -84,8 +88,8 @@ export class Committer {
   }
 
   #begin(waiting: Finished[]): PendingCommit {
-    const { logEndOffset: endOffset, activeSegment: segment } = this.#state;
-    const commit = { endOffset, segment, waiting, openCount: 1 };
+    const { logEndOffset: endOffset, activeSegment: segment, config } = this.#state;
+    const commit = { endOffset, segment, config, waiting, openCount: 1 };
     this.#pending.push(commit);
     return commit;
   }
@@ -95,12 +99,27 @@ export class Committer {
     this.#failure ??= error;
     commit.openCount -= 1;
     while (this.#pending.first?.openCount === 0) {
-      const { endOffset, segment, waiting } = this.#pending.shift()!;
+      const { endOffset, segment, config, waiting } = this.#pending.shift()!;
       // After a truncation, the offsets belong to other records.
-      if (this.#failure === null && segment?.isGone === false)
+      if (this.#failure === null && segment?.isGone === false) {
         state.flushedOffset = Math.max(state.flushedOffset, endOffset);
+        // Under another config, later records may have been acknowledged from the page cache.
+        if (config === state.config && isDurableMarkerStale(state)) this.#updateMarker();
+      }
       for (const done of waiting) done(this.#failure);
     }
+  }
+
+  #updateMarker(): void {
+    if (this.#isUpdatingMarker) return;
+    const state = this.#state;
+    this.#isUpdatingMarker = true;
+    updateDurableMarker(state, (error) => {
+      this.#isUpdatingMarker = false;
+      // The log stays durable, and the next commit tries again.
+      if (error !== null)
+        state.environment.logger.warn({ err: error, log: state.directory }, 'the durable marker was not updated');
+    });
   }
 
   #storeId(): void {

@@ -11,8 +11,11 @@ export interface ExpectedEnd {
   readonly offset: number;
   /** Records below this offset were committed and flushed, so only an operator may give them up. */
   readonly flushedOffset: number;
-  /** Whether the file exists. */
-  readonly isStored: boolean;
+  /**
+   * - suspected: a crash may have taken records, but nothing shows it. This state is kept only in memory.
+   * - evident: something shows a loss, and `expected-end-checkpoint` records it.
+   */
+  readonly loss: 'suspected' | 'evident';
 }
 
 const maxFileBytes = 256;
@@ -27,7 +30,7 @@ export function loadExpectedEnd(state: LogState, names: ReadonlySet<string>, don
   return state.disk.readFile(state.path(expectedEndFileName), maxFileBytes, (error, bytes) => {
     const lines = (error === null ? splitAsciiLines(bytes) : null) ?? [];
     const [offset, flushedOffset] = [1, 2].map((at) => parseInteger(lines[at] ?? '', 0, Number.MAX_SAFE_INTEGER) ?? 0);
-    state.expectedEnd = { offset, flushedOffset: Math.min(flushedOffset, offset), isStored: true };
+    state.expectedEnd = { offset, flushedOffset: Math.min(flushedOffset, offset), loss: 'evident' };
     done(null);
   });
 }
@@ -37,8 +40,8 @@ export function storeExpectedEnd(state: LogState, atLeast: number, flushedAtLeas
   const known = state.expectedEnd;
   const offset = Math.max(atLeast, known?.offset ?? 0);
   const flushedOffset = Math.max(flushedAtLeast, known?.flushedOffset ?? 0);
-  if (known?.isStored === true && known.offset === offset && known.flushedOffset === flushedOffset) return done(null);
-  state.expectedEnd = { offset, flushedOffset, isStored: true };
+  if (known?.loss === 'evident' && known.offset === offset && known.flushedOffset === flushedOffset) return done(null);
+  state.expectedEnd = { offset, flushedOffset, loss: 'evident' };
   const bytes = formatExpectedEnd(offset, flushedOffset);
   return inOrder(
     [

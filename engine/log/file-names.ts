@@ -27,6 +27,9 @@ export const expectedEndFileName = 'expected-end-checkpoint';
 /** This file is specific to Millrace, and exists only in logs that have used a journal. */
 export const journalIdFileName = 'journal.id';
 
+/** This file is specific to Millrace, and exists only while a replica acknowledges nothing before it is on disk. */
+export const durableMarkerFileName = 'durable';
+
 /** Offsets in file names have twenty digits. */
 const offsetDigits = 20;
 

@@ -7,6 +7,7 @@ import { isDurable, type LogConfig } from '../base/log-config.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import { TaskQueue } from './continuation.ts';
+import type { DurableMarker } from './durable-marker.ts';
 import type { ExpectedEnd } from './expected-end.ts';
 import type { Journal } from './journal/journal.ts';
 import { LeaderEpochs } from './leader-epochs.ts';
@@ -105,6 +106,7 @@ export class LogState {
   journalId: number | null = null;
   /** Whether journals may have entries that would be replayed into this log. */
   hasJournalIdFile = false;
+  durableMarker: DurableMarker = 'absent';
   /** The cleaning that is in progress. */
   cleaning: ActiveCleaning | null = null;
   /** The number of operations that have paused cleaning. */
@@ -173,7 +175,7 @@ export class LogState {
 
   /** The records below this offset may be acknowledged and committed, as far as this replica is concerned. */
   get committableOffset(): number {
-    return isDurable(this.config) ? this.flushedOffset : this.logEndOffset;
+    return isDurable(this.config) || this.durableMarker !== 'absent' ? this.flushedOffset : this.logEndOffset;
   }
 
   /** First offset that may be read from disk. */

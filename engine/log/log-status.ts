@@ -6,6 +6,14 @@ import type { LogFailure } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import type { ProducerState } from './producer-state.ts';
 
+/**
+ * What a power failure can take from a log, as far as its files show.
+ * - cached: records that it has acknowledged.
+ * - durable: only records that it has not acknowledged.
+ * - unwritten: nothing, because its topic is durable and it has never had a record.
+ */
+export type Durability = 'cached' | 'durable' | 'unwritten';
+
 /** A log's in-memory status: its offsets, epochs, producers and size. `PartitionLog` adds the operations. */
 export class LogStatus {
   protected readonly state: LogState;
@@ -59,9 +67,10 @@ export class LogStatus {
     return this.state.committableOffset;
   }
 
-  /** Whether a log that has just been opened had `flush.messages=1` before, as far as its files show. */
-  get wasDurable(): boolean {
-    return this.state.hasJournalIdFile && isDurable(this.state.config);
+  get durability(): Durability {
+    const { durableMarker, isDirectoryMade, logEndOffset, config } = this.state;
+    if (durableMarker === 'present') return 'durable';
+    return isDurable(config) && !isDirectoryMade && logEndOffset === 0 ? 'unwritten' : 'cached';
   }
 
   /** For the recovery point checkpoint: equal to `flushedOffset` or a little below. */

@@ -30,6 +30,7 @@ const logFields = [
   'hasNoGaps',
   'journalId',
   'hasJournalIdFile',
+  'durableMarker',
   'areNamesDirty',
   'snapshotOffsets',
   'expectedEnd',

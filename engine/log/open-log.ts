@@ -17,6 +17,7 @@ import {
   removeSwap,
   withoutSwap,
 } from './directory-files.ts';
+import { loadDurableMarker } from './durable-marker.ts';
 import { loadExpectedEnd, storeExpectedEnd } from './expected-end.ts';
 import {
   delayFileName,
@@ -173,6 +174,7 @@ class LogLoader {
       [
         (next) => this.#checkTopic(next),
         (next) => loadExpectedEnd(state, this.#files.names, next),
+        (next) => loadDurableMarker(state, this.#files.names, next),
         (next) => this.#checkLastSegment(next),
         (next) => removeLeftovers(state, this.#files.leftovers, next),
         (next) => eachInOrder(this.#files.swaps, (offset, each) => this.#finishSwap(offset, each), next),

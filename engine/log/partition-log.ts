@@ -344,13 +344,13 @@ export class PartitionLog extends LogStatus {
 
   /** Records, only in memory, that the log may have lost records without any evidence. */
   doubtEnd(): void {
-    this.state.expectedEnd ??= { offset: this.state.logEndOffset, flushedOffset: 0, isStored: false };
+    this.state.expectedEnd ??= { offset: this.state.logEndOffset, flushedOffset: 0, loss: 'suspected' };
   }
 
   /** The log was compared with the other replicas, and lacks nothing that they have. */
   confirmEnd(done: Finished): void {
     const { state } = this;
-    const isStored = state.expectedEnd?.isStored === true;
+    const isStored = state.expectedEnd?.loss === 'evident';
     state.expectedEnd = null;
     if (isStored) state.flushes.runUntilDone((finish) => removeExpectedEndFile(state, finish), done);
     else done(null);

@@ -38,7 +38,7 @@ export function takeOver(state: LogState, from: LogState, done: Finished): void 
 export function inheritState(state: LogState, from: LogState): void {
   state.epochs = from.epochs;
   state.epochs.isDirty = true;
-  state.expectedEnd = from.expectedEnd && { ...from.expectedEnd, isStored: false };
+  state.expectedEnd = from.expectedEnd && { ...from.expectedEnd, loss: 'suspected' };
   state.highestTieredOffset = from.highestTieredOffset;
   state.highWatermark = Math.max(state.highWatermark, from.highWatermark);
 }

@@ -89,7 +89,7 @@ export class DamagedLogs {
     const committedOffset = runtime.highWatermark(row);
     // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power failure may
     // have lost those beyond the recovery point.
-    const isSoleAndDurable = partitions.replicaCount(row) === 1 && log.wasDurable;
+    const isSoleAndDurable = partitions.replicaCount(row) === 1 && log.durability === 'durable';
     const flushedOffset =
       isFirstOpen && !wasClosedCleanly && !isSoleAndDurable
         ? Math.min(committedOffset, runtime.recoveryPoint(row))
@@ -126,7 +126,7 @@ export class DamagedLogs {
     if (crash === 'system') host.uncleanRecovery?.recoveredAfterCrash();
     const missing = describeLoss(log, committedOffset, 0);
     if (missing === null) return done(null);
-    if (crash === 'process' || log.wasDurable) {
+    if (crash === 'process' || log.durability === 'durable') {
       host.replication.countLoss('damagedLogs');
       host.logger.error({ partition: partition.name, missing }, lostRecordsMessage);
     }

@@ -1,6 +1,7 @@
 import { Backoff } from '../../base/backoff.ts';
 import type { NodeId } from '../../base/brands.ts';
 import { pause } from '../../base/pause.ts';
+import type { Durability } from '../../log/log-status.ts';
 import type { OffsetSpan } from '../../log/scrub/verification.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.ts';
@@ -23,6 +24,8 @@ export interface ComparisonOptions {
   readonly absentUntilMs: number;
   /** How much longer they are waited for, from the start or from their fencing, because they may be restarting. */
   readonly restartMs: number;
+  /** Whether a system crash is the only reason to doubt this replica. */
+  hasOnlyCrashed(): boolean;
 }
 
 /** Committed and flushed records that the comparison has not found. */
@@ -45,6 +48,8 @@ export class LogComparison implements ComparedLog {
   private readonly options: ComparisonOptions;
   private readonly follower: FollowedPartition;
   private readonly startedMs: number;
+  /** That of the log before anything was copied into it. */
+  private readonly durability: Durability;
   /** Null: the peer's replica is offline. */
   private readonly ends = new Map<NodeId, PeerEnd | null>();
   private readonly asking = new Map<NodeId, Promise<void>>();
@@ -64,6 +69,7 @@ export class LogComparison implements ComparedLog {
     this.partition = partition;
     this.leaderEpoch = leaderEpoch;
     this.follower = new FollowedPartition(partition, leaderEpoch, partition.host.checksum);
+    this.durability = partition.log.durability;
     this.startedMs = partition.host.clock.monotonicMs();
   }
 
@@ -209,6 +215,19 @@ export class LogComparison implements ComparedLog {
     return this.options.others.filter((node) => !this.ends.has(node) || this.isAhead(node));
   }
 
+  /**
+   * A system crash takes no committed record from a durable replica. Restored files and a journal without its last frames
+   * look the same, though, so a majority of the replicas must have been compared, not counting those that lag.
+   */
+  private get isComplete(): boolean {
+    const { log } = this.partition;
+    const { others, hasOnlyCrashed } = this.options;
+    if (this.durability === 'cached' || log.durability !== this.durability || !hasOnlyCrashed()) return false;
+    if (others.some((node) => this.isAhead(node))) return false;
+    const current = others.filter((node) => (this.ends.get(node)?.offset ?? -1) >= log.highWatermark);
+    return 2 * (current.length + 1) > others.length + 1;
+  }
+
   private isAwaited(node: NodeId): boolean {
     const { peers, timeoutMs, absentUntilMs, restartMs } = this.options;
     const { clock, replication } = this.partition.host;
@@ -218,7 +237,8 @@ export class LogComparison implements ComparedLog {
     const sinceMs = isQueued ? peers.lastResponseMs(node) : (this.progressedMs.get(node) ?? this.startedMs);
     const isAlive = replication.brokers.isAlive(node) && nowMs < Math.max(sinceMs, this.startedMs) + timeoutMs;
     if (isAlive) this.lastAliveMs.set(node, nowMs);
-    const untilMs = Math.max(absentUntilMs, (this.lastAliveMs.get(node) ?? this.startedMs) + restartMs);
+    const restartedByMs = (this.lastAliveMs.get(node) ?? this.startedMs) + restartMs;
+    const untilMs = this.isComplete ? restartedByMs : Math.max(absentUntilMs, restartedByMs);
     return isAlive || (nowMs < untilMs && !this.isWaitEnded);
   }
 
@@ -251,7 +271,7 @@ export class LogComparison implements ComparedLog {
     const lost = { firstOffset: log.logEndOffset, nextOffset: log.expectedEnd?.offset ?? 0 };
     const reason =
       unsettled.length === 0 ? 'no replica has them' : `broker ${unsettled.join(' or ')} did not provide them`;
-    if (log.expectedEnd?.isStored === true && lost.firstOffset < lost.nextOffset && this.missing === null)
+    if (log.expectedEnd?.loss === 'evident' && lost.firstOffset < lost.nextOffset && this.missing === null)
       host.abandoned?.(identity, lost, reason);
     if (log.logEndOffset !== fromOffset) lines.info(name, {}, 'a leader has copied lost records from another replica');
     if (unsettled.length === 0) return;

@@ -122,7 +122,7 @@ export class UncleanRecovery {
     const isInDoubt = log.expectedEnd !== null || (isRecovering === true && log.latestEpoch < leaderEpoch);
     if (!isInDoubt || !partition.isOnline || this.comparedEpochs.get(partition) === leaderEpoch) return false;
     const timeoutMs = this.options.timeoutMs();
-    if (replicas.length === 1 || (timeoutMs === 0 && log.expectedEnd?.isStored !== true)) {
+    if (replicas.length === 1 || (timeoutMs === 0 && log.expectedEnd?.loss !== 'evident')) {
       confirmEnd(partition);
       return false;
     }
@@ -139,6 +139,7 @@ export class UncleanRecovery {
       timeoutMs,
       absentUntilMs,
       restartMs: log.expectedEnd === null ? 0 : timeoutMs * processCrashShare,
+      hasOnlyCrashed: () => this.hasOnlyCrashed(partition, isRecovering === true),
     });
     this.running.set(partition, comparison);
     const ended = (mayLead: boolean): void => {
@@ -152,9 +153,15 @@ export class UncleanRecovery {
     return true;
   }
 
+  /** Unless its topic allows unclean elections, a replica that the controller elects after a crash was in sync before. */
+  private hasOnlyCrashed({ log, host, identity }: Partition, isUnclean: boolean): boolean {
+    const mayHaveLagged = isUnclean && host.settingsOf(identity.topicRow).allowsUncleanElection === true;
+    return Number.isFinite(this.crashRecoveredMs) && log.expectedEnd?.loss !== 'evident' && !mayHaveLagged;
+  }
+
   /** Only evidence of a loss, a system crash or outdated directories justify a long wait for fenced brokers. */
   private absentUntilMs({ log }: Partition, timeoutMs: number): number {
-    if (log.expectedEnd?.isStored === true) return this.options.clock.monotonicMs() + timeoutMs;
+    if (log.expectedEnd?.loss === 'evident') return this.options.clock.monotonicMs() + timeoutMs;
     return Math.max(this.crashRecoveredMs, this.outdatedSinceMs) + timeoutMs;
   }
 }

@@ -1,6 +1,15 @@
 /** An ext4 file system in a file. The file has what the file system has sent to its disk, and nothing of its page cache. */
 import assert from 'node:assert/strict';
-import { readFileSync, renameSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { findProgram } from '../../support/nodes/find-program.ts';
@@ -50,6 +59,16 @@ export class Ext4Image {
     await run('umount', this.mountPoint);
     renameSync(`${this.file}.copy`, this.file);
     await run('mount', '-o', 'loop', this.file, this.mountPoint);
+  }
+
+  /** Zeroes a text on the disk, but not in the page cache. A failed fsync leaves that state. */
+  loseOnDisk(text: string): void {
+    const bytes = readFileSync(this.file);
+    assert.ok(bytes.includes(text), 'the text has reached the disk');
+    const fd = openSync(this.file, 'r+');
+    for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1))
+      writeSync(fd, Buffer.alloc(text.length), 0, text.length, at);
+    closeSync(fd);
   }
 
   /** The completed writes and discards of the loop device; null while a request is in flight. */

@@ -20,6 +20,7 @@ const directory = `${clusterTopic}-0`;
 async function crashedCluster({
   batchesPerSegment = 100,
   isFlushed = false,
+  count = batchCount,
   configs = {},
   last = testBatch(),
   acls = [] as StandardAcl[],
@@ -38,11 +39,11 @@ async function crashedCluster({
       ['replica.fetch.backoff.ms', '50'],
     ]),
   });
-  for (let i = 1; i <= batchCount; i++)
-    assert.equal((await cluster.produceAndWait(1, 0, i < batchCount ? testBatch() : last))?.errorCode, 0);
+  for (let i = 1; i <= count; i++)
+    assert.equal((await cluster.produceAndWait(1, 0, i < count ? testBatch() : last))?.errorCode, 0);
   for (const id of [1, 2, 3]) {
     const partition = replica(cluster, id);
-    await cluster.until(() => partition.log.highWatermark === batchCount, 'the records are committed');
+    await cluster.until(() => partition.log.highWatermark === count, 'the records are committed');
     if (isFlushed) await cluster.finish(completed((done) => partition.log.flush(done)));
     partition.published.recoveryPoint();
     await cluster.nodes.get(id)!.writeCheckpoints();
@@ -318,3 +319,36 @@ test('an intact replica from outdated directories waits for absent ones when it 
   await cluster.run(timeoutMs / 2, 10);
   assert.equal(replica(cluster, 2).role, 'follower');
 });
+
+const durable = { 'flush.messages': '1' };
+const powerFailures = [
+  { name: 'a durable replica that another one confirms', configs: durable, waits: false },
+  { name: 'a durable replica that was never written', configs: durable, count: 0, waits: false },
+  { name: 'a replica that is not durable', configs: {}, waits: true },
+  { name: 'a durable replica that is alone', configs: durable, back: [1], waits: true },
+  { name: 'a durable replica that shows a loss', configs: durable, damaged: 1, waits: true },
+  { name: 'a durable replica whose peer lacks committed records', configs: durable, damaged: 2, waits: true },
+  {
+    name: 'a durable replica that may have been out of sync',
+    configs: { ...durable, 'unclean.leader.election.enable': 'true' },
+    waits: true,
+  },
+];
+
+for (const { name, configs, back = [1, 2], count = batchCount, damaged, waits } of powerFailures) {
+  test(`after a power failure, ${name} ${waits ? 'waits' : 'does not wait'} for an absent one`, async () => {
+    const cluster = await crashedCluster({ configs, count });
+    if (damaged !== undefined) zeroBatch(cluster, damaged, 2);
+    for (const id of back) {
+      cluster.controller.register(id);
+      await cluster.startNode(id);
+      replica(cluster, id).host.uncleanRecovery!.recoveredAfterCrash();
+    }
+    for (const id of back) cluster.controller.unfence(id);
+    cluster.controller.electRecovering(1);
+    cluster.publish();
+    await cluster.run(timeoutMs / 2, 10);
+    assert.equal(replica(cluster, 1).role, waits ? 'follower' : 'leader');
+    assert.equal(await nextOffset(cluster), count);
+  });
+}

@@ -100,11 +100,14 @@ test('a journaled append is not acknowledged before the flush of an earlier one'
 test('turning the setting on flushes the records before the next append', async () => {
   const { log, disk, syncs } = await setUp();
   log.setConfig(defaultLogConfig);
+  // This append is still durable, and removes the marker.
+  await appendTo(log);
+  syncs.length = 0;
   await appendTo(log);
   assert.deepEqual(syncs, []);
   log.setConfig({ ...defaultLogConfig, ...config });
   await appendTo(log);
-  assert.equal((await recover({ ...disk.crashImage({ survives: () => false }).files })).logEndOffset, 3);
+  assert.equal((await recover({ ...disk.crashImage({ survives: () => false }).files })).logEndOffset, 4);
 });
 
 test('a log that was closed properly can commit its last record without another append', async () => {
@@ -195,4 +198,49 @@ test('a shutdown that could not close all logs still syncs and removes the journ
   const { files } = disk.crashImage({ survives: () => false });
   assert.equal(decodeMetaProperties(files['meta.properties']).journals, undefined);
   assert.equal(files[segment].length, 2 * testBatch().length);
+});
+
+test('the journals of all shards together take at most a sixteenth of the free space', async () => {
+  const [freeBytes, maxJournalCount] = [16 << 20, 8];
+  let usedBytes = 0;
+  const options = { journalBytes: 64 << 20, maxJournalCount, usableBytes: async () => freeBytes - usedBytes };
+  const journals = testJournals(new SimulatedDisk({ files: formattedFiles }), logFixture(), options);
+  for (let shard = 0; shard < maxJournalCount; shard++) usedBytes += (await journals.create(shard))!.sizeBytes;
+  assert.ok(usedBytes <= freeBytes / 16 && usedBytes > freeBytes / 20, `${usedBytes} bytes`);
+});
+
+async function durabilityAfterPowerFailure(disk: SimulatedDisk) {
+  const crashed = disk.crash({ survives: () => false });
+  return (await openTestLog(crashed, logFixture(), { config, cleanShutdown: false })).durability;
+}
+
+test('a log is known to be durable after recovery has revoked its entries', async () => {
+  const { disk, log, fixture } = await setUp();
+  await appendTo(log);
+  await completed((done) => disk.write(disk.file(segment), 40, [Uint8Array.of(255)], done));
+  const recovered = await openTestLog(disk, fixture, { config, cleanShutdown: false });
+  assert.deepEqual([recovered.durability, 'topic-0/journal.id' in disk.contents()], ['durable', false]);
+});
+
+test('a log without a journal is known to be durable, but not while its end is in doubt', async () => {
+  const disk = new SimulatedDisk();
+  const log = await openTestLog(disk, logFixture(), { config });
+  assert.equal(log.durability, 'unwritten');
+  log.doubtEnd();
+  await appendTo(log);
+  assert.equal(await durabilityAfterPowerFailure(disk), 'cached');
+  await completed((done) => log.confirmEnd(done));
+  await appendTo(log);
+  assert.equal(await durabilityAfterPowerFailure(disk), 'durable');
+});
+
+test('a log acknowledges nothing from the page cache before its marker is gone', async () => {
+  const { disk, log, syncs } = await setUp();
+  const copy = disk.copy();
+  log.setConfig(defaultLogConfig);
+  await appendTo(log);
+  assert.deepEqual([syncs, await durabilityAfterPowerFailure(disk)], [[segment], 'cached']);
+  // Here the config has changed while the log was closed.
+  await openTestLog(copy, logFixture());
+  assert.equal(await durabilityAfterPowerFailure(copy), 'cached');
 });

@@ -35,13 +35,10 @@ export function updateDurableMarker(state: LogState, done: Finished): void {
 function change(state: LogState, target: 'absent' | 'present', done: Finished): void {
   const { disk, directory } = state;
   const path = state.path(durableMarkerFileName);
-  const create = (next: Finished): void => {
-    const file = disk.file(path);
-    disk.write(file, 0, [new Uint8Array(0)], (error) => disk.close(file, (closeError) => next(error ?? closeError)));
-  };
-  const remove = (next: Finished): void => disk.remove(path, next);
-  inOrder([target === 'present' ? create : remove, (next) => disk.syncDirectory(directory, next)], (error) => {
+  const changed: Finished = (error) => {
     if (error === null) state.durableMarker = target;
     done(error);
-  });
+  };
+  if (target === 'present') disk.replaceFile(path, new Uint8Array(0), changed);
+  else inOrder([(next) => disk.remove(path, next), (next) => disk.syncDirectory(directory, next)], changed);
 }

@@ -264,6 +264,12 @@ class Simulation {
     const { scheduler, trace } = this.#world;
     await cluster.format();
     cluster.start();
+    const look = (): void => cluster.look();
+    // Offsets and transactions are not durable before the topic exists that they inherit it from.
+    if (durableConfigs(cluster.setup).length > 0) {
+      this.#createDataTopic();
+      await scheduler.run(healingMs, look, () => cluster.hasTopic);
+    }
     schedulePlan(cluster, this.plan, this.#options.without);
     this.#world.hosts?.start();
     this.#world.damage?.start();
@@ -279,8 +285,7 @@ class Simulation {
     const isPlain = this.#options.withShares !== true && this.#records instanceof Records;
     this.#tiering?.start(isPlain ? (this.#records as Records) : null, this.#options.withDelays !== true);
     if (hasIdleTimeout(cluster.setup)) this.#beginIdlePeriods();
-    const look = (): void => cluster.look();
-    await scheduler.run(cluster.setup.faultsMs, look);
+    await scheduler.run(scheduler.nowMs + cluster.setup.faultsMs, look);
     trace.note('calm from here on');
     this.#world.isCalm = true;
     cluster.heal();

@@ -6,6 +6,7 @@ import { anyOf } from '#engine/base/mirror-selection.ts';
 import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
 import { requestsAtOnce } from '../../common/requests-at-once.ts';
+import { reportOf, surveyBrokers } from '../admin/brokers.ts';
 import {
   hasMembers,
   isShareGroup,
@@ -15,6 +16,7 @@ import {
   writePositions,
 } from '../admin/group-positions.ts';
 import { type QueuePosition, queuePositions, redeliveryText } from '../admin/queue-positions.ts';
+import { DivergedPartitions } from './diverged-partitions.ts';
 import { Findings } from './findings.ts';
 import { GroupConfigs } from './group-configs.ts';
 import { type SourceGroup, watchGroup } from './group-watch.ts';
@@ -67,7 +69,7 @@ export class GroupSync {
     const copied = this.copied.groups();
     const localGroups = found.length + copied.size === 0 ? [] : await context.local.admin.groups();
     const here = new Map(localGroups.map((group) => [group.groupId, group]));
-    await this.locate(found, copied, here, findings);
+    const lowered = await this.locate(found, copied, here, findings);
     for (const { group } of found) copied.delete(group.groupId);
     await this.checkPreviouslyCopied(copied, here, own, findings);
     findings.count = found.filter(({ group: { groupId: group }, copied, watched }) =>
@@ -78,14 +80,23 @@ export class GroupSync {
     const rule = kind === 'final' ? 'differences' : isRenewal ? 'renewal' : 'changes';
     if (rule === 'changes') {
       // Skip the log lookups for idle groups.
-      for (const [group, all] of positions) positions.set(group, this.copied.changedIn(group.groupId, all));
+      for (const [group, all] of positions) {
+        const changed = new Set(this.copied.changedIn(group.groupId, all));
+        positions.set(
+          group,
+          all.filter((position) => changed.has(position) || lowered.has(position)),
+        );
+      }
     }
-    await this.write(await this.clamp(positions, own, findings), here, rule, findings);
+    await this.write(await this.clamp(positions, lowered, own, findings), here, rule, findings);
     if (isRenewal) this.renewedAtMs = performance.now();
     await this.configs.copy([...groups.values()], findings);
   }
 
-  /** Watches the groups of topics that have moved, and stores which groups run here. It must precede the copying. */
+  /**
+   * Watches the groups of topics that have moved, and stores which groups run here. It must precede the copying.
+   * Returns the source's offsets whose counterparts here were lowered for a truncation.
+   */
   private async locate(
     found: readonly SourceGroup[],
     copied: ReadonlyMap<string, ReadonlySet<string>>,
@@ -97,12 +108,17 @@ export class GroupSync {
     const [own, moved] = [context.ownTopics(), context.locations.movedTopics()];
     const atSource = new Map(found.map((each) => [each.group.groupId, each]));
     const isSelected = groupSelection(context.definition);
+    const lowered = new Set<PartitionPosition>();
     const names = new Set([...atSource.keys(), ...copied.keys(), ...groupRows.keys()]);
     await inParallel(names, requestsAtOnce, (group) =>
       all.about({ group }).attempt(`The offsets of group ${group} cannot be read here`, async () => {
         const [source, listed, row] = [atSource.get(group), here.get(group), groupRows.get(group)];
         const local = listed === undefined ? [] : (await readPositions(context.local, listed, () => true)).positions;
-        if (source !== undefined) await watchGroup(context, this.copied, source, local, all);
+        if (source !== undefined) {
+          for (const each of this.copied.loweredIn(group, source.copied, local, isShareGroup(source.group)))
+            lowered.add(each);
+          await watchGroup(context, this.copied, source, local, all);
+        }
         if (!context.isStoreRead) return;
         const read = [...(source?.copied ?? []), ...(source?.watched ?? [])].map(({ topic }) => topic);
         const known = new Set([...read, ...(copied.get(group) ?? []), ...(row?.topics ?? [])]);
@@ -120,6 +136,7 @@ export class GroupSync {
         groupRows.set(group, { topics, isUsedHere, deadLetterTopic: row?.deadLetterTopic });
       }),
     );
+    return lowered;
   }
 
   /** Only groups with offsets in the mirror's topics. */
@@ -202,7 +219,16 @@ export class GroupSync {
     if (text !== null) findings.block(text);
   }
 
-  private async clamp(byGroup: PositionsByGroup, own: Topics, findings: Findings): Promise<PositionsByGroup> {
+  /**
+   * Limits offsets to the records that both clusters have. `mirror recover` lowers offsets before it truncates, so they
+   * are raised again only if the brokers, asked after the offsets and before the bounds were read, report no divergence.
+   */
+  private async clamp(
+    byGroup: PositionsByGroup,
+    lowered: ReadonlySet<PartitionPosition>,
+    own: Topics,
+    findings: Findings,
+  ): Promise<PositionsByGroup> {
     const partitions = new Map<string, TopicPartition>();
     for (const positions of byGroup.values()) for (const each of positions) partitions.set(partitionName(each), each);
     const used = [...new Set([...partitions.values()].map(({ topic }) => topic))].map((name) => own.get(name)!);
@@ -212,13 +238,28 @@ export class GroupSync {
     findings.waitFor(aboutTopics);
     const exists = ({ topic, partition }: TopicPartition) =>
       originals.has(topic) && partition < own.get(topic)!.partitionCount;
+    const diverged = new DivergedPartitions(partitions.size === 0 ? [] : await this.readTopicReports(), own);
     const bounds = await this.readBounds([...partitions.values()].filter(exists), findings);
     const clampOne = (position: PartitionPosition) => {
       const known = bounds.get(partitionName(position));
-      if (known !== undefined && position.offset > known.highWatermark) findings.isEarly = true;
-      return known === undefined ? [] : clamped(position, known);
+      if (known === undefined) return [];
+      if (lowered.has(position) && diverged.mayInclude(position)) {
+        findings.isEarly = true;
+        findings
+          .about({ topic: position.topic })
+          .wait(`Offsets in partition ${partitionName(position)} stay lowered until it agrees with the source.`);
+        return [];
+      }
+      const highWatermark = Math.min(known.highWatermark, Math.max(diverged.offsetOf(position), known.logStartOffset));
+      if (position.offset > highWatermark) findings.isEarly = true;
+      return clamped(position, { ...known, highWatermark });
     };
     return new Map([...byGroup].map(([group, positions]) => [group, positions.flatMap(clampOne)]));
+  }
+
+  private async readTopicReports() {
+    const brokers = await surveyBrokers(this.context.local);
+    return brokers.flatMap((broker) => reportOf(broker, this.context.options.name)?.topics ?? []);
   }
 
   private async readBounds(partitions: readonly TopicPartition[], findings: Findings): Promise<Map<string, LogBounds>> {

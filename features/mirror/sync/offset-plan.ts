@@ -79,6 +79,23 @@ export class CopiedOffsets {
   }
 
   /**
+   * The source offsets that are above a local one which `mirror recover` has lowered. A share group's start offsets have
+   * no metadata that would mark them, so they are compared with the last copy.
+   */
+  loweredIn(
+    group: string,
+    positions: readonly PartitionPosition[],
+    local: readonly PartitionPosition[],
+    isShareGroup: boolean,
+  ): PartitionPosition[] {
+    const lowered = local.filter((here) =>
+      isShareGroup ? here.offset < this.lastCopy(group, here).offset : here.metadata === truncatedOffsetMetadata,
+    );
+    const offsets = new Map(lowered.map((here) => [partitionName(here), here.offset]));
+    return positions.filter((each) => (offsets.get(partitionName(each)) ?? each.offset) < each.offset);
+  }
+
+  /**
    * With `allowsReplay`, a lower local offset counts as a deliberate reset, and is kept until the source's offset
    * changes.
    */

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, test } from 'node:test';
+import { setShareGroupOffsets, shareGroupOffsets } from '#client/share-groups.ts';
 import { mirrorStateTopic } from '#engine/base/mirror.ts';
+import { lowerOffsets } from '#features/mirror/admin/truncated-offsets.ts';
 import { untilFailed } from '../../support/clients/mirrored-logs.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
@@ -159,4 +161,39 @@ test("a recovered primary has the standby's schemas after a failback", async () 
   await east.promote('registry');
   await until(async () => (await (await fetch(subjects)).text()) === '["long","string"]');
   assert.equal(await register(atEast, 'float'), 3);
+});
+
+test('offsets stop where a partition has diverged, and those that a recovery lowers rise only after its truncation', async () => {
+  const offsetsHere = async () => {
+    const isListed = (await west.client.admin.groups()).some(({ groupId }) => groupId === 'refill-queue');
+    const queue = isListed ? await shareGroupOffsets(west.client, 'refill-queue') : [];
+    return `${await west.committed('refill-group', 'refill')} ${queue[0]?.startOffset}`;
+  };
+  const lowerTo = (offset: number) => lowerOffsets(west.client, new Map([['refill-0', offset]]), assert.fail);
+  await east.fill('refill');
+  await mirror('refill');
+  await west.untilEnd('refill', 3);
+  await failOver(west, 'refill');
+  await Promise.all([east.write('refill', 'de'), west.write('refill', 'xy')]);
+  await mirror('refill', '--reverse');
+  await untilStored(/refill-0.*diverged/);
+  await east.commit('refill-group', 'refill', 5);
+  await setShareGroupOffsets(east.client, 'refill-queue', [{ topic: 'refill', partition: 0, offset: 5 }]);
+  await until(async () => (await offsetsHere()) === '3 3', 'the offsets are copied up to the divergence');
+
+  // The refreshes that copy another group run between a lowering and the truncation.
+  await west.commit('refill-group', 'refill', 5);
+  await lowerTo(3);
+  for (const offset of [1, 2]) {
+    await east.commit('refill-other', 'refill', offset);
+    await until(async () => (await west.committed('refill-other', 'refill')) === offset);
+  }
+  assert.equal(await offsetsHere(), '3 3');
+  await west.run('mirror recover refill --yes');
+  await until(async () => (await offsetsHere()) === '5 5', 'the offsets follow the new records');
+  assert.equal(await west.text('refill'), 'abcde');
+
+  // This is the state after a recovery of offsets that were copied before the divergence was found.
+  await lowerTo(3);
+  await until(async () => (await offsetsHere()) === '5 5', 'unchanged offsets are copied again');
 });

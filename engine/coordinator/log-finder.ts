@@ -53,7 +53,7 @@ export class LogFinder {
   /** Directories of deleted partitions, which are to be removed. */
   private readonly toDelete: FoundLog[] = [];
   private readonly futures: FoundLog[] = [];
-  /** Logs that had committed records according to a checkpoint file, but are missing from that log directory. */
+  /** Logs that had passed offset 0 according to a checkpoint file, but are missing from that log directory. */
   private readonly missing: FoundLog[] = [];
   /** Whether a checkpoint file has a line for a log that does not exist. */
   private hasStaleLines = false;
@@ -81,7 +81,7 @@ export class LogFinder {
     }
     for (const future of this.futures) await runOrFailDirectory(future.directory, () => this.resolveFutureLog(future));
     if (directories.some(({ disk }) => !disk.isOnline())) await this.markMissingAsLost();
-    for (const log of this.missing) this.expectRecords(log);
+    for (const log of this.missing) this.adoptMissing(log);
   }
 
   /** Removes, one after the other and in the background, the directories that the last process had not removed yet. */
@@ -125,7 +125,8 @@ export class LogFinder {
         if (++seen % linesAtOnce === 0) await nextTurn();
         if (logs.has(name)) continue;
         this.hasStaleLines = true;
-        if (lines !== offsets.highWatermark || lines.get(name) === 0 || deleted.has(name)) continue;
+        const isCommitted = lines === offsets.highWatermark || lines === offsets.logStartOffset;
+        if (!isCommitted || lines.get(name) === 0 || deleted.has(name)) continue;
         this.missing.push({ index, directory, name, parsed: parseDirectoryName(name), offsets });
       }
     }
@@ -166,19 +167,34 @@ export class LogFinder {
   }
 
   /**
-   * Records the expected end offset of a missing log, so that opening it detects the loss. After a crash the checkpoint
-   * entry may belong to a deleted topic, which is harmless for a replica that recovers from others.
+   * Publishes the checkpointed offsets of a missing log, so that opening it detects a loss. If all its records had been
+   * deleted there is none: releases up to 0.7.0 gave such a replica no directory.
+   *
+   * The entries may belong to a deleted topic of the same name. So a replica that must catch up in any case takes its
+   * start offset from its leader, and after a crash a sole replica is not said to have lost records.
    */
-  private expectRecords(log: FoundLog): void {
+  private adoptMissing(log: FoundLog): void {
     const { partitions, runtime } = this.options.metadata;
+    const { name, offsets } = log;
     const row = this.rowOf(log);
     if (row < 0 || runtime.logDirectory(row) !== -1) return;
-    if (!log.directory.isClean && partitions.replicaCount(row) === 1) return;
+    const endOffset = Math.max(offsets.highWatermark.get(name) ?? 0, offsets.recoveryPoint.get(name) ?? 0);
+    const hadRecords = endOffset > (offsets.logStartOffset.get(name) ?? 0);
     const none = new Map<string, number>();
-    this.adopt(row, {
-      ...log,
-      offsets: { ...log.offsets, logStartOffset: none, cleanedOffset: none },
-    });
+    const adoptWith = (changes: Partial<CheckpointedOffsets>): void =>
+      this.adopt(row, { ...log, offsets: { ...offsets, cleanedOffset: none, ...changes } });
+    if (this.mustCatchUp(row)) {
+      if (hadRecords) adoptWith({ logStartOffset: none });
+    } else if (log.directory.isClean || partitions.replicaCount(row) > 1) adoptWith({});
+    else if (offsets.logStartOffset.has(name))
+      adoptWith({ highWatermark: offsets.logStartOffset, recoveryPoint: none });
+  }
+
+  /** Whether another broker leads, and this replica cannot be elected before it has fetched from there. */
+  private mustCatchUp(row: PartitionRow): boolean {
+    const { metadata, nodeId } = this.options;
+    const { leader, isr } = metadata.partitions.leaderAndIsrOf(row);
+    return leader >= 0 && !isr.includes(nodeId) && !metadata.partitions.elr(row).includes(nodeId);
   }
 
   private adopt(row: PartitionRow, log: FoundLog): void {

@@ -6,14 +6,13 @@ import { logLimits } from '../base/limits.ts';
 import { inOrder } from './continuation.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
+import { createFirstSegment } from './first-segment.ts';
 import { type Finished, isUnusableFile, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
-import { makePartitionDirectory } from './partition-metadata.ts';
 import { decodeProducerSnapshot } from './producer-snapshot.ts';
 import { ProducerTable } from './producer-table.ts';
-import { rollSegment, takeSnapshot } from './roll.ts';
-import { syncDirectory, writeEpochs, writeSnapshots } from './state-files.ts';
-import { truncateWholeLog } from './truncation.ts';
+import { takeSnapshot } from './roll.ts';
+import { clearLog } from './truncation.ts';
 
 export interface LogBeginning {
   /** Used only by a tiered log; other logs start at `localLogStartOffset`. */
@@ -33,7 +32,7 @@ export interface LogBeginning {
  */
 export function beginLog(state: LogState, beginning: LogBeginning, done: Finished): void {
   const { localLogStartOffset: offset, producerSnapshot } = beginning;
-  const { checksum, clock } = state.environment;
+  const { checksum } = state.environment;
   const producers =
     producerSnapshot === null ? new ProducerTable() : decodeProducerSnapshot(producerSnapshot, checksum);
   if (producers === null) {
@@ -41,34 +40,20 @@ export function beginLog(state: LogState, beginning: LogBeginning, done: Finishe
     return;
   }
   const logStartOffset = state.config.isTiered ? Math.min(beginning.logStartOffset, offset) : offset;
-  const removeRecords = (next: Finished): void => truncateWholeLog(state, logStartOffset, next);
+  const removeRecords = (next: Finished): void => clearLog(state, logStartOffset, offset, next);
   const takeState = (next: Finished): void => {
     for (const { epoch, startOffset } of beginning.epochs) {
       if (startOffset < offset) state.epochs.assign(epoch, startOffset);
     }
     state.epochs.truncateFromStart(logStartOffset);
-    state.epochs.isDirty = true;
     state.producers.load(producers, offset);
     takeSnapshot(state, offset);
     state.logEndOffset = offset;
     state.stagedEndOffset = offset;
     state.highWatermark = offset;
-    state.flushedOffset = offset;
-    rollSegment(state, offset, clock.wallMs());
-    writeSnapshots(state, next);
+    createFirstSegment(state, next);
   };
-  inOrder(
-    [
-      (next) => (state.isDirectoryMade ? next(null) : makePartitionDirectory(state, next)),
-      removeRecords,
-      takeState,
-      (next) => writeEpochs(state, next),
-      (next) => syncDirectory(state, next),
-      (next) => state.disk.write(state.segments[0].file, 0, [new Uint8Array(0)], next),
-      (next) => state.disk.syncDirectory(state.directory, next),
-    ],
-    done,
-  );
+  inOrder([removeRecords, takeState], done);
 }
 
 /** Reads what a future log needs in order to start at the same offset as this log. */

@@ -128,6 +128,8 @@ export class LogState {
   retention: ActiveRetention | null = null;
 
   isDirectoryMade = false;
+  /** See `OpenLogOptions`. */
+  startsAtSnapshot = false;
   /** Set if `partition.metadata` records that this node created the log and has never compacted it. */
   hasNoGaps = false;
   /** Files were created, renamed or removed since the directory was last made durable. */

@@ -72,6 +72,8 @@ export interface OpenLogOptions extends RecoveryOptions {
    * metadata log, which is never compacted.
    */
   readonly hasNoGaps?: boolean;
+  /** The metadata log, whose start offset is on disk in the name of a snapshot. */
+  readonly startsAtSnapshot?: boolean;
   /** This process has had the log open, so a `partition.metadata` that does not name its topic is corrupt. */
   readonly wasOpen?: boolean;
   /** The name of the log's directory, `topic-N` by default. */
@@ -86,6 +88,7 @@ export interface OpenLogOptions extends RecoveryOptions {
 export function openLog(options: OpenLogOptions, done: LogDone<PartitionLog>): void {
   const state = emptyState(options);
   state.logStartOffset = options.logStartOffset;
+  state.startsAtSnapshot = options.startsAtSnapshot ?? false;
   state.cleanedOffset = options.cleanedOffset ?? 0;
   listDirectory(state, (error, entries) => {
     if (error !== null && error.code !== 'ENOENT') return done(error, new PartitionLog(state));

@@ -10,6 +10,7 @@ import { runCleaning } from './compaction/run-cleaning.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
 import { removeExpectedEndFile, storeExpectedEnd } from './expected-end.ts';
 import { delayFileName } from './file-names.ts';
+import { createFirstSegment, needsFirstSegment } from './first-segment.ts';
 import { Flusher } from './flusher.ts';
 import { closedError, type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
@@ -403,12 +404,25 @@ export class PartitionLog extends LogStatus {
     );
   }
 
-  /** Creates the directory, if it does not exist yet. */
+  /** Creates the directory, if it does not exist yet, and the first segment of a log that starts above 0. */
   makeDirectory(done: Finished): void {
     this.#exclusively((finish) => {
-      if (this.state.isDirectoryMade) finish(null);
+      if (needsFirstSegment(this.state)) createFirstSegment(this.state, finish);
+      else if (this.state.isDirectoryMade) finish(null);
       else makePartitionDirectory(this.state, finish);
     }, done);
+  }
+
+  /** Whether only its checkpoint preserves the log start offset, because it may lie in the tier or inside a segment. */
+  get needsStartCheckpoint(): boolean {
+    const { logStartOffset, segments, config } = this.state;
+    return logStartOffset > 0 && (config.isTiered || segments[0]?.baseOffset !== logStartOffset);
+  }
+
+  /** Gives a newly opened log its first segment, if only a checkpoint knew its start offset. */
+  storeStartOffset(done: Finished): void {
+    if (needsFirstSegment(this.state)) this.makeDirectory(done);
+    else done(null);
   }
 
   /** Pauses cleaning until `resumeCleaning`, and stops a cleaning in progress. */

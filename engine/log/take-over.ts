@@ -18,12 +18,11 @@ export function takeOver(state: LogState, from: LogState, done: Finished): void 
   state.producers = from.producers;
   state.cleanedOffset = from.cleanedOffset;
   inheritState(state, from);
-  const isEmpty = state.activeSegment === null ? state.logEndOffset === 0 : state.activeSegment.sizeBytes === 0;
-  if (isEmpty) {
+  if (state.logEndOffset > 0) takeSnapshot(state, state.logEndOffset);
+  if (state.activeSegment === null || state.activeSegment.sizeBytes === 0) {
     done(null);
     return;
   }
-  takeSnapshot(state, state.logEndOffset);
   const { file } = rollSegment(state, state.logEndOffset, state.environment.clock.wallMs());
   inOrder(
     [

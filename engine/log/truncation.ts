@@ -5,8 +5,9 @@ import { batchBaseOffset, batchLastOffset, batchMaxTimestamp } from '../protocol
 import { writeActiveIndexes } from './active-indexes.ts';
 import { scanBatches, scanOrFail, scanRequest } from './batch-scanner.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
-import { removeSegmentFiles } from './directory-files.ts';
+import { removeIndexes, removeSegmentFiles } from './directory-files.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
+import { ensureFirstSegment, needsFirstSegment } from './first-segment.ts';
 import { loadFirstTimestamp, loadIndexes } from './index-loader.ts';
 import { findEntry, findPosition } from './index-lookup.ts';
 import { revokeJournalEntries } from './journal/journal-id.ts';
@@ -78,13 +79,27 @@ function removeFrom(state: LogState, offset: number, done: Finished, stray: Stra
   );
 }
 
-/** Removes every record; the next one gets `offset`. */
+/** Removes every record; the next one gets `offset`, also after a crash. */
 export function truncateWholeLog(state: LogState, offset: number, done: Finished, stray: StrayLog | null = null) {
-  assert(state.stagedEndOffset === state.logEndOffset, 'a log is truncated while batches are staged');
-  inOrder([(next) => revokeJournalEntries(state, next), (next) => removeAll(state, offset, next, stray)], done);
+  inOrder([(next) => clearLog(state, offset, offset, next, stray), (next) => ensureFirstSegment(state, next)], done);
 }
 
-function removeAll(state: LogState, offset: number, done: Finished, stray: StrayLog | null) {
+/** Leaves a log without segments at `offset`. The caller must create the first one, at `baseOffset`. */
+export function clearLog(
+  state: LogState,
+  offset: number,
+  baseOffset: number,
+  done: Finished,
+  stray: StrayLog | null = null,
+) {
+  assert(state.stagedEndOffset === state.logEndOffset, 'a log is truncated while batches are staged');
+  inOrder(
+    [(next) => revokeJournalEntries(state, next), (next) => removeAll(state, offset, baseOffset, next, stray)],
+    done,
+  );
+}
+
+function removeAll(state: LogState, offset: number, baseOffset: number, done: Finished, stray: StrayLog | null) {
   const removed = state.segments;
   for (const segment of removed) segment.isGone = true;
   const snapshots = state.snapshotOffsets;
@@ -101,9 +116,14 @@ function removeAll(state: LogState, offset: number, done: Finished, stray: Stray
   state.highWatermark = offset;
   state.flushedOffset = Math.min(state.flushedOffset, offset);
   state.cleanedOffset = Math.min(state.cleanedOffset, offset);
+  // If a file already shows the offset, it stays, so that the offset is on disk at every moment.
+  const kept =
+    needsFirstSegment(state) && stray === null ? removed.findIndex((each) => each.baseOffset === baseOffset) : -1;
+  const dropped = kept < 0 ? removed : [...removed.slice(0, kept), ...removed.slice(kept + 1).reverse()];
   return inOrder(
     [
-      (next) => eachInOrder(removed, (segment, each) => dropSegment(state, segment, stray, each), next),
+      (next) => eachInOrder(dropped, (segment, each) => dropSegment(state, segment, stray, each), next),
+      (next) => (kept < 0 ? next(null) : emptySegment(state, removed[kept], next)),
       (next) =>
         eachInOrder(
           snapshots,
@@ -130,19 +150,32 @@ function endAt(state: LogState, offset: number) {
   state.areNamesDirty = true;
 }
 
-function dropSegment(state: LogState, segment: Segment, stray: StrayLog | null, done: Finished) {
+function closeSegment(state: LogState, segment: Segment, done: Finished) {
   segment.isGone = true;
   state.loadedIndexes.forget(segment);
   segment.indexes = null;
-  segment.whenFree(() =>
-    inOrder(
-      [
-        (next) => state.disk.close(segment.file, next),
-        (next) => (stray === null ? next(null) : stray.move(segment, next)),
-        (next) => removeSegmentFiles(state, segment.baseOffset, false, next),
-      ],
-      done,
-    ),
+  segment.whenFree(() => state.disk.close(segment.file, done));
+}
+
+function emptySegment(state: LogState, segment: Segment, done: Finished) {
+  inOrder(
+    [
+      (next) => closeSegment(state, segment, next),
+      (next) => removeIndexes(state, segment.baseOffset, next),
+      (next) => state.disk.replaceFile(segment.file.path, new Uint8Array(0), next),
+    ],
+    done,
+  );
+}
+
+function dropSegment(state: LogState, segment: Segment, stray: StrayLog | null, done: Finished) {
+  inOrder(
+    [
+      (next) => closeSegment(state, segment, next),
+      (next) => (stray === null ? next(null) : stray.move(segment, next)),
+      (next) => removeSegmentFiles(state, segment.baseOffset, false, next),
+    ],
+    done,
   );
 }
 

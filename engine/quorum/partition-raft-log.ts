@@ -49,6 +49,7 @@ export async function openPartitionRaftLog(
         logStartOffset,
         highWatermark: 0,
         hasNoGaps: true,
+        startsAtSnapshot: true,
         // The topic ID is a constant, so a `partition.metadata` with another one is corrupt.
         wasOpen: true,
       },

@@ -11,6 +11,7 @@ import { RecordCursor } from '../protocol/records/record-cursor.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
 import type { Partition } from './partition.ts';
 import { quiesce } from './quiesce.ts';
+import { checkpointLogStart } from './restart-log.ts';
 
 /** How long to wait for a log to become quiescent. */
 const holdMs = 1000;
@@ -52,7 +53,7 @@ export function truncateLeader(
       partition.waiters.notify();
       partition.followerWaiters.notify();
       if (isBelowCheckpoint) host.writeCheckpoints('all', release);
-      else release();
+      else checkpointLogStart(partition, release);
     });
   });
 }

@@ -11,7 +11,7 @@ import { followerLacksSpace, leadingMarkers } from './disk-admission.ts';
 import type { FetchWaiter } from './fetch-waiters.ts';
 import type { Partition } from './partition.ts';
 import { beginsBefore, followsGap, isUnconfirmed, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
-import { restartLog } from './restart-log.ts';
+import { checkpointLogStart, restartLog } from './restart-log.ts';
 
 /**
  * The outcome of a replication step. `gone`: this node is no longer a follower in this epoch. `later`: the step must be
@@ -212,7 +212,8 @@ export class FollowedPartition implements FollowedLog {
 
   private appendFrom(offset: number, records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
     this.beginAt(offset, (outcome) => {
-      if (outcome === 'ok') this.append(records, done);
+      if (outcome === 'ok')
+        this.append(records, (appended) => checkpointLogStart(this.partition, () => done(appended)));
       else done(outcome);
     });
   }
@@ -413,5 +414,5 @@ function afterTruncation(partition: Partition, fromOffset: number, oldHighWaterm
   partition.logChanged('truncated');
   partition.waiters.notify();
   if (isBelowCheckpoint) host.writeCheckpoints('all', done);
-  else done();
+  else checkpointLogStart(partition, done);
 }

@@ -2,14 +2,16 @@ import type { Checksum } from '../base/codec.ts';
 import type { Disk } from '../base/disk.ts';
 import { limits } from '../base/limits.ts';
 import type { LogConfig } from '../base/log-config.ts';
+import { inOrder } from '../log/continuation.ts';
 import { partitionDirectoryName } from '../log/file-names.ts';
-import { LogError, type LogFailure } from '../log/log-error.ts';
+import { type Finished, LogError, type LogFailure } from '../log/log-error.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { ReadLocation } from '../log/reader.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
 import type { MovingLog } from './moving-log.ts';
 import type { Partition } from './partition.ts';
 import { beginsBefore, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
+import { checkpointLogStart } from './restart-log.ts';
 
 /**
  * The result of a step.
@@ -241,7 +243,8 @@ export class LogMove implements MovingLog {
       return;
     }
     const { truncationCount } = this;
-    this.future.flush((error) => {
+    const storeStart = (next: Finished): void => checkpointLogStart(this.partition, () => next(null));
+    inOrder([(next) => this.future.flush(next), storeStart], (error) => {
       if (error === null && truncationCount === this.truncationCount) this.isPromoting = true;
       done(error === null ? 'caught-up' : 'target-lost', copiedBytes);
     });

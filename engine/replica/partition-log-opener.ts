@@ -1,7 +1,8 @@
 import { type Disk, DiskError } from '../base/disk.ts';
 import { isDurable } from '../base/log-config.ts';
+import { inOrder } from '../log/continuation.ts';
 import { strayDirectoryName } from '../log/file-names.ts';
-import { type LogDone, LogError } from '../log/log-error.ts';
+import { type Finished, type LogDone, LogError } from '../log/log-error.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
 import { openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
@@ -71,9 +72,10 @@ export class PartitionLogOpener {
       );
     open(isFirst, (error, log) => {
       if (error === null && !isFirst && !partition.published.isForgotten) {
-        damaged.check(partition, log, directory, wasClosedCleanly, (damage) => {
-          if (damage === null) done(null, log);
-          else log.close(() => opened(damage, log));
+        const check = (next: Finished) => damaged.check(partition, log, directory, wasClosedCleanly, next);
+        inOrder([check, (next) => log.storeStartOffset(next)], (failure) => {
+          if (failure === null) done(null, log);
+          else log.close(() => opened(failure, log));
         });
         return;
       }

@@ -7,7 +7,7 @@ import type { Partition } from './partition.ts';
  */
 export function restartLog(partition: Partition, offset: number, finished: Finished): void {
   const { log, host } = partition;
-  if (offset <= log.logEndOffset || log.sizeBytes === 0) {
+  if (offset <= log.logEndOffset || log.logEndOffset === 0) {
     log.truncateFully(offset, finished);
     return;
   }
@@ -17,4 +17,10 @@ export function restartLog(partition: Partition, offset: number, finished: Finis
     if (partition.disk?.isOnline() === false) finished(new LogError('closed', 'the log directory has gone offline'));
     else log.truncateFully(offset, finished);
   });
+}
+
+/** Calls `done` when no crash can lower the start offset of the partition's log, or of its future log. */
+export function checkpointLogStart({ log, host }: Partition, done: () => void): void {
+  if (log.needsStartCheckpoint) host.writeCheckpoints('log-starts', done);
+  else done();
 }

@@ -19,6 +19,7 @@ import { ReplicaController } from './replica-controller.ts';
 import { ReplicaNode } from './replica-node.ts';
 import { ScopedDisk } from './scoped-disk.ts';
 import { type DiskOperation, SimulatedDisk, type SimulatedDiskOptions } from './simulated-disk.ts';
+import type { Crash } from './simulated-store.ts';
 import { SteppedClock } from './stepped-clock.ts';
 
 export interface ReplicaClusterOptions {
@@ -227,14 +228,14 @@ export class ReplicaCluster {
     }
   }
 
-  /** Simulates SIGKILL. The controller only notices later. */
-  kill(id: number): void {
+  /** Simulates SIGKILL. The controller only notices later. With `crash`, the power fails. */
+  kill(id: number, crash?: Crash): void {
     const node = this.nodes.get(id);
     assert.notEqual(node, undefined);
     this.nodes.delete(id);
     node!.kill();
     const before = this.disks.get(id)!;
-    this.#attach(id, (options) => before.copy(options));
+    this.#attach(id, (options) => (crash === undefined ? before.copy(options) : before.crash(crash, options)));
   }
 
   /** Fails all operations in one of a node's directories until the node restarts. */

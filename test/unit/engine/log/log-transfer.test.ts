@@ -24,6 +24,7 @@ const leftOutOfLog = {
   'a partition with delays is not handed off': ['keptOffset'],
   'a log under repair is not handed off': ['repairCount', 'corruption'],
   'read only when the log is opened': ['hadDelayFile'],
+  'the metadata log is not handed off': ['startsAtSnapshot'],
 };
 
 const leftOutOfSegment = {

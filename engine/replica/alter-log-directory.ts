@@ -22,7 +22,7 @@ export function alterLogDirectory(
   else {
     const found = find(replicas, topic, partition, directory);
     if (typeof found === 'number') respond(found);
-    else found.whenOpen(() => enqueueMove(replicas, found, directory, respond));
+    else enqueueMove(replicas, found, directory, respond);
   }
 }
 
@@ -44,12 +44,16 @@ function enqueueMove(
   directory: number,
   respond: (code: number) => void,
 ): void {
-  replicas.names.run(partition.name, (release) => {
-    moveTo(replicas, partition, directory, (code) => {
-      release();
-      respond(code);
-    });
-  });
+  partition.usage.startingMoveCount++;
+  partition.whenOpen(() =>
+    replicas.names.run(partition.name, (release) => {
+      moveTo(replicas, partition, directory, (code) => {
+        partition.usage.startingMoveCount--;
+        release();
+        respond(code);
+      });
+    }),
+  );
 }
 
 function moveTo(

@@ -94,8 +94,13 @@ export class LogMoves {
       return;
     }
     const cleanShutdown = isClosedHere || directories[directory]!.isClean;
+    partition.usage.startingMoveCount++;
+    const ended = (): void => {
+      partition.usage.startingMoveCount--;
+      done();
+    };
     const open = (): void =>
-      this.open(partition, directory, { cleanShutdown, recoveryPoint: 0, logStartOffset: 0 }, () => done());
+      this.open(partition, directory, { cleanShutdown, recoveryPoint: 0, logStartOffset: 0 }, ended);
     if (cleanShutdown || !partition.logConfig.cleanupCompact) {
       open();
       return;
@@ -103,7 +108,7 @@ export class LogMoves {
     const { topic, partition: index, topicId } = partition.identity;
     directories[directory]!.disk.removeDirectory(futureDirectoryName(topic, index, topicId), (error) => {
       if (error === null) open();
-      else done();
+      else ended();
     });
   }
 

@@ -7,6 +7,8 @@ export class PartitionUsage {
   lastUsedMs = Number.NEGATIVE_INFINITY;
   /** When maintenance began keeping the partition open for producers that may retry unacknowledged batches. */
   keptSinceMs = Number.NEGATIVE_INFINITY;
+  /** How many log moves have yet to open their future log. Closing the partition would silently end them. */
+  startingMoveCount = 0;
 
   /** False while only maintenance has opened the partition. */
   get isRequested(): boolean {

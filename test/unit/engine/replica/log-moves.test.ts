@@ -182,3 +182,15 @@ for (const shared of [0, 2]) {
     assert.deepEqual(await batches(), await batches(2));
   });
 }
+
+test('an idle partition is not closed between the request for its move and the opening of its future log', async () => {
+  const { cluster, partition, target, send, moved } = await start({ diskMs: 1 });
+  await send(1);
+  await cluster.until(() => partition().isIdle, 'the partition is idle');
+  const node = cluster.nodes.get(1)!;
+  const response = node.move(clusterTopic, 0, target);
+  node.shards[0]!.replicas.dropIdle(partition(), () => {});
+  assert.equal(await cluster.finish(response), 0);
+  await moved();
+  await cluster.until(() => partition().isIdle, 'the partition may be closed again');
+});

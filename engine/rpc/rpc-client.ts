@@ -2,7 +2,7 @@ import { backoffDelayMs } from '../base/backoff.ts';
 import type { Timer } from '../base/clock.ts';
 import { rpcLimits } from '../base/limits.ts';
 import type { RequestSender } from '../base/request-sender.ts';
-import { type Call, Connection, closedByPeer, type OnResponse, type RpcClientOptions } from './connection.ts';
+import { type Call, PeerConnection, closedByPeer, type OnResponse, type RpcClientOptions } from './peer-connection.ts';
 
 /** Every restart of a node causes these failures, so they are no warnings. */
 const peerHasStopped = new RegExp(`ECONNREFUSED|ECONNRESET|EPIPE|^${closedByPeer}$`);
@@ -14,7 +14,7 @@ const peerHasStopped = new RegExp(`ECONNREFUSED|ECONNRESET|EPIPE|^${closedByPeer
  */
 export class RpcClient implements RequestSender {
   readonly #options: RpcClientOptions;
-  #connection: Connection | null = null;
+  #connection: PeerConnection | null = null;
   /** Requests that are waiting for the connection or for the reconnect backoff. */
   #queue = new Set<Call>();
   #retry: Timer | null = null;
@@ -80,7 +80,7 @@ export class RpcClient implements RequestSender {
   }
 
   #connect(): void {
-    const connection: Connection = new Connection(this.#options, {
+    const connection: PeerConnection = new PeerConnection(this.#options, {
       opened: () => {
         this.#setupTimer?.cancel();
         for (const call of this.#takeQueue()) connection.send(call);
@@ -103,7 +103,7 @@ export class RpcClient implements RequestSender {
     });
   }
 
-  #lost(connection: Connection, reason: string): void {
+  #lost(connection: PeerConnection, reason: string): void {
     if (this.#connection !== connection) return;
     this.#connection = null;
     this.#backOff();

@@ -67,7 +67,7 @@ interface ConnectionEvents {
 }
 
 /** One connection and its requests in flight. */
-export class Connection implements TransportEvents {
+export class PeerConnection implements TransportEvents {
   readonly #options: RpcClientOptions;
   readonly #events: ConnectionEvents;
   readonly #receiveBuffer = new Uint8Array(rpcLimits.landingBytes);

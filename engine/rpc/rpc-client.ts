@@ -2,7 +2,7 @@ import { backoffDelayMs } from '../base/backoff.ts';
 import type { Timer } from '../base/clock.ts';
 import { rpcLimits } from '../base/limits.ts';
 import type { RequestSender } from '../base/request-sender.ts';
-import { type Call, PeerConnection, closedByPeer, type OnResponse, type RpcClientOptions } from './peer-connection.ts';
+import { type Call, closedByPeer, type OnResponse, PeerConnection, type RpcClientOptions } from './peer-connection.ts';
 
 /** Every restart of a node causes these failures, so they are no warnings. */
 const peerHasStopped = new RegExp(`ECONNREFUSED|ECONNRESET|EPIPE|^${closedByPeer}$`);

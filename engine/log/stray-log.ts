@@ -91,7 +91,7 @@ export class StrayLog {
     this.directory = stray;
     environment.logger.warn(
       { directory: disk.root, log, stray },
-      'records that may be committed are set aside before a truncation; remove the stray log when the replica is in sync',
+      'records that may be committed are set aside before a truncation; the stray log may be their only copy, so keep it until the owners of the topic have what they need',
     );
     const metadata = formatPartitionMetadata({ version: 0, topicId, hasNoGaps: false });
     return inOrder(

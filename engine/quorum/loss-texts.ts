@@ -18,7 +18,7 @@ function acceptAdvice(directory: string): string {
 }
 
 function restoreSteps(source: string): string {
-  return `stop the controllers, move the ${metadataLogDirectory} of each aside, out of its log directory, and restore it from ${source}.`;
+  return `stop the controllers, move the ${metadataLogDirectory} of each aside, out of its log directory, and restore it from ${source}`;
 }
 
 function startAdvice(directory: string, cause: LossCause['kind']): string {
@@ -42,7 +42,7 @@ export function metadataLossAdvice(directory: string, { cause }: LogLoss): strin
 
 /** For a controller whose log has bad records before intact ones. */
 export function badRecordsAdvice(directory: string): string {
-  return `To recover them, ${restoreSteps("a copy of a broker's, or from a backup")} ${acceptAdvice(directory)}`;
+  return `To recover them, ${restoreSteps("a copy of a broker's, or from a backup")}. ${acceptAdvice(directory)}`;
 }
 
 export function waitText(wait: Wait, directory: string): string {
@@ -52,7 +52,7 @@ export function waitText(wait: Wait, directory: string): string {
     case 'absent-voters':
       return `${doubt}, and waits for a leader or for node ${wait.ids.join(' and ')}. ${startAdvice(directory, wait.cause)}`;
     case 'longer-on-broker':
-      return `${doubt}, and broker ${wait.id} has a longer metadata log than every controller: it has ${wait.brokerOffset} committed records, and the best controller has ${wait.bestOffset}. Check that every node has the right volume. To keep the broker's metadata, ${restoreSteps("a copy of that broker's")} ${acceptAdvice(directory)}`;
+      return `${doubt}, and broker ${wait.id} has a longer metadata log than every controller: it has ${wait.brokerOffset} committed records, and the best controller has ${wait.bestOffset}. Check that every node has the right volume. To keep the broker's metadata, ${restoreSteps("a copy of that broker's")}. ${acceptAdvice(directory)}`;
     case 'bad-records':
       return `${log} has bad records before intact ones, and no controller has a good copy. ${badRecordsAdvice(directory)}`;
     case 'voters-in-doubt':
@@ -72,7 +72,7 @@ export function conflictText({ id, kind, epoch }: Conflict, directory: string, l
   return [
     `${directory}/${metadataLogDirectory} conflicts with the metadata of the active controller, node ${id}, ${proof}.`,
     `This node's copy ${contentsText(local, leader)}. The copy of node ${id} ${contentsText(leader, local)}.`,
-    'One of them was restored, or written while a volume was empty or not mounted, so first check that every node has the right volume.',
+    'That happens if controllers are restored, or start while their volumes are empty or not mounted, so first check that every node has the right volume.',
     `If the copy of node ${id} is the right one, run \`${acceptCommand(directory)}\` on this machine and start this node again, which sets its own copy aside.`,
     `If this node's copy is the right one, ${restoreSteps("this node's")}`,
   ].join(' ');

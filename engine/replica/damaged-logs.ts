@@ -157,7 +157,7 @@ export class DamagedLogs {
       if (!fits && known === undefined) {
         host.logger.error(
           { partition: partition.name, directory: `${disk.root}/${partition.name}`, neededBytes },
-          'a damaged replica stays offline until a second copy fits on its disk; free some space, or stop the broker and delete the directory once `millrace scrub` finds the other replicas intact',
+          'a damaged replica stays offline until a second copy fits on its disk; free some space, or stop the broker and move the directory to another disk once `millrace scrub` finds the other replicas intact',
         );
       }
       host.clock.schedule(fits ? 0 : spaceRetryMs, () => {
@@ -182,7 +182,7 @@ export class DamagedLogs {
       const fields = { partition: partition.name, directory: disk.root, ...(error === null && { stray }) };
       host.logger.warn(
         fields,
-        'a damaged replica is being re-replicated from its leader; remove the stray log when it is in sync',
+        'a damaged replica is being re-replicated from its leader; keep the stray log until the replica is in sync and no loss is reported',
       );
       if (partition.published.isForgotten) return done();
       const empty = { logStartOffset: 0, logEndOffset: 0, highWatermark: 0, recoveryPoint: 0, sizeBytes: 0 };

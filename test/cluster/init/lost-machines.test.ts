@@ -49,8 +49,8 @@ test('a cluster of two hosts survives the loss of one, and gains a third control
   await deploy(site, 3);
   const hasThreeVoters = async () => (await site.admin('millrace status')).match(/ (active|standby)$/gm)?.length === 3;
   await until(hasThreeVoters, 'node 3 is a voter');
-  // The new machine cannot know that its predecessor had nothing more, so it reports a possible loss.
-  await site.run('ssh root@host1 rm -f /var/lib/millrace/data/metadata-loss');
+  // The other voter has every committed record, so nothing can be lost.
+  await site.run('ssh root@host1 test ! -e /var/lib/millrace/data/metadata-loss');
   await site.passesChecks(3);
 });
 

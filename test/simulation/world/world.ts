@@ -77,7 +77,7 @@ const pathsByMessage: Readonly<Record<string, string>> = {
   'a corrupt part of a log was repaired': 'a corrupt range is repaired',
   'a log was cleaned': 'offsets are compacted',
   'a partition could not be read': 'damage is found when a log is read',
-  'a damaged replica is being re-replicated from its leader; remove the stray log when it is in sync':
+  'a damaged replica is being re-replicated from its leader; keep the stray log until the replica is in sync and no loss is reported':
     'a damaged replica is refilled',
 };
 

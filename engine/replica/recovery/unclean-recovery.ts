@@ -79,6 +79,11 @@ export class UncleanRecovery {
     return this.outdatedSinceMs > Number.NEGATIVE_INFINITY;
   }
 
+  /** Whether a replica without any files must still wait for fenced brokers, because it may have lost those files. */
+  get awaitsAbsentBrokers(): boolean {
+    return this.options.clock.monotonicMs() < this.outdatedSinceMs + this.options.timeoutMs();
+  }
+
   /** Calls `agreed` once the follower's log has no fork from its leader's, unless it stops following before that. */
   checkFollower(follower: FollowedPartition, leader: NodeId, agreed: () => void): void {
     checkAgainstLeader(this.peers, leader, follower)

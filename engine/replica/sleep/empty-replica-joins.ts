@@ -33,6 +33,8 @@ export class EmptyReplicaJoins {
   private readonly metadata: SharedMetadata;
   private readonly host: ReplicaHost;
   private readonly joining = new Map<PartitionRow, JoiningPartition>();
+  /** The followers that have asked to join a leader that was elected uncleanly. */
+  private readonly knownEmpty = new Map<PartitionRow, readonly NodeId[]>();
 
   constructor(metadata: SharedMetadata, host: ReplicaHost) {
     this.metadata = metadata;
@@ -50,6 +52,7 @@ export class EmptyReplicaJoins {
     const term = partitions.leaderAndIsrOf(row);
     this.check(row);
     if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
+    if (term.isRecovering && !this.areAllEmpty(row, term.replicas, follower)) return;
     // The number is limited, because other ISR changes queue behind these at the controller.
     if (this.joining.size >= sleepLimits.joinsAtOnce) return;
     const leadership = new Leadership(nodeId, brokers, lagTimeMaxMs);
@@ -63,8 +66,27 @@ export class EmptyReplicaJoins {
     submitAlterPartition(joining, this.host, () => {});
   }
 
+  /**
+   * A change of the ISR ends the recovery of an uncleanly elected leader, which must first copy the records that any
+   * replica has. Such a replica does not ask to join but fetches, which opens the partition.
+   */
+  private areAllEmpty(row: PartitionRow, replicas: readonly NodeId[], follower: NodeId): boolean {
+    const { nodeId, brokers } = this.host.replication;
+    const known = this.knownEmpty.get(row) ?? [nodeId];
+    const empty = known.includes(follower) ? known : [...known, follower];
+    this.knownEmpty.set(row, empty);
+    const awaitsAbsent = this.host.uncleanRecovery?.awaitsAbsentBrokers === true;
+    return replicas.every((id) => empty.includes(id) || !(awaitsAbsent || brokers.isAlive(id)));
+  }
+
+  /** The partition's leader or ISR has changed. */
+  imageChanged(row: PartitionRow): void {
+    this.knownEmpty.delete(row);
+    this.check(row);
+  }
+
   /** Forgets a change once the metadata image shows its outcome, or the controller has rejected it. */
-  check(row: PartitionRow): void {
+  private check(row: PartitionRow): void {
     const known = this.joining.get(row);
     if (known === undefined) return;
     const { leadership, partitionEpoch } = known;
@@ -73,6 +95,7 @@ export class EmptyReplicaJoins {
   }
 
   forget(row: PartitionRow): void {
+    this.knownEmpty.delete(row);
     const known = this.joining.get(row);
     if (known === undefined) return;
     known.leadership = null;

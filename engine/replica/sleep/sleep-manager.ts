@@ -63,7 +63,7 @@ export class SleepManager implements SleepStateHost {
   }
 
   imageChanged(row: PartitionRow): void {
-    this.emptyReplicaJoins.check(row);
+    this.emptyReplicaJoins.imageChanged(row);
   }
 
   /** This node leads the partition. If it was awake as a follower, it stays awake and wakes the other replicas. */

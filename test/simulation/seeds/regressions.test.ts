@@ -37,6 +37,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withOperators: true }, [1581, 8], 'a replica sets the records of a reused epoch aside, also in a compacted log'],
   [{ withOperators: true }, [51], 'a leader whose log has later epochs than the metadata gets followers'],
   [{ withOperators: true }, [50], 'a running broker deletes no log because of a snapshot from another history'],
+  [{ withOperators: true }, [375], 'an empty follower does not end the recovery of an empty leader'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];
 

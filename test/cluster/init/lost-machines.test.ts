@@ -5,15 +5,10 @@ import { requireSandbox } from '../../packaging/shipped/sandbox.ts';
 import { until } from '../../support/nodes/until.ts';
 import { Site } from './site.ts';
 
-async function deploy(site: Site, number: number): Promise<void> {
-  await site.run(`scp -p cluster/host${number}/* root@host${number}:/etc/millrace/
-    ssh root@host${number} millrace node bootstrap --systemd`);
-}
-
 async function clusterWithRecord(t: TestContext, numbers: readonly number[]): Promise<Site> {
   const site = await Site.make(t, 3);
   await site.run(`millrace init ${numbers.map((number) => `host${number}`).join(' ')}`);
-  for (const number of numbers) await deploy(site, number);
+  for (const number of numbers) await site.deploy(number);
   for (const number of numbers) await site.logs(number, /serving on/);
   await site.admin('millrace topic create orders; echo kept | millrace produce orders');
   return site;
@@ -29,7 +24,7 @@ test('two new machines of three wait for the third, instead of founding a second
   const site = await clusterWithRecord(t, [1, 2, 3]);
   await site.kill(1);
   for (const number of [2, 3]) await site.newMachine(number);
-  for (const number of [2, 3]) await deploy(site, number);
+  for (const number of [2, 3]) await site.deploy(number);
   for (const number of [2, 3]) {
     await site.logs(number, /waits for a leader or for node 1\./);
     assert.doesNotMatch(site.log(number), /serving on/);
@@ -43,10 +38,10 @@ test('a cluster of two hosts survives the loss of one, and gains a third control
   const site = await clusterWithRecord(t, [1, 2]);
   assert.match(await site.admin('millrace config topic orders --all'), /^flush\.messages +1 /m);
   await site.newMachine(1);
-  await deploy(site, 1);
+  await site.deploy(1);
   await hasRecord(site, [1]);
   await site.admin('echo more | millrace produce orders; millrace init --add host3');
-  await deploy(site, 3);
+  await site.deploy(3);
   const hasThreeVoters = async () => (await site.admin('millrace status')).match(/ (active|standby)$/gm)?.length === 3;
   await until(hasThreeVoters, 'node 3 is a voter');
   // The other voter has every committed record, so nothing can be lost.

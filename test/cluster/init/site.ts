@@ -29,7 +29,12 @@ exec nsenter --target "$(cat "$SITE/$host.pid")" --net --mount --pid --uts --wd=
 for target; do :; done
 while [ $# -gt 1 ]; do ssh "\${target%%:*}" "cat >\${target#*:}$(basename "$1")" <"$1"; shift; done`,
   // The capability lets the service read a checkout in any home directory.
-  systemctl: `[ "$*" = 'enable --now --no-block millrace' ] || [ "$*" = 'start millrace' ]
+  systemctl: `if [ "$*" = 'stop millrace' ]; then
+  kill "$(cat /etc/service.pid)"
+  while grep -qs . "/proc/$(cat /etc/service.pid)/cmdline"; do sleep 0.1; done
+  exit
+fi
+[ "$*" = 'enable --now --no-block millrace' ] || [ "$*" = 'start millrace' ]
 cd ${/^WorkingDirectory=(.*)$/m.exec(unit)![1]}
 setpriv --reuid ${serviceUser} --regid ${serviceUser} --clear-groups --inh-caps +dac_read_search --ambient-caps +dac_read_search \\
   ${/^ExecStart=\/usr\/bin\/(.*)$/m.exec(unit)![1]} >>"$SITE/$(hostname).log" 2>&1 </dev/null &
@@ -82,6 +87,12 @@ export class Site {
     await this.machines.get(name)?.stop('SIGKILL');
     writeFileSync(join(this.files, `${name}.log`), '');
     await this.boot(name, number);
+  }
+
+  /** Gives a host its folder from `millrace init`, and starts its node. */
+  async deploy(number: number): Promise<void> {
+    await this.run(`scp -p cluster/host${number}/* root@host${number}:/etc/millrace/
+      ssh root@host${number} millrace node bootstrap --systemd`);
   }
 
   /** Runs a script on the administrator's machine. */

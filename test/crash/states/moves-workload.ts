@@ -58,7 +58,7 @@ class MovesWorkload {
       if (this.#random.oneIn(3)) await this.#flush(partition);
       if (this.#random.oneIn(3)) await this.#node.move('t', partition, this.#random.below(2));
       if (this.#random.oneIn(8)) this.#delete(partition);
-      this.#node.step(this.#random.below(3));
+      await this.#node.step(this.#random.below(3));
       this.#countMoves();
       if (this.#random.oneIn(6)) await this.#node.writeCheckpoints();
       if (this.#random.oneIn(15)) this.#node.fixture.clock.advance(61_000);
@@ -127,7 +127,7 @@ async function restart(disk: SimulatedDisk, marks: readonly MovesMark[]): Promis
   for (const partition of all) {
     const bytes = testBatch({ valueBytes: 30 });
     after.push({ offset: node.append('t', partition, bytes), bytes });
-    node.step(20);
+    await node.step(20);
     durableEnds.push(await node.flush('t', partition));
   }
   await node.writeCheckpoints();
@@ -143,7 +143,7 @@ async function check(state: CrashState<MovesMark>, appended: readonly Uint8Array
   await checkRecords(node, mark, appended);
   // Interrupted moves finish without losing records.
   const ends = all.map((partition) => node.append('t', partition, testBatch({ count: 2 })) + 2);
-  node.step(200);
+  await node.step(200);
   await checkRecords(node, mark, appended, ends);
   for (const partition of all) assert.equal(node.futureOf('t', partition), -1, `t-${partition} is still being moved`);
   await node.stop();

@@ -42,6 +42,7 @@ export class SmallNode {
   readonly #writer = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 4096, topicBuckets: 16 });
   readonly #metadata: SharedMetadata;
   readonly #directories: readonly NodeDirectory[];
+  readonly #requestedWrites: Promise<void>[] = [];
   readonly #checkpoints: LogCheckpoints;
   readonly #stale = new StaleCheckpoints((topics) => this.#checkpoints.write(undefined, topics));
   readonly #unsubmitted = new Set<{ submit(): void }>();
@@ -89,6 +90,7 @@ export class SmallNode {
     node.#replicas = node.#makeReplicas();
     node.#slices.run(node.#replicas.start());
     if (node.#directories.some(({ isClean }) => !isClean)) node.#recover(topics);
+    await node.#settle();
     return node;
   }
 
@@ -130,7 +132,7 @@ export class SmallNode {
         fileDeleteDelayMs: () => 60_000,
         isCordoned: () => false,
         moves: unboundedMoves,
-        writeCheckpoints: (_which, done) => void this.writeCheckpoints().then(done),
+        writeCheckpoints: (_which, done) => void this.#requestedWrites.push(this.writeCheckpoints().then(done)),
         logLost: () => {},
         countAppended: () => {},
       },
@@ -213,9 +215,18 @@ export class SmallNode {
   }
 
   /** Advances the clock and the moves in progress. */
-  step(ms: number): void {
-    for (let at = 0; at < ms; at++) this.fixture.clock.advance(1);
+  async step(ms: number): Promise<void> {
+    for (let at = 0; at < ms; at++) {
+      this.fixture.clock.advance(1);
+      if (this.#requestedWrites.length > 0) await this.#settle();
+    }
     this.#replicas.moves.tick();
+    await this.#settle();
+  }
+
+  /** Lets the moves that wait for a checkpoint continue, so that no log is replaced while the caller reads it. */
+  async #settle(): Promise<void> {
+    while (this.#requestedWrites.length > 0) await this.#requestedWrites.shift();
   }
 
   /** The directory of the future log, or -1 if there is none. */

@@ -102,7 +102,7 @@ export function boundOf(state: LossState): LogExtent | undefined {
   return { epoch: state.epoch, offset: state.name === 'catching-up' ? state.offset : 'unknown' };
 }
 
-/** Whether a log with this end is as long as any that the replica can have had. */
+/** Whether a log with this end covers everything that the replica can have acknowledged. */
 export function reachesBound(end: LogExtent, state: LossState): boolean {
   const bound = boundOf(state);
   return bound !== undefined && !isBehind(end, bound);

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import fs from 'node:fs/promises';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { callByCall, durableOperations } from '#engine/io/disk/durable-operations.ts';
+import { durableNames } from '#native/durable-names.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 
 test('the parent of an existing directory is synced too, in case the creator was killed before its sync', async (t) => {
@@ -57,3 +59,13 @@ for (const [name, operations] of [
     await fails(operations.removeDirectory(file), 'ENOTDIR');
   });
 }
+
+test('eviction keeps unsynced writes, and reports a file that cannot be opened', { skip: !durableNames }, async (t) => {
+  const home = tempDirFor(t);
+  writeFileSync(join(home, 'file'), 'not synced');
+  mkdirSync(join(home, 'inner'));
+  for (const path of [home, join(home, 'missing')]) assert.equal(await durableNames!.evictFiles(path), 0);
+  assert.equal(readFileSync(join(home, 'file'), 'utf8'), 'not synced');
+  symlinkSync('loop', join(home, 'loop'));
+  assert.equal(await durableNames!.evictFiles(home), constants.errno.ELOOP);
+});

@@ -12,7 +12,7 @@ import type { ProducerState } from './producer-state.ts';
  * - durable: only records that it has not acknowledged.
  * - unwritten: nothing, because its topic is durable and it has never had a record.
  */
-export type Durability = 'cached' | 'durable' | 'unwritten';
+export type LogDurability = 'cached' | 'durable' | 'unwritten';
 
 /** A log's in-memory status: its offsets, epochs, producers and size. `PartitionLog` adds the operations. */
 export class LogStatus {
@@ -67,7 +67,7 @@ export class LogStatus {
     return this.state.committableOffset;
   }
 
-  get durability(): Durability {
+  get durability(): LogDurability {
     const { durableMarker, isDirectoryMade, logEndOffset, config } = this.state;
     if (durableMarker === 'present') return 'durable';
     return isDurable(config) && !isDirectoryMade && logEndOffset === 0 ? 'unwritten' : 'cached';

@@ -1,7 +1,7 @@
 import { Backoff } from '../../base/backoff.ts';
 import type { NodeId } from '../../base/brands.ts';
 import { pause } from '../../base/pause.ts';
-import type { Durability } from '../../log/log-status.ts';
+import type { LogDurability } from '../../log/log-status.ts';
 import type { OffsetSpan } from '../../log/scrub/verification.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.ts';
@@ -49,7 +49,7 @@ export class LogComparison implements ComparedLog {
   private readonly follower: FollowedPartition;
   private readonly startedMs: number;
   /** That of the log before anything was copied into it. */
-  private readonly durability: Durability;
+  private readonly durability: LogDurability;
   /** Null: the peer's replica is offline. */
   private readonly ends = new Map<NodeId, PeerEnd | null>();
   private readonly asking = new Map<NodeId, Promise<void>>();

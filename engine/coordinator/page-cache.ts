@@ -4,11 +4,11 @@
  */
 import { join } from 'node:path';
 import { getSystemErrorName } from 'node:util';
-import { durableNames } from '#native/durable-names.ts';
 import type { DirectoryEntry } from '../base/disk.ts';
 import { inParallel } from '../base/in-parallel.ts';
 import type { Logger } from '../base/logger.ts';
 import { promised } from '../base/promised.ts';
+import { evictFiles } from '../io/disk/durable-operations.ts';
 import { cleanShutdownFileName } from '../log/checkpoints.ts';
 import { parseDirectoryName } from '../log/file-names.ts';
 import { metadataLogDirectory } from '../quorum/raft-startup.ts';
@@ -39,8 +39,8 @@ async function evictLogs({ disk, path }: NodeDirectory, logger: Logger): Promise
 
 /** A file that cannot be opened takes only its own replica offline, when recovery reaches it. */
 async function evict(directory: string, logger: Logger): Promise<void> {
-  if (durableNames === null) return;
-  const errno = await durableNames.evictFiles(directory);
+  if (evictFiles === null) return;
+  const errno = await evictFiles(directory);
   if (errno !== 0)
     logger.warn({ directory, reason: getSystemErrorName(-errno) }, 'a file could not be evicted from the page cache');
 }

@@ -124,3 +124,6 @@ export async function syncRename(from: string, to: string): Promise<void> {
 function readEntries(path: string) {
   return fs.readdir(path, { withFileTypes: true });
 }
+
+/** Resolves with 0 or an errno. Null without the addon, because Node has no posix_fadvise. */
+export const evictFiles = durableNames?.evictFiles ?? null;

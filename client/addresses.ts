@@ -6,7 +6,7 @@ export interface Address {
 }
 
 export interface NodeAddress extends Address {
-  /** If set, a connection is used only if it leads to this node. */
+  /** If set, the peer of each connection is asked whether it is this node. */
   readonly identity?: NodeIdentity;
 }
 

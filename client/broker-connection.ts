@@ -32,7 +32,7 @@ export function brokerConnection(
   return {
     bootstrap: address,
     clientId,
-    checksIdentity: true,
+    identityCheck: 'strict',
     authenticate: localClients(clients, own, parseAddresses(address)[0]!.host),
     tls: usesTls(protocolOf(config.fixed.protocolMap, listener)) ? tls : undefined,
   };

@@ -1,4 +1,3 @@
-import { rpcLimits } from '#engine/base/limits.ts';
 import { apiRow, apiKey as keys } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { encodeApiVersionsRequest } from '#engine/protocol/generated/api-versions-request.js';
@@ -7,11 +6,11 @@ import {
   decodeApiVersionsResponse,
 } from '#engine/protocol/generated/api-versions-response.js';
 import {
+  type IdentityOutcome,
   identityCheckVersion,
   identityOutcome,
   identityRequest,
   type NodeIdentity,
-  wrongPeerText,
 } from '#engine/protocol/identity-check.ts';
 import { carrierOf } from '#engine/protocol/private-api-keys.ts';
 import { Reader } from '#engine/protocol/reader.ts';
@@ -23,7 +22,6 @@ import { type ApiKey, apiName, type RequestOf, type ResponseOf } from './api.ts'
 import { ClientConnection, type ConnectionOptions } from './connection.ts';
 import { KafkaError, NoResponse, throwIfError } from './errors.ts';
 import { sendInVersion } from './older-versions.ts';
-import { monotonicMs } from './timers.ts';
 
 interface VersionRange {
   readonly minVersion: number;
@@ -40,8 +38,6 @@ export interface BrokerCallOptions {
 export class KnownBroker {
   readonly connection: ClientConnection;
   private readonly supportedVersions: ReadonlyMap<number, VersionRange>;
-  private readonly openedMs = monotonicMs();
-  private identityCheck: (NodeIdentity & { readonly done: Promise<void> }) | undefined;
 
   private constructor(connection: ClientConnection, served: ReadonlyMap<number, VersionRange>) {
     this.connection = connection;
@@ -69,29 +65,11 @@ export class KnownBroker {
     }
   }
 
-  /**
-   * Disconnects and throws NoResponse (`unreachable`) if the peer is another node. A peer that cannot tell is
-   * disconnected once its connection is old and idle, so that its name is resolved again.
-   */
-  async checkIdentity(identity: NodeIdentity): Promise<void> {
-    if ((this.supportedVersions.get(keys.ApiVersions)?.maxVersion ?? 0) < identityCheckVersion) {
-      const isOld = monotonicMs() - this.openedMs >= rpcLimits.uncheckedMaxAgeMs;
-      if (isOld && this.connection.isIdle) this.connection.disconnect('the connection was replaced');
-      return;
-    }
-    if (this.identityCheck?.nodeId !== identity.nodeId || this.identityCheck.clusterId !== identity.clusterId) {
-      this.identityCheck = { ...identity, done: this.sendIdentityCheck(identity) };
-    }
-    await this.identityCheck.done;
-  }
-
-  private async sendIdentityCheck(identity: NodeIdentity): Promise<void> {
-    const { connection } = this;
+  /** Asks the peer whether it is this node. Throws NoResponse. */
+  async checkIdentity(identity: NodeIdentity): Promise<IdentityOutcome> {
+    if ((this.supportedVersions.get(keys.ApiVersions)?.maxVersion ?? 0) < identityCheckVersion) return 'unchecked';
     const request = identityRequest(identity, manifest.version);
-    const response = await connection.exchange(keys.ApiVersions, identityCheckVersion, request);
-    if (identityOutcome(response) !== 'rejected') return;
-    connection.disconnect(wrongPeerText(identity));
-    throw new NoResponse('unreachable', `${connection.peer}: ${wrongPeerText(identity)}`);
+    return identityOutcome(await this.connection.exchange(keys.ApiVersions, identityCheckVersion, request));
   }
 
   serves(apiKey: number): boolean {

@@ -80,7 +80,7 @@ function settingsOf(properties: ReadonlyMap<string, string>, jaas: () => string 
   }
   return {
     ...settings,
-    ...(check !== undefined && { checksIdentity: check === 'true' }),
+    ...(check !== undefined && { identityCheck: check === 'true' ? 'strict' : 'none' }),
     ...(properties.get('client.dns.lookup') === 'resolve_canonical_bootstrap_servers_only' && {
       canonicalizesBootstrap: true,
     }),

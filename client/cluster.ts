@@ -257,7 +257,7 @@ export class KnownCluster implements AsyncDisposable {
   async coordinatorOf(kind: CoordinatorKind, key: string): Promise<number> {
     const known = this.coordinators.get(`${kind} ${key}`);
     if (known !== undefined) return known;
-    if (this.settings.checksIdentity && this.nodes.size === 0) await this.readNodes();
+    if (this.settings.identityCheck !== 'none' && this.nodes.size === 0) await this.readNodes();
     const broker = await this.anyNode();
     const request = { keyType: coordinatorKeyType[kind], coordinatorKeys: [key] };
     const [found] = (await broker.call(apiKey.FindCoordinator, request)).coordinators;
@@ -300,7 +300,7 @@ export class KnownCluster implements AsyncDisposable {
 
   private addBroker({ nodeId, host, port }: Address & { readonly nodeId: number }): void {
     const { clusterId } = this;
-    const isChecked = this.settings.checksIdentity && clusterId !== null;
+    const isChecked = this.settings.identityCheck !== 'none' && clusterId !== null;
     this.nodes.set(nodeId, isChecked ? { host, port, identity: { clusterId, nodeId } } : { host, port });
   }
 

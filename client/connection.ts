@@ -239,8 +239,10 @@ export class ClientConnection implements AsyncDisposable {
     await this.drain;
   }
 
-  get isIdle(): boolean {
-    return this.inFlight.length === 0 && this.socket.writableLength === 0;
+  /** A caller that still has this connection learns that its request was not sent, so it may retry any request. */
+  closeIfIdle(): void {
+    const isIdle = this.inFlight.length === 0 && this.socket.writableLength === 0;
+    if (isIdle) this.fail('unreachable', 'the connection was replaced');
   }
 
   /** Like `close`, but in-flight requests fail with a retriable error. */

@@ -2,6 +2,7 @@ import { type Address, addressText, type NodeAddress } from './addresses.ts';
 import { KnownBroker } from './broker.ts';
 import type { ConnectionOptions } from './connection.ts';
 import { NoResponse } from './errors.ts';
+import { type IdentityCheck, PeerChecks } from './peer-checks.ts';
 
 /**
  * A pool with one connection per broker, opened on demand and reopened after a disconnect. Responses arrive in order,
@@ -11,10 +12,12 @@ export class ClientConnections implements AsyncDisposable {
   private readonly options: ConnectionOptions;
   private readonly brokers = new Map<string, Promise<KnownBroker>>();
   private readonly connecting = new Set<AbortController>();
+  private readonly peers: PeerChecks;
   private isClosed = false;
 
-  constructor(options: ConnectionOptions) {
+  constructor(options: ConnectionOptions & { readonly identityCheck: IdentityCheck }) {
     this.options = options;
+    this.peers = new PeerChecks(options.identityCheck);
   }
 
   /** Throws NoResponse or KafkaError. */
@@ -24,7 +27,8 @@ export class ClientConnections implements AsyncDisposable {
       if (this.isClosed) throw new NoResponse('closed', 'the client was closed');
       const known = this.brokers.get(key) ?? this.connect(key, address);
       const broker = await known;
-      if (address.identity !== undefined && !broker.connection.isClosed) await broker.checkIdentity(address.identity);
+      if (address.identity !== undefined && !broker.connection.isClosed)
+        await this.peers.check(broker, address.identity);
       if (!broker.connection.isClosed) return broker;
       if (this.brokers.get(key) === known) this.brokers.delete(key);
     }

@@ -1,6 +1,7 @@
 import type { TlsMaterial } from '#engine/base/tls.ts';
 import { emptyBytes } from '#engine/protocol/types.ts';
 import type { SaslClients } from '#engine/security/sasl/sasl-clients.ts';
+import type { IdentityCheck } from './peer-checks.ts';
 
 export interface ConnectSettings {
   /** The bootstrap brokers, as `host:port,host:port`. Mutually exclusive with `bootstrapControllers`. */
@@ -11,11 +12,7 @@ export interface ConnectSettings {
   readonly canonicalizesBootstrap?: boolean;
   /** The ID of the broker at the first bootstrap address, which is then used instead of its advertised one. */
   readonly localNode?: number;
-  /**
-   * Asks each broker whether it is the node that the metadata names (KIP-1242). Commands do not by default, because they
-   * also work where one forwarded port stands for all brokers.
-   */
-  readonly checksIdentity?: boolean;
+  readonly identityCheck?: IdentityCheck;
   readonly clientId?: string;
   readonly connectTimeoutMs?: number;
   /** How long one request may take. */
@@ -45,7 +42,7 @@ export type ClientSettings = Required<
 export const defaultSettings: ClientSettings = {
   canonicalizesBootstrap: false,
   localNode: -1,
-  checksIdentity: false,
+  identityCheck: 'none',
   clientId: 'millrace',
   connectTimeoutMs: 10_000,
   requestTimeoutMs: 30_000,

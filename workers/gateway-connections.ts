@@ -32,7 +32,7 @@ export function gatewayConnections({ properties, ofBrokers, ofCallers, incarnati
   const settings = ({ listener, address }: GatewayPeer, isCaller: boolean): ConnectSettings => ({
     bootstrap: address,
     clientId: 'millrace-gateway',
-    checksIdentity: true,
+    identityCheck: 'lenient',
     ...(usesTls(protocolOf(protocolMap, listener)) && { tls: () => certificates(config, listener, isCaller) }),
   });
   const [first, ...otherListeners] = ofCallers.map((peer) => ({

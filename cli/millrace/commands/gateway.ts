@@ -67,7 +67,7 @@ async function serve(options: GatewayCommandOptions, context: Context): Promise<
   const logger = loggerTo(context);
   const settings = {
     clientId: 'millrace-gateway',
-    checksIdentity: true,
+    identityCheck: 'lenient' as const,
     ...clientSettings(properties),
     bootstrap: bootstrapServer,
   };

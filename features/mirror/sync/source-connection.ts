@@ -45,7 +45,7 @@ export function sourceSettings(bootstrapServers: string, properties: ClientPrope
   }
   return {
     clientId: 'millrace-mirror',
-    checksIdentity: true,
+    identityCheck: 'lenient',
     ...connectSettings(new Map(Object.entries(properties)), () => properties['sasl.jaas.config'] ?? null),
     bootstrap: bootstrapServers,
   };

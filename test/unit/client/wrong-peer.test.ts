@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { test } from 'node:test';
-import { connect } from '#client/client.ts';
+import { type Client, connect } from '#client/client.ts';
 import { connectSettings } from '#client/client-properties.ts';
 import { KnownCluster } from '#client/cluster.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -12,6 +12,7 @@ import type { NodeIdentity } from '#engine/protocol/identity-check.ts';
 import { sourceOf } from '#features/mirror/connections.ts';
 import { sourceSettings } from '#features/mirror/sync/source-connection.ts';
 import { ScriptedBroker } from '../../support/clients/scripted-broker.ts';
+import { until } from '../../support/nodes/until.ts';
 
 /** Later connections lead to node 1 of cluster `ours`. ListGroups names the node that responds. */
 async function staleAddress(...wrong: NodeIdentity[]): Promise<ScriptedBroker> {
@@ -48,6 +49,48 @@ for (const [check, responder, checkCount] of [
     );
   });
 }
+
+async function responderOf(client: Client, node: number): Promise<string> {
+  return (await client.call(apiKey.ListGroups, {}, { node, isRepeatable: false })).groups[0].groupId;
+}
+
+for (const [change, clusterId, nodeIds] of [
+  ['changes the cluster ID', 'virtual', [1]],
+  ['changes broker IDs', 'ours', [101]],
+  ['has one port for all brokers', 'ours', [1, 2]],
+] as const) {
+  test(`a mirror needs no property behind a proxy that ${change}`, async () => {
+    await using proxy: ScriptedBroker = await ScriptedBroker.listen(({ key, message }) => {
+      if (key === apiKey.Metadata)
+        return { clusterId, brokers: nodeIds.map((nodeId) => ({ nodeId, host: '127.0.0.1', port: proxy.port })) };
+      if (key === apiKey.ListGroups) return { groups: [{ groupId: 'ours 1' }] };
+      const named = message as ApiVersionsRequest;
+      const isMeant = named.nodeId === -1 || (named.nodeId === 1 && named.clusterId === 'ours');
+      return isMeant ? null : { errorCode: errorCode.REBOOTSTRAP_REQUIRED };
+    });
+    await using client = await connect(sourceSettings(proxy.bootstrap, {}));
+    for (const node of [...nodeIds, ...nodeIds]) assert.equal(await responderOf(client, node), 'ours 1');
+    const checks = proxy.requests.filter(({ message }) => 'nodeId' in message && message.nodeId !== -1);
+    for (const ofConnection of Map.groupBy(checks, ({ socket }) => socket).values())
+      assert.ok(ofConnection.length <= nodeIds.length, 'a connection is checked once for each node');
+  });
+}
+
+test('without the property, a mirror leaves the wrong broker, and never uses one of another cluster', async () => {
+  await using broker = await staleAddress({ clusterId: 'ours', nodeId: 2 }, { clusterId: 'theirs', nodeId: 1 });
+  await using client = await connect({ ...sourceSettings(broker.bootstrap, {}), retryBackoffMs: 1 });
+  const responders = new Set<string>();
+  await until(async () => responders.add(await responderOf(client, 1)).has('ours 1'), 'the name is resolved again');
+  assert.ok(!responders.has('theirs 1'));
+});
+
+test('a request for a connection that was just replaced counts as not sent', async () => {
+  await using broker = await staleAddress();
+  await using cluster = new KnownCluster({ bootstrap: broker.bootstrap });
+  const known = await cluster.anyNode();
+  known.connection.closeIfIdle();
+  await assert.rejects(known.call(apiKey.ListGroups, {}), { reason: 'unreachable' });
+});
 
 test('metadata.cluster.check.enable must be a boolean', () => {
   assert.throws(() => settingsWith('yes'), /true or false is expected/);

@@ -32,7 +32,8 @@ export function brokerConnection(
   return {
     bootstrap: address,
     clientId,
-    identityCheck: 'strict',
+    // Tiered storage can use a listener of clients, which may advertise a proxy.
+    identityCheck: listener === config.fixed.interBrokerListenerName ? 'strict' : 'lenient',
     authenticate: localClients(clients, own, parseAddresses(address)[0]!.host),
     tls: usesTls(protocolOf(config.fixed.protocolMap, listener)) ? tls : undefined,
   };

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { test } from 'node:test';
+import { brokerConnection } from '#client/broker-connection.ts';
 import { type Client, connect } from '#client/client.ts';
 import { connectSettings } from '#client/client-properties.ts';
 import { KnownCluster } from '#client/cluster.ts';
@@ -90,6 +91,20 @@ test('a request for a connection that was just replaced counts as not sent', asy
   const known = await cluster.anyNode();
   known.connection.closeIfIdle();
   await assert.rejects(known.call(apiKey.ListGroups, {}), { reason: 'unreachable' });
+});
+
+test("a broker's own clients allow for a proxy on every listener but the inter-broker one", () => {
+  const properties = new Map([
+    ['process.roles', 'broker'],
+    ['node.id', '1'],
+    ['controller.quorum.voters', '2@127.0.0.1:9093'],
+    ['controller.listener.names', 'CONTROLLER'],
+    ['listeners', 'PLAINTEXT://127.0.0.1:9092,CLIENTS://127.0.0.1:9094'],
+    ['listener.security.protocol.map', 'PLAINTEXT:PLAINTEXT,CLIENTS:PLAINTEXT,CONTROLLER:PLAINTEXT'],
+  ]);
+  const checkOn = (listener: string) =>
+    brokerConnection({ properties, listener, address: '127.0.0.1:9092' }, 'test').identityCheck;
+  assert.deepEqual(['PLAINTEXT', 'CLIENTS'].map(checkOn), ['strict', 'lenient']);
 });
 
 test('metadata.cluster.check.enable must be a boolean', () => {

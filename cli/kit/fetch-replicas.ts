@@ -1,4 +1,4 @@
-/** Reads followers as well as leaders, for `kafka-replica-verification.sh` and `millrace scrub --compare-replicas`. */
+/** Reads followers as well as leaders, for `kafka-replica-verification.sh` and `millrace scrub run --compare-replicas`. */
 import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { throwIfError } from '#client/errors.ts';

@@ -75,9 +75,11 @@ export class LossMonitor {
   }
 
   obstacleChanged(obstacle: Obstacle | null): void {
-    const { disk, isSoleVoter, failed } = this.#options;
+    const { disk, conflict, isSoleVoter, failed } = this.#options;
     this.#obstacle = obstacle;
     this.#text = obstacle !== null && 'cause' in obstacle ? waitText(obstacle, disk.root) : '';
+    // Consent must now apply to this wait. The files that conflicted may have been replaced since.
+    if (this.#text !== '') conflict.unmark();
     if (obstacle === null || obstacle.kind === 'absent-voters') return;
     if (!('cause' in obstacle)) this.#refuseLeader(obstacle).catch(failed);
     else if (obstacle.kind === 'longer-on-broker' && isSoleVoter())

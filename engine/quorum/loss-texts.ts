@@ -73,21 +73,26 @@ export function conflictText({ id, kind, epoch }: Conflict, directory: string, l
     `${directory}/${metadataLogDirectory} conflicts with the metadata of the active controller, node ${id}, ${proof}.`,
     `This node's copy ${contentsText(local, leader)}. The copy of node ${id} ${contentsText(leader, local)}.`,
     'That happens if controllers are restored, or start while their volumes are empty or not mounted, so first check that every node has the right volume.',
-    `If the copy of node ${id} is the right one, run \`${acceptCommand(directory)}\` on this machine and start this node again, which sets its own copy aside.`,
+    `If the copy of node ${id} is the right one, run \`${acceptCommand(directory)}\` on this machine and start this node again, which sets its own copy aside, and makes stray logs of the topics that only it has.`,
     `If this node's copy is the right one, ${restoreSteps("this node's")}`,
   ].join(' ');
 }
 
 function contentsText(copy: Copy, other: Copy): string {
   if (typeof copy === 'string') return `could not be read, because ${copy}`;
-  const { topics, aclCount, endOffset, changedMs } = copy;
+  const { topics, aclCount, endOffset, createdMs, changedMs } = copy;
   const isCompared = typeof other !== 'string';
-  const own = [...topics].filter(([id]) => !isCompared || !other.topics.has(id)).map(([, name]) => name);
+  const otherNames = new Set(isCompared ? other.topics.values() : []);
+  const own = [...topics]
+    .filter(([id]) => !isCompared || !other.topics.has(id))
+    .map(([id, name]) => (otherNames.has(name) ? `the ${name} with topic ID ${id}` : name));
   const more = own.length > maxNamedTopics ? ` and ${own.length - maxNamedTopics} more` : '';
   const names = `${isCompared ? 'only it has ' : ''}${own.slice(0, maxNamedTopics).join(', ')}${more}`;
   const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;
-  const changed = changedMs === undefined ? '' : `, was last changed at ${new Date(changedMs).toISOString()}`;
-  return `has ${count(topics.size, 'topic')}${own.length > 0 ? ` (${names})` : ''} and ${count(aclCount, 'ACL')}${changed}, and ends at offset ${endOffset}`;
+  const time = (verb: string, ms: number | undefined): string =>
+    ms === undefined ? '' : `, was ${verb} at ${new Date(ms).toISOString()}`;
+  const times = time('created', createdMs) + time('last changed', changedMs);
+  return `has ${count(topics.size, 'topic')}${own.length > 0 ? ` (${names})` : ''} and ${count(aclCount, 'ACL')}${times}, and ends at offset ${endOffset}`;
 }
 
 export function lostMetadataText(directory: string): string {

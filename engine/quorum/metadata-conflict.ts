@@ -48,8 +48,7 @@ export class MetadataConflict {
     );
   }
 
-  /** The node has committed records together with the quorum. */
-  resolved(): void {
+  unmark(): void {
     if (!this.#hasMarker) return;
     this.#hasMarker = false;
     this.#storage.disk.remove(conflictMarkerName, (error) => {

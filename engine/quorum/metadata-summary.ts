@@ -22,6 +22,8 @@ export class MetadataSummary {
   readonly topics = new Map<string, string>();
   aclCount = 0;
   endOffset: Offset = 0;
+  /** When the cluster first started; undefined if that was before the snapshot. */
+  createdMs: number | undefined;
   /** When a topic, config, ACL or the like last changed; undefined if that was before the snapshot. */
   changedMs: number | undefined;
   readonly #codec: MetadataRecordCodec;
@@ -31,6 +33,7 @@ export class MetadataSummary {
   }
 
   add(bytes: Uint8Array, at: number, source: 'snapshot' | 'log'): void {
+    if (source === 'log' && this.endOffset === 0) this.createdMs = batchMaxTimestamp(bytes, at);
     if (source === 'log') this.endOffset = batchNextOffset(bytes, at);
     if (batchIsControl(bytes, at)) return;
     replayMetadataBatch(this.#codec, bytes, at, ({ apiKey, message }) => {

@@ -440,7 +440,7 @@ export class RaftDriver implements MetadataLog {
         return this.#election.hold(() => this.#replies.respond(id, response, readFrom));
       }
       case 'high-watermark':
-        this.#conflict.resolved();
+        this.#conflict.unmark();
         return this.#delivery.highWatermark(effect.offset);
       case 'leader':
         if (effect.leaderId >= 0 && effect.leaderId !== this.nodeId) this.#onSuccessorElected?.();

@@ -25,7 +25,7 @@ import type { SnapshotSettings } from './snapshot-manager.ts';
 export const metadataLogDirectory = '__cluster_metadata-0';
 /** While this file exists, the node warns about lost metadata and has the controller skip producer IDs. */
 export const lossMarkerName = 'metadata-loss';
-/** This file exists from when the node refuses a leader until it commits records with the quorum again. */
+/** This file exists from when the node refuses a leader until it commits records, or waits for something else. */
 export const conflictMarkerName = 'metadata-conflict';
 
 /** What a directory contained when it was opened. */

@@ -125,13 +125,14 @@ async function repair(context: MetadataRecovery, survey: MetadataSurvey, damage:
   const movedTo = names.length === 0 ? undefined : await setAside(disk, survey.names, names, cut);
   if (loss === undefined && movedTo === undefined) return;
   const fields = { directory, endOffset: survey.end.offset, files: names, movedTo };
-  logger.warn(fields, findingOf(evidence, lacksRecords || movedTo !== undefined));
+  logger.warn(fields, findingOf(evidence, lacksRecords, movedTo));
 }
 
-function findingOf({ election, traces }: LossEvidence, isDamaged: boolean): string {
+function findingOf({ election, traces }: LossEvidence, lacksRecords: boolean, movedTo: string | undefined): string {
   const remedy = 'this node compares itself with the other copies of the metadata';
   if (traces === 'leftovers') return `the metadata log is empty, but files of an earlier node remain; ${remedy}`;
-  if (isDamaged) return `the metadata log is damaged; ${remedy}`;
+  if (movedTo !== undefined) return `the metadata log is damaged; ${remedy}`;
+  if (lacksRecords) return `the metadata log ends earlier than it once did on this node; ${remedy}`;
   return `${quorumStateFileName} is ${typeof election === 'string' ? election : 'older than the log'}; ${remedy}`;
 }
 

@@ -302,8 +302,10 @@ export class FollowedPartition implements FollowedLog {
   private truncate(offset: number, setsAside: boolean, isFork: boolean, finished: (error: Error | null) => void): void {
     const { log, host, identity } = this.partition;
     const committed = { firstOffset: offset, nextOffset: isFork ? log.logEndOffset : log.highWatermark };
+    // The search sets whole epochs aside, some of whose records the leader may have too.
+    const reason = isFork ? "this replica has forked from its leader's log within them" : 'its leader lacks them';
     if (setsAside && offset < committed.nextOffset)
-      host.abandoned?.(identity, committed, 'its leader lacks them; this broker keeps them in a stray log');
+      host.abandoned?.(identity, committed, `${reason}; this broker keeps them in a stray log`);
     log.truncateTo(offset, finished, setsAside);
   }
 

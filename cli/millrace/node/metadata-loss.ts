@@ -47,7 +47,8 @@ export function acceptMetadataLoss(directory: string): string {
   try {
     const setsAside = hasConflict(directory);
     if (isWaiting || setsAside) writeFileSync(join(directory, lossConsentPath), '');
-    if (setsAside) return 'At its next start, the node sets its metadata aside and fetches that of the controllers.';
+    if (setsAside)
+      return 'At its next start, the node sets its metadata aside and fetches that of the controllers. The logs of topics that they lack become stray logs.';
   } catch (error) {
     throw new CommandError(`The loss could not be accepted: ${(error as Error).message}`);
   }

@@ -1,4 +1,4 @@
-/** Reads the replicas for `millrace scrub --compare-replicas`. */
+/** Reads the replicas for `millrace scrub run --compare-replicas`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { byTopic, partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';

@@ -1,4 +1,4 @@
-/** Prints the result of `millrace scrub --compare-replicas`. */
+/** Prints the result of `millrace scrub run --compare-replicas`. */
 import { partitionName } from '#client/call-leaders.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { abbreviateList } from '#features/common/text/names-text.ts';

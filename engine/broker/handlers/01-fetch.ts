@@ -1,4 +1,4 @@
-import { type FetchReader, readerId } from '../../base/fetch-reader.ts';
+import type { FetchReader } from '../../base/fetch-reader.ts';
 import { limits } from '../../base/limits.ts';
 import type { ApiRow } from '../../protocol/api-table.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -11,6 +11,7 @@ import type { FetchCall } from '../ports.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { type FetchContext, openContext, view } from './fetch-context.ts';
+import { isFromBroker } from './fetch-from-broker.ts';
 import { sendErrorResponse, sendResponse } from './fetch-response.ts';
 
 const topicRefused = errorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -166,10 +167,7 @@ function resolveReady(request: Request, services: BrokerServices, context: Fetch
   const mayFetch = !exchange.isFromReplica || access.allows('ClusterAction', 'Cluster', clusterName);
   // A follower replicates the records of all producers, so it would fall behind with only one connection's time slice.
   if (exchange.isFromReplica && mayFetch) exchange.prioritize?.();
-  // Brokers also read followers, to repair and compare their replicas.
-  const isReplica =
-    exchange.isFromReplica ||
-    (reader.replicaId === readerId.comparer && access.allows('ClusterAction', 'Cluster', clusterName, 'ifAllowed'));
+  const isReplica = isFromBroker(request, reader);
   let failedCount = 0;
   for (const partition of session.ready()) {
     const wasFound = partition.row >= 0;

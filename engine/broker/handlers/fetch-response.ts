@@ -12,6 +12,7 @@ import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 import { isOverFetchQuota, throttle } from '../throttle.ts';
 import type { FetchContext } from './fetch-context.ts';
+import { isFromBroker } from './fetch-from-broker.ts';
 
 /** From this version on, responses name the current leader (KIP-951). */
 const leadersSince = 16;
@@ -33,7 +34,7 @@ export function sendResponse(request: Request, services: BrokerServices, context
   const { session, allPartitions, reader } = context;
   const ready = session.ready();
   // This is decided last, because other connections may have used up the quota while this fetch waited.
-  if (!request.exchange.isFromReplica && isOverFetchQuota(services.quotas, request)) {
+  if (!isFromBroker(request, reader) && isOverFetchQuota(services.quotas, request)) {
     for (const partition of ready) partition.withholdRecords();
   }
   const included = allPartitions ?? ready.filter((partition) => partition.mustBeSent);
@@ -94,8 +95,10 @@ function writeResponse(
   writer: Writer,
   recordBytes: number,
 ): Releases | undefined {
-  const { version, exchange } = request;
-  const throttleMs = exchange.isFromReplica ? 0 : throttle(services.quotas, request, 'consumer_byte_rate', recordBytes);
+  const { version } = request;
+  const throttleMs = isFromBroker(request, reader)
+    ? 0
+    : throttle(services.quotas, request, 'consumer_byte_rate', recordBytes);
   responseWriter.begin(writer, version, throttleMs, 0, sessionId, countTopics(included));
   let hints: LeaderHints | undefined;
   let releases: Releases[number][] | undefined;

@@ -24,6 +24,8 @@ import type { PeerLogs, PeerRange, PeerRole } from './peer-logs.ts';
 export type ForkFinding =
   /** Leader epochs tell the two logs apart, as far as their records can be compared. */
   | { readonly kind: 'none' }
+  /** The peer denies or throttles the requests, and is trusted as in Apache Kafka. */
+  | { readonly kind: 'refused'; readonly errorCode: number }
   /** The peer cannot respond yet. */
   | { readonly kind: 'retry' }
   /** The local records from `offset` on are not the peer's. Only `fork` proves that an epoch was used twice. */
@@ -38,7 +40,6 @@ interface Sample extends EpochSample {
 /** How many compacted batches are skipped in search of one that can be compared. */
 const maxSkippedBatches = 8;
 
-/** After any other error, the peer cannot be compared, and is trusted as in Apache Kafka. */
 const retriableErrors: ReadonlySet<number> = new Set([
   errorCode.NETWORK_EXCEPTION,
   errorCode.REQUEST_TIMED_OUT,
@@ -67,13 +68,15 @@ export class ForkCheck {
     const { logEndOffset, localLogStartOffset } = local.partition.log;
     if (logEndOffset === localLogStartOffset) return { kind: 'none' };
     const last = await this.compareLastBatch();
-    if (last !== 'undecided') return { kind: last };
+    if (last !== undefined) return last;
     const peer = await peers.rangeOf(node, local, role);
-    if (typeof peer === 'number') return { kind: retriableErrors.has(peer) ? 'retry' : 'none' };
+    if (typeof peer === 'number') return findingOfError(peer);
     const search = new ForkSearch(samplesOf(local.partition.log, peer));
     for (let sample = search.next; sample !== undefined; sample = search.next) {
       const match = await this.compareInEpoch(sample, peer);
-      if (match === 'retry') return { kind: 'retry' };
+      if (match === 'retry' && !peers.isThrottling(node)) return { kind: 'retry' };
+      if (match === 'retry' && !search.isFork) return findingOfError(errorCode.THROTTLING_QUOTA_EXCEEDED);
+      if (match === 'retry') break;
       // No leader of this history has written in an epoch above the current one.
       if (match !== 'same' && sample.epoch > local.leaderEpoch) search.record('forked');
       // The epochs just before a fork are replicated again unless they are proven to be shared.
@@ -87,15 +90,19 @@ export class ForkCheck {
     return { kind: isFork ? 'fork' : 'unshared', offset, epoch: start.epoch, peer };
   }
 
-  /** The peer nearly always has the last batch, and one request confirms that for many logs. */
-  private async compareLastBatch(): Promise<'none' | 'retry' | 'undecided'> {
+  /** The peer nearly always has the last batch, and one request confirms that for many logs. Undefined if it has not. */
+  private async compareLastBatch(): Promise<ForkFinding | undefined> {
     const { peers, node, local } = this;
     const offset = local.partition.log.logEndOffset - 1;
     const header = await this.readLocal(offset, 'header');
-    if (header === null) return 'undecided';
+    if (header === null) return undefined;
     const theirs = await peers.identityAt(node, local, offset, batchSizeBytes(header, 0));
-    if (typeof theirs === 'number') return retriableErrors.has(theirs) ? 'retry' : 'undecided';
-    return compareBatches(batchIdentity(header, 0), theirs) === 'same' ? 'none' : 'undecided';
+    if (typeof theirs !== 'number')
+      return compareBatches(batchIdentity(header, 0), theirs) === 'same' ? { kind: 'none' } : undefined;
+    if (peers.isThrottling(node)) return findingOfError(errorCode.THROTTLING_QUOTA_EXCEEDED);
+    return retriableErrors.has(theirs) || theirs === errorCode.TOPIC_AUTHORIZATION_FAILED
+      ? findingOfError(theirs)
+      : undefined;
   }
 
   /** If the peer has ended the epoch before the sample, its last record of that epoch is compared instead. */
@@ -158,6 +165,10 @@ export class ForkCheck {
       return null;
     }
   }
+}
+
+function findingOfError(code: number): ForkFinding {
+  return retriableErrors.has(code) ? { kind: 'retry' } : { kind: 'refused', errorCode: code };
 }
 
 /** The first and the last record of each epoch, among those that both logs can still have on their disks. */

@@ -32,7 +32,15 @@ async function removeUnshared(
   if (finding.kind === 'retry') return 'later';
   const { partition, endOffset } = follower;
   const step = (run: (done: (outcome: ReplicationOutcome) => void) => void) => new Promise<ReplicationOutcome>(run);
-  if (finding.kind === 'none') {
+  if (finding.kind === 'refused') {
+    const fields = { leader, errorCode: finding.errorCode };
+    partition.host.replication.lines.info(
+      partition.name,
+      fields,
+      'a replica follows its leader without comparing their records',
+    );
+  }
+  if (finding.kind === 'none' || finding.kind === 'refused') {
     // A former leader may have begun an epoch without writing in it. The leader rejects every fetch with a later epoch.
     return follower.lastEpoch > follower.leaderEpoch
       ? step((done) => follower.truncateToOffset(endOffset, done))

@@ -173,7 +173,8 @@ export class LogComparison implements ComparedLog {
   /** Returns whether the peer's log may continue this one. */
   private async prepareToCopy(node: NodeId): Promise<boolean> {
     const finding = await new ForkCheck(this.options.peers, node, this).run('replica');
-    if (finding.kind === 'none' || finding.kind === 'retry') return finding.kind === 'none';
+    if (finding.kind === 'retry') return false;
+    if (finding.kind === 'none' || finding.kind === 'refused') return true;
     if (finding.kind === 'fork' || this.hasLaterEpoch(node)) {
       this.forked.add(node);
       return false;

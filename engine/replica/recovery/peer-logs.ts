@@ -64,12 +64,16 @@ interface Peer {
   readonly ends: LookupQueue<EndLookup, boolean>;
   readonly reads: Semaphore;
   respondedMs: number;
+  throttledUntilMs: number;
 }
 
 const latest = -1n;
 const earliestLocal = -4n;
 const fetchBytes = 1024 * 1024;
 const fetchesPerPeer = 32;
+const maxThrottleMs = 1000;
+/** A peer counts as throttling for this much longer, because the next batch would exceed the quota again. */
+const throttleMemoryMs = 60_000;
 /** Apache Kafka serves records beyond the high watermark only to followers, and to this ID of a future replica. */
 const futureReplicaId = -3;
 
@@ -87,6 +91,11 @@ export class PeerLogs {
   /** When the broker last reported the end of any log. */
   lastResponseMs(node: NodeId): number {
     return this.peerOf(node).respondedMs;
+  }
+
+  /** Apache Kafka and older releases apply consumer quotas to these fetches, which can withhold a batch for ever. */
+  isThrottling(node: NodeId): boolean {
+    return this.clock.monotonicMs() < this.peerOf(node).throttledUntilMs;
   }
 
   /** Returns an error code if the end is not known. The epoch is read only for an end above `epochAbove`. */
@@ -154,9 +163,18 @@ export class PeerLogs {
     const request = fetchRequest(replicaId, [{ log, end: { offset, epoch } }], maxBytes);
     return this.peerOf(node).reads.run(async () =>
       log.isCurrent
-        ? new Promise<PeerRecords>((done) => this.calls.fetch(node, request, (response) => done(recordsOf(response))))
+        ? new Promise<PeerRecords>((done) => this.sendFetch(node, request, (response) => done(recordsOf(response))))
         : recordsOf(null),
     );
+  }
+
+  private sendFetch(node: NodeId, request: Init<FetchRequest>, done: (response: FetchResponse | null) => void): void {
+    this.calls.fetch(node, request, (response) => {
+      const toleratedMs = response?.responses.length === 0 ? 0 : maxThrottleMs;
+      if (response !== null && response.throttleTimeMs > toleratedMs)
+        this.peerOf(node).throttledUntilMs = this.clock.monotonicMs() + response.throttleTimeMs + throttleMemoryMs;
+      done(response);
+    });
   }
 
   private peerOf(node: NodeId): Peer {
@@ -171,15 +189,18 @@ export class PeerLogs {
       offsets: { leader: offsetsOf('leader'), replica: offsetsOf('replica') },
       identities: new LookupQueue((lookups, done) => {
         const maxBytes = lookups.reduce((sum, { batchBytes = 0 }) => sum + batchBytes, 0);
-        calls.fetch(node, fetchRequest(readerId.comparer, lookups, maxBytes), (response) =>
-          done(identities(lookups, response)),
-        );
+        if (this.isThrottling(node)) done([]);
+        else
+          this.sendFetch(node, fetchRequest(readerId.comparer, lookups, maxBytes), (response) =>
+            done(identities(lookups, response)),
+          );
       }),
       ends: new LookupQueue((lookups, done) =>
         calls.fetch(node, fetchRequest(readerId.comparer, lookups, 1), (response) => done(matches(lookups, response))),
       ),
       reads: new Semaphore(() => fetchesPerPeer),
       respondedMs: Number.NEGATIVE_INFINITY,
+      throttledUntilMs: Number.NEGATIVE_INFINITY,
     };
     this.peers.set(node, peer);
     return peer;

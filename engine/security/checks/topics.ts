@@ -34,7 +34,8 @@ const describeOffsets: Check<ListOffsetsRequest, ListOffsetsResponse> = eachTopi
 
 /** Brokers compare their replicas, and their principal may have nothing but ClusterAction. */
 export const checkListOffsets: typeof describeOffsets = (request, context) =>
-  request.replicaId === readerId.comparer && context.access.allows('ClusterAction', 'Cluster', clusterName, 'ifAllowed')
+  (request.replicaId >= 0 || request.replicaId === readerId.comparer) &&
+  context.access.allows('ClusterAction', 'Cluster', clusterName, 'ifAllowed')
     ? { request }
     : describeOffsets(request, context);
 

@@ -107,10 +107,10 @@ test("a consumer's quota limits the size of a fetch response, and throttles the 
 });
 
 test('a consumer that has exceeded its quota gets no records on a new connection, until the quota is raised', async () => {
-  const fetch = async (): Promise<{ bytes: number; throttleTimeMs: number }> => {
+  const fetch = async (replicaId = -1): Promise<{ bytes: number; throttleTimeMs: number }> => {
     const topics = [{ topic: 'a', partitions: [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 10_000_000 }] }];
     const connection = await TestConnection.connect(node.port);
-    const request = { replicaId: -1, maxWaitMs: 0, minBytes: 1, maxBytes: 10_000_000, topics };
+    const request = { replicaId, maxWaitMs: 0, minBytes: 1, maxBytes: 10_000_000, topics };
     const { responses, throttleTimeMs } = await connection.call<FetchResponse>(apiKey.Fetch, 11, request);
     connection.close();
     return { bytes: responses[0].partitions[0].records?.length ?? 0, throttleTimeMs };
@@ -121,6 +121,8 @@ test('a consumer that has exceeded its quota gets no records on a new connection
     const [first, second] = [await fetch(), await fetch()];
     assert.deepEqual([first.bytes, second.bytes], [0, 0]);
     assert.ok(second.throttleTimeMs > 0 && second.throttleTimeMs <= first.throttleTimeMs);
+    const compared = await fetch(-2);
+    assert.ok(compared.bytes > 0 && compared.throttleTimeMs === 0, 'a broker that compares its replica is exempt');
     await set(client, 'consumer_byte_rate=100000000');
     await until(async () => (await fetch()).bytes > 0);
   } finally {

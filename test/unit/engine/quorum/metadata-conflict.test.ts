@@ -1,4 +1,5 @@
 /** Voters 2 and 3 begin a second history on empty disks, and then voter 1 returns. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
@@ -6,6 +7,8 @@ import { textHash } from '#engine/base/text-hash.ts';
 import { recordKey } from '#engine/protocol/record-keys.ts';
 import { lossConsentPath, RestoreNeededError } from '#engine/quorum/loss-monitor.ts';
 import { conflictText } from '#engine/quorum/loss-texts.ts';
+import { loadMetadataRecordCodec } from '#engine/quorum/metadata-record-codec.ts';
+import { MetadataSummary } from '#engine/quorum/metadata-summary.ts';
 import { conflictMarkerName } from '#engine/quorum/raft-startup.ts';
 import { DriverQuorum, ids } from './driver-quorum.ts';
 
@@ -87,3 +90,21 @@ for (const release of ['this release', 'release 0.7.0']) {
     assert.equal(disk.nodeAt(conflictMarkerName), undefined);
   });
 }
+
+test('topics that were created again in the other history are told apart by their IDs', async () => {
+  const codec = await loadMetadataRecordCodec();
+  const [local, leader] = [new MetadataSummary(codec), new MetadataSummary(codec)];
+  local.topics.set('first', 'orders');
+  leader.topics.set('second', 'orders');
+  const text = conflictText({ kind: 'older-leader', id: 2, epoch: 1 }, '/data', local, leader);
+  assert.match(text, /only it has the orders with topic ID first.*only it has the orders with topic ID second/);
+});
+
+test('a node that waits for other voters forgets its conflict, so that consent sets nothing aside', async () => {
+  const { quorum, disk } = await conflict(3, 3);
+  for (const id of [2, 3]) await quorum.stop(id);
+  for (const path of ['__cluster_metadata-0/quorum-state', '.millrace_quorum_state'])
+    await completed((done) => disk.remove(path, done));
+  await quorum.start(1);
+  await quorum.until(() => disk.nodeAt(conflictMarkerName) === undefined);
+});

@@ -1,14 +1,19 @@
 /** Replicas whose controllers were rolled back, and so assign leader epochs again. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { StandardAcl } from '#engine/metadata/acls.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
 import { batchMaxTimestamp } from '#engine/protocol/records/batch-view.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { ForkCheck } from '#engine/replica/recovery/fork-check.ts';
-import { PeerLogs } from '#engine/replica/recovery/peer-logs.ts';
+import { type PeerCalls, PeerLogs } from '#engine/replica/recovery/peer-logs.ts';
+import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
-import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
+import { allowAll, clusterTopic, ReplicaCluster, withAcls } from '../../../support/worlds/replica-cluster.ts';
 
 /** The number of batches that are written in each leader epoch. */
 type History = Readonly<Record<number, number>>;
@@ -53,8 +58,19 @@ async function lead(cluster: ReplicaCluster, leader: number, leaderEpoch: number
 }
 
 /** Both nodes have three batches of epoch 0. Node 2 then writes its history alone, and so does node 1, which stays up. */
-async function forked(ofSecond: History, ofFirst: History, seed = 1): Promise<ReplicaCluster> {
-  const cluster = await ReplicaCluster.start({ seed, nodes: 2, partitions: 1, properties });
+async function forked(
+  ofSecond: History,
+  ofFirst: History,
+  seed = 1,
+  acls: StandardAcl[] = [],
+): Promise<ReplicaCluster> {
+  const cluster = await ReplicaCluster.start({
+    seed,
+    nodes: 2,
+    partitions: 1,
+    acls,
+    properties: new Map([...properties, ...(acls.length > 0 ? withAcls : [])]),
+  });
   await write(cluster, 1, 3);
   for (const [id, history] of [
     [2, ofSecond],
@@ -158,4 +174,28 @@ test('such a replica leads in its assigned epoch if the controller does not rais
   await lead(cluster, 2, 4);
   await cluster.until(() => replica(cluster, 2).role === 'leader', 'the replica leads');
   assert.equal(cluster.state(0).leaderEpoch, 4);
+});
+
+test('a fork is found although brokers have no rights on the topic', async () => {
+  const acls = [allowAll(aclResource.Cluster, aclOperation.ClusterAction)];
+  const cluster = await forked({ 2: 2 }, { 2: 8 }, 1, [
+    ...acls,
+    allowAll(aclResource.Topic, aclOperation.Write),
+    { ...allowAll(aclResource.Topic, aclOperation.Describe), permissionType: 2 },
+  ]);
+  await assertRejoins(cluster, 2);
+  assert.equal(forkWarningCount(cluster), 1);
+});
+
+test('a peer that throttles the comparison is asked once, and is not waited for', async () => {
+  const cluster = await forked({}, { 2: 1 });
+  let fetchCount = 0;
+  const fetch: PeerCalls['fetch'] = (_node, _request, done) => {
+    fetchCount++;
+    done({ throttleTimeMs: 200, responses: [] } as Partial<FetchResponse> as FetchResponse);
+  };
+  const peers = new PeerLogs({ fetch, listOffsets: () => assert.fail('the connection is muted') }, cluster.clock);
+  const check = new ForkCheck(peers, 2, { partition: replica(cluster, 1), leaderEpoch: 2, isCurrent: true });
+  const refused = { kind: 'refused', errorCode: errorCode.THROTTLING_QUOTA_EXCEEDED };
+  assert.deepEqual([await check.run('leader'), await check.run('leader'), fetchCount], [refused, refused, 1]);
 });

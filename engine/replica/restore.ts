@@ -15,11 +15,13 @@ import type { Partition } from './partition.ts';
 type Done = (response: RestoreBatchesResponse) => void;
 
 /**
- * Consumers wait until a restore has ended, because they would mistake the partial log for the whole and reset their
- * offsets.
+ * Consumers wait until a restore has ended, and until an elected replica has compared its log with the others. They would
+ * mistake the partial log for the whole, and reset their offsets.
  */
-export function consumerError({ restoreSource }: Partition): number {
-  return restoreSource === '' ? 0 : errorCode.OFFSET_NOT_AVAILABLE;
+export function consumerError(partition: Partition): number {
+  if (partition.role === 'follower' && partition.host.uncleanRecovery?.comparisonOf(partition) !== undefined)
+    return errorCode.NOT_LEADER_OR_FOLLOWER;
+  return partition.restoreSource === '' ? 0 : errorCode.OFFSET_NOT_AVAILABLE;
 }
 
 /** Responds when the in-sync replicas have the whole log, whether this step has added to it or not. */

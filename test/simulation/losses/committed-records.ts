@@ -123,6 +123,11 @@ export class CommittedRecords {
     if (gap !== undefined) this.forfeit(gap);
   }
 
+  /** The records before those that readers must get are gone, so the log may start there. */
+  startAtFirstReadable(): void {
+    this.deletedBelow = Math.max(this.deletedBelow, Math.min(this.endOffset, ...this.#readable.keys()));
+  }
+
   /** The topic is created again. */
   restart(): void {
     this.deletedBelow = 0;

@@ -23,7 +23,7 @@ import { isOfPartition } from '../losses/stored-records.ts';
 import { dataTopic } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type ActionName, actionNames, actions, type Files, type Means } from './actions.ts';
-import { checkSameMetadata, checkSameRecords } from './same-history.ts';
+import { checkSameMetadata, checkSameRecords, lacksSnapshot } from './same-history.ts';
 
 const layouts = {
   'one node': { voters: [1], observers: [], controllersOnly: [] },
@@ -54,6 +54,8 @@ export class OperatorSimulation {
   readonly #done = new Map<SimulatedNode, Action[]>();
   /** The logs that may keep their earlier start offset, although their oldest segments were removed. */
   readonly #startsInDoubt = new Map<CommittedRecords, number>();
+  /** The logs of which no replica has a record. They start where their files say. */
+  readonly #emptied = new Set<CommittedRecords>();
   /** The quorum may go on without committed metadata, so a node that has it may refuse to. */
   #mayLoseMetadata = false;
 
@@ -136,8 +138,10 @@ export class OperatorSimulation {
     this.#world.checkers.isOn = false;
     const isMajority = (isSuch: (node: SimulatedNode) => boolean) => voters.filter(isSuch).length > voters.length / 2;
     this.#mayLoseMetadata ||=
-      isMajority((node) => nodes.includes(node)) ||
-      isMajority((node) => this.#did(node, (each) => each.metadata === 'rolled back'));
+      this.#mayOutvote(
+        voters.filter((node) => nodes.includes(node)),
+        [],
+      ) || isMajority((node) => this.#did(node, (each) => each.metadata === 'rolled back'));
     for (const node of nodes) {
       node.disk.replaceAll(originals.get(node)!);
       node.markedEpoch = -1;
@@ -250,11 +254,20 @@ export class OperatorSimulation {
       );
     const touched = new Set([...changed('cut'), ...changed('rolled back')]);
     // Voters that show no loss may form a majority of their own.
-    const isOutvoted = changed('rolled back').length > voters.length / 2;
+    const isOutvoted = this.#mayOutvote(changed('rolled back'), changed('cut'));
     const isConsistentCopy = isAlone && isOnAll && name.endsWith('is restored');
     this.#mayLoseMetadata = !isConsistentCopy && (isOutvoted || touched.size === voters.length);
     // The invariants of Raft assume that a voter keeps its files, or knows that it has not.
     if (changed('rolled back').length > 0 || touched.size > voters.length / 2) this.#world.checkers.isOn = false;
+  }
+
+  /** A voter that has stopped early can join the restored ones in electing a leader that lacks committed records. */
+  #mayOutvote(restored: readonly SimulatedNode[], damaged: readonly SimulatedNode[]): boolean {
+    const { voters, nodes } = this.#cluster;
+    const unaware = voters.filter(
+      (node) => restored.includes(node) || (!damaged.includes(node) && lacksSnapshot(node, nodes)),
+    );
+    return restored.length > 0 && unaware.length > voters.length / 2;
   }
 
   #did(node: SimulatedNode, isSuch: (action: Action) => boolean): boolean {
@@ -278,6 +291,7 @@ export class OperatorSimulation {
       for (const node of nodes) model.afterFault(node, node.disk.durableContents());
       const { deletedBelow } = model;
       model.keepStored(brokers);
+      if (model.endOffset === model.deletedBelow) this.#emptied.add(model);
       // Recovery ends a log at a gap above its recovery point, and sets the later records aside.
       const isUnflushed = (node: SimulatedNode) => model.checkpointed(node, 'recoveryPoint') < model.deletedBelow;
       if (model.deletedBelow > deletedBelow && brokers.some(isUnflushed)) {
@@ -313,7 +327,8 @@ export class OperatorSimulation {
       await workload.createTopics();
     }
     await workload.untilWritable('partitions become writable');
-    if (this.#startsInDoubt.size > 0) await workload.pass(5_000);
+    if (this.#startsInDoubt.size > 0 || this.#emptied.size > 0) await workload.pass(5_000);
+    for (const model of this.#emptied) model.startAtFirstReadable();
     for (const [model, offset] of this.#startsInDoubt) {
       const replicas = cluster.brokers.flatMap(({ data }) => data!.live()).filter(({ name }) => name === model.name);
       if (replicas.some(({ log }) => log.logEndOffset < model.deletedBelow)) model.deletedBelow = offset;

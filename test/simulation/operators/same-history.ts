@@ -1,5 +1,5 @@
 /** Whatever an operator has done, nodes that count as being in sync must have the same records. */
-import { batchBaseOffset, batchCrc } from '#engine/protocol/records/batch-view.ts';
+import { batchBaseOffset, batchCrc, batchNextOffset } from '#engine/protocol/records/batch-view.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
@@ -22,14 +22,30 @@ function checkSame(name: string, nodes: readonly SimulatedNode[], recordsOf: Rec
   }
 }
 
+function metadataFiles({ disk }: SimulatedNode, suffix: string): [string, Uint8Array][] {
+  return Object.entries(disk.contents()).filter(
+    ([path]) => path.startsWith(`${metadataLogDirectory}/0`) && path.endsWith(suffix),
+  );
+}
+
+const metadataBatches = (node: SimulatedNode) =>
+  metadataFiles(node, '.log').flatMap(([, bytes]) => splitBatches(bytes));
+
+function snapshotEnd(node: SimulatedNode): number {
+  return Math.max(0, ...metadataFiles(node, '.checkpoint').map(([path]) => Number.parseInt(path.split('/')[1], 10)));
+}
+
+/** Whether the node lacks records that another one has in a snapshot, and so can never give up. */
+export function lacksSnapshot(node: SimulatedNode, nodes: readonly SimulatedNode[]): boolean {
+  const endOffset = Math.max(snapshotEnd(node), ...metadataBatches(node).map((batch) => batchNextOffset(batch, 0)));
+  return nodes.some((other) => snapshotEnd(other) > endOffset);
+}
+
 export function checkSameMetadata(nodes: readonly SimulatedNode[]): void {
-  checkSame(metadataLogDirectory, nodes, ({ disk }) =>
-    Object.entries(disk.contents())
-      .filter(([path]) => path.startsWith(`${metadataLogDirectory}/0`) && path.endsWith('.log'))
-      .flatMap(([, bytes]) => splitBatches(bytes))
-      .map(
-        (batch) => [`CRC ${batchCrc(batch, 0)} at ${batchBaseOffset(batch, 0)}`, batchBaseOffset(batch, 0)] as const,
-      ),
+  checkSame(metadataLogDirectory, nodes, (node) =>
+    metadataBatches(node).map(
+      (batch) => [`CRC ${batchCrc(batch, 0)} at ${batchBaseOffset(batch, 0)}`, batchBaseOffset(batch, 0)] as const,
+    ),
   );
 }
 

@@ -38,6 +38,8 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withOperators: true }, [51], 'a leader whose log has later epochs than the metadata gets followers'],
   [{ withOperators: true }, [50], 'a running broker deletes no log because of a snapshot from another history'],
   [{ withOperators: true }, [375], 'an empty follower does not end the recovery of an empty leader'],
+  [{ withOperators: true }, [10_565], 'an elected replica serves no consumer before it has compared its log'],
+  [{ withOperators: true }, [10_434, 10_496], 'the model allows a log without records, and a voter that stopped early'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];
 

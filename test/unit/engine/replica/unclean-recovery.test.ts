@@ -352,3 +352,12 @@ for (const { name, configs, back = [1, 2], count = batchCount, damaged, waits } 
     assert.equal(await nextOffset(cluster), count);
   });
 }
+
+test('a consumer beyond the end of a leader that still compares its log retries, and does not reset', async () => {
+  const cluster = await crashedCluster();
+  zeroBatch(cluster, 1, 2);
+  await restart(cluster, 1);
+  await cluster.run(100);
+  assert.equal(replica(cluster, 1).log.logEndOffset, 2);
+  assert.equal((await cluster.fetchAndWait(1, 0, batchCount, '')).errorCode, errorCode.NOT_LEADER_OR_FOLLOWER);
+});

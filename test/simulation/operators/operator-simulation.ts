@@ -255,7 +255,9 @@ export class OperatorSimulation {
     const touched = new Set([...changed('cut'), ...changed('rolled back')]);
     // Voters that show no loss may form a majority of their own.
     const isOutvoted = this.#mayOutvote(changed('rolled back'), changed('cut'));
-    const isConsistentCopy = isAlone && isOnAll && name.endsWith('is restored');
+    // Running nodes are copied one after the other, so a later copy can have a snapshot beyond the earlier ones.
+    const isUneven = voters.filter((node) => lacksSnapshot(node, nodes)).length > voters.length / 2;
+    const isConsistentCopy = isAlone && isOnAll && name.endsWith('is restored') && !isUneven;
     this.#mayLoseMetadata = !isConsistentCopy && (isOutvoted || touched.size === voters.length);
     // The invariants of Raft assume that a voter keeps its files, or knows that it has not.
     if (changed('rolled back').length > 0 || touched.size > voters.length / 2) this.#world.checkers.isOn = false;

@@ -40,6 +40,11 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withOperators: true }, [375], 'an empty follower does not end the recovery of an empty leader'],
   [{ withOperators: true }, [10_565], 'an elected replica serves no consumer before it has compared its log'],
   [{ withOperators: true }, [10_434, 10_496], 'the model allows a log without records, and a voter that stopped early'],
+  [
+    { withOperators: true },
+    [11_797],
+    "the model allows a broker's copy to have a later snapshot than the controller's",
+  ],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];
 

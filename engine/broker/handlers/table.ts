@@ -156,7 +156,10 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   },
   {
     key: apiKey.ListOffsets,
-    authorize: checkedBy(checkListOffsets, describeTopic),
+    authorize: checkedBy(checkListOffsets, {
+      ...describeTopic,
+      when: 'unless ClusterAction on Cluster is allowed, and a replica asks',
+    }),
     handler: decoded(withUnreadTimestamps(handleListOffsets)),
   },
   {

@@ -283,4 +283,5 @@ export const extensionSamples: readonly (readonly [title: string, name: string, 
   ['dropped-offsets', 'DescribeShareGroupOffsetsResponse', 1, { groups: [{ topics: [{ partitions: [dropped] }] }] }],
   ['dropped-snapshot', 'ShareSnapshotValue', 0, dropped],
   ['dropped-update', 'ShareUpdateValue', 0, dropped],
+  ['log-epoch', 'AlterPartitionRequest', 3, { topics: [{ partitions: [{ logEpoch: 7 }] }] }],
 ];

@@ -3,7 +3,7 @@ import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
 import type { ForkSearch } from '../base/fork-search.ts';
 import type { Random } from '../base/random.ts';
 import { RaftLeadership } from './leadership.ts';
-import { fenceLostEpochs, LogEnds } from './log-loss.ts';
+import { awaitedVoters, fenceLostEpochs, LogEnds } from './log-loss.ts';
 import { type LogLoss, type LossEvent, nextLoss } from './loss-states.ts';
 import type {
   ControlRecord,
@@ -219,7 +219,7 @@ export class RaftCore {
 
   countPreVotes(ballot: Ballot): void {
     if (this.loss !== undefined) {
-      if (ballot.isComplete) fenceLostEpochs(this, this.loss);
+      if (awaitedVoters(this).every((id) => ballot.hasResponded(id))) fenceLostEpochs(this, this.loss);
     } else if (ballot.won) this.becomeCandidate();
     else if (ballot.lost) this.becomeUnattached(this.epoch, this.leaderId);
   }

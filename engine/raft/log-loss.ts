@@ -21,10 +21,29 @@ export class LogEnds {
   readonly ofVoters = new Map<NodeId, OffsetAndEpoch>();
   /** The voters that have requested a vote in any epoch, and so are running. */
   readonly heard = new Set<NodeId>();
+  /** The voters that the logs of other voters name. */
+  readonly named = new Set<NodeId>();
   /** When the last of the voters reported. */
   completeMs: number | undefined;
   /** The highest offset that an observer knows to be committed. */
   observed: { readonly id: NodeId; readonly offset: Offset } = { id: -1, offset: 0 };
+}
+
+/** What a pre-vote says about the voters. Only an intact log of a dynamic quorum can show that one was removed. */
+export function voterReport({ voters, loss, knownCommitted }: RaftCore): Pick<VoteRequest, 'voterIds'> {
+  if (loss !== undefined || voters.latestOffset < 0) return {};
+  const earlier = voters.latestOffset < knownCommitted ? [] : (voters.committedBefore?.voters ?? []);
+  return { voterIds: [...new Set([...voters.latest.voters, ...earlier].map(({ id }) => id))] };
+}
+
+/**
+ * The voters whose epochs and logs count. An empty log knows only the initial voters, so it omits those that the
+ * other logs have removed, unless they still request votes or have successors that it cannot ask.
+ */
+export function awaitedVoters({ voters, end, local, logEnds: { named, heard } }: RaftCore): NodeId[] {
+  const ids = voters.latest.voters.map(({ id }) => id);
+  if (end.offset > 0 || !named.has(local.id) || [...named].some((id) => !ids.includes(id))) return ids;
+  return ids.filter((id) => named.has(id) || heard.has(id));
 }
 
 /** Whether the replica can have neither voted nor acknowledged anything in this epoch before its loss. */
@@ -61,9 +80,13 @@ export function fenceLostEpochs(core: RaftCore, loss: LogLoss): void {
 }
 
 /** A voter in a later epoch takes no more records from the leaders that this replica may have acknowledged. */
-export function noteVoterEnd(core: RaftCore, { candidate, epoch, lastOffset, lastEpoch }: VoteRequest): void {
+export function noteVoterEnd(
+  core: RaftCore,
+  { candidate, epoch, lastOffset, lastEpoch, voterIds = [] }: VoteRequest,
+): void {
   if (core.loss === undefined || !core.voters.latest.has(candidate)) return;
   core.logEnds.heard.add(candidate.id);
+  for (const id of voterIds) core.logEnds.named.add(id);
   if (isAfterLoss(epoch, core.loss)) core.logEnds.ofVoters.set(candidate.id, { offset: lastOffset, epoch: lastEpoch });
 }
 
@@ -97,7 +120,7 @@ function settleOnBestLog(core: RaftCore, loss: LogLoss): Wait | null {
   const { logEnds, options } = core;
   const { voters } = core.voters.latest;
   const cause = loss.cause.kind;
-  const ids = voters.map(({ id }) => id).filter((id) => id !== core.local.id && !logEnds.ofVoters.has(id));
+  const ids = awaitedVoters(core).filter((id) => id !== core.local.id && !logEnds.ofVoters.has(id));
   const silent = ids.filter((id) => !logEnds.heard.has(id));
   if (ids.length > 0) return { kind: 'absent-voters', cause, ids: silent.length > 0 ? silent : ids };
   const best = [...logEnds.ofVoters.values()].reduce(laterEnd, core.end);
@@ -127,5 +150,5 @@ function outcomeOf(core: RaftCore, { state, cause }: LogLoss, best: OffsetAndEpo
   // If all logs are empty, the cluster is new.
   if (best.offset === 0) return 'complete';
   const emptyCount = 1 + [...core.logEnds.ofVoters.values()].filter(({ offset }) => offset === 0).length;
-  return emptyCount < core.voters.latest.majority ? 'held-by-others' : 'may-lack-records';
+  return emptyCount <= awaitedVoters(core).length / 2 ? 'held-by-others' : 'may-lack-records';
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from '../base/brands.ts';
 import type { RaftCore, Role } from './core.ts';
 import { loseContact, nextSample, readOnlyFetch } from './leader-comparison.ts';
-import { mayFetch, pollLoss } from './log-loss.ts';
+import { mayFetch, pollLoss, voterReport } from './log-loss.ts';
 import { respondToParked } from './requests.ts';
 import type { OffsetAndEpoch, Voter } from './types.ts';
 import { expireVoterChanges, sendOwnVoterUpdate } from './voter-changes.ts';
@@ -75,6 +75,7 @@ function sendVotes(core: RaftCore, role: RoleOf<'prospective' | 'candidate'>, pr
       lastOffset: core.end.offset,
       lastEpoch: core.end.epoch,
       preVote,
+      ...(preVote && voterReport(core)),
     });
   }
 }

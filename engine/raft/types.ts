@@ -149,6 +149,8 @@ export interface VoteRequest {
   readonly lastOffset: Offset;
   readonly lastEpoch: LeaderEpoch;
   readonly preVote: boolean;
+  /** The voters whose removal the candidate does not know to be committed. Apache Kafka does not send them. */
+  readonly voterIds?: readonly NodeId[];
 }
 
 export interface BeginEpochRequest {

@@ -202,10 +202,6 @@ export class Ballot {
     return this.#granted.has(id) || this.#rejected.has(id);
   }
 
-  get isComplete(): boolean {
-    return this.#voters.voters.every(({ id }) => this.hasResponded(id));
-  }
-
   get won(): boolean {
     return this.#granted.size >= this.#voters.majority;
   }

@@ -86,6 +86,7 @@ export function serveVote(
     lastOffset: Number(lastOffset),
     lastEpoch: lastOffsetEpoch,
     preVote,
+    ...(partition.knownVoters && { voterIds: partition.knownVoters.ids }),
   } as const;
   services.raft.receive(vote, (response) => {
     const { error, leaderId, epoch } = response;

@@ -125,6 +125,7 @@ function vote(request: VoteRequest, version: number, { clusterId }: RaftWireSett
     lastOffsetEpoch: request.lastEpoch,
     lastOffset: BigInt(request.lastOffset),
     ...(version >= 2 ? { preVote: request.preVote } : {}),
+    ...(request.voterIds && { knownVoters: { ids: [...request.voterIds] } }),
   };
   return { clusterId, voterId: request.voter.id, topics: inMetadataTopic(partition) };
 }

@@ -8,7 +8,7 @@ import type { ElectionState, RaftRequest, RaftResponse } from '#engine/raft/type
 import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { MemoryLog } from './memory-log.ts';
 import { QuorumChecker } from './quorum-checker.ts';
-import { Cluster, type Node, seededRandom, textOf } from './raft-cluster.ts';
+import { Cluster, type Node, seededRandom, textOf, voterOf } from './raft-cluster.ts';
 
 /** Cuts the log, unless it is the last copy, and leaves the election state that startup would. */
 function damage(node: Node, random: Random, keepsLog = false): void {
@@ -160,6 +160,38 @@ for (const [voterCount, replacedCount, mayLose] of [
       };
       assert.equal(bootstrap(nodes), false, `the first start, seed ${seed}`);
       assert.equal(bootstrap(nodes.slice(0, replacedCount)), mayLose, `seed ${seed}`);
+    }
+  });
+}
+
+for (const removal of ['committed', 'uncommitted', 'absent'] as const) {
+  test(`a new disk ${removal === 'committed' ? 'does not wait' : 'waits'} for an initial voter whose removal is ${removal}`, () => {
+    for (const seed of freshSeeds(10)) {
+      const cluster = new Cluster({ seed, voters: [1, 2, 3], dynamic: true, bootstrap: true });
+      const nodes = [...cluster.nodes.values()];
+      for (const node of nodes) node.start();
+      cluster.advance(20_000);
+      const kept = nodes.find(({ raft }) => raft!.canAppend)!;
+      const [replaced, gone] = nodes.filter((node) => node !== kept);
+      gone.crash();
+      if (removal === 'uncommitted') replaced.crash();
+      const request = { kind: 'remove-voter', voter: voterOf(gone.id), timeoutMs: 1000 } as const;
+      if (removal !== 'absent') cluster.sendRequest(kept, -1, kept.id, request);
+      cluster.advance(5000);
+      replaced.crash();
+      cluster.advance(20_000);
+      const { offset } = kept.log.end();
+      if (seed % 2 === 0) {
+        const committedOffset = kept.highWatermark;
+        kept.crash();
+        kept.start({ committedOffset });
+      }
+      replaced.log = new MemoryLog();
+      replaced.state = { epoch: 0, leaderId: -1, voted: null, loss: emptyDisk };
+      replaced.start();
+      cluster.advance(30_000);
+      assert.equal(replaced.highWatermark > offset, removal === 'committed', `seed ${seed}`);
+      assert.equal(replaced.reportedLossCount, 0);
     }
   });
 }

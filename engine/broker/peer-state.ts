@@ -1,4 +1,5 @@
 /** What authentication, client telemetry and the detection of lost clients store in a `Peer`. */
+import type { UsedCredential } from '../security/sasl/exchange.ts';
 import type { RequestedMetrics } from './client-subscriptions.ts';
 
 /** The response to the client's last message. */
@@ -16,6 +17,10 @@ export interface AuthenticatedSession {
    * apart, but the first may happen immediately, because the token may be about to expire.
    */
   readonly renewableAtMs: number;
+  /** Undefined if the session cannot be revoked. */
+  readonly credential: UsedCredential | undefined;
+  /** When the connection is closed because its credential has changed, or Infinity. */
+  readonly revokedAtMs: number;
 }
 
 export interface TelemetryInstance extends RequestedMetrics {

@@ -104,7 +104,7 @@ export class Authentication implements SaslAuthentication {
   }
 
   private finish(
-    { bytes, session }: Extract<SaslStep, { kind: 'authenticated' }>,
+    { bytes, session, credential: used }: Extract<SaslStep, { kind: 'authenticated' }>,
     exchange: ExchangePort,
     onResponse: (response: AuthenticationResult) => void,
   ): void {
@@ -127,7 +127,8 @@ export class Authentication implements SaslAuthentication {
     const endsAtMs = services.clock.monotonicMs() + sessionMs;
     const earliestMs = this.begunAtMs + (previousMechanism === undefined ? 0 : 1000);
     const renewableAtMs = endsAtMs === Number.POSITIVE_INFINITY ? endsAtMs : earliestMs;
-    peer.saslSession = { mechanism, endsAtMs, renewableAtMs };
+    const credential = this.listener.revocationDelayMs < 0 ? undefined : used;
+    peer.saslSession = { mechanism, endsAtMs, renewableAtMs, credential, revokedAtMs: Number.POSITIVE_INFINITY };
     peer.authentication = undefined;
     peer.identity = { ...peer.identity, principal };
     peer.isAuthenticated = true;

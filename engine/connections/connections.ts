@@ -15,13 +15,15 @@ import type { IngressMemory } from '../net/ingress-memory.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
 import type { Authorizer } from '../security/authorizer.ts';
 import type { Identity } from '../security/identity.ts';
-import { anonymous } from '../security/principal.ts';
+import { anonymous, principalText } from '../security/principal.ts';
 import { usesSasl } from '../security/protocols.ts';
+import type { SaslListeners } from '../security/sasl/sasl-listeners.ts';
 import { activity, type Pulse } from '../threads/pulse.ts';
 import { ConnectionMover } from './connection-mover.ts';
 import type { ListenerSettings } from './listener-settings.ts';
 import { MemoryHolders } from './memory-holders.ts';
 import type { ConnectionMoves, MovedConnection } from './moved-connection.ts';
+import { isRevoked } from './revoked-sessions.ts';
 import { ServedConnection } from './served-connection.ts';
 import { UnreadResponses } from './unread-responses.ts';
 import { WaitingConnections } from './waiting-connections.ts';
@@ -55,6 +57,8 @@ export interface ConnectionsOptions {
   readonly delayMs?: (address: string) => number;
   /** Absent if authorization is disabled. */
   readonly authorizer?: Authorizer | undefined;
+  /** Absent if no session can be revoked. */
+  readonly sasl?: SaslListeners;
   /** Whether other requests are waiting for memory. */
   readonly isMemoryShort: () => boolean;
   readonly requestTurn: () => void;
@@ -369,6 +373,7 @@ export class Connections implements RequestHandler {
   /** Closes connections that have timed out. Called about once a second. */
   tick(): void {
     this.closeIdle();
+    this.closeRevoked();
     this.closeExcess();
     const now = this.options.clock.monotonicMs();
     const overdue = [...this.unread.overdue(this.open, now)];
@@ -385,6 +390,18 @@ export class Connections implements RequestHandler {
     for (const connection of [...this.open]) {
       if (connection.inFlightCount > 0 || connection.isSending(now)) continue;
       if (now - connection.lastActiveMs > idleMs) connection.destroy('idle');
+    }
+  }
+
+  private closeRevoked(): void {
+    const { sasl, clock } = this.options;
+    if (sasl === undefined) return;
+    const nowMs = clock.monotonicMs();
+    for (const connection of this.open) {
+      if (!isRevoked(connection.peer, sasl, nowMs)) continue;
+      connection.refuse(
+        `the credential of ${principalText(connection.peer.identity.principal)} was replaced or deleted`,
+      );
     }
   }
 

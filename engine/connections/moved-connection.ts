@@ -71,6 +71,7 @@ export function movedPeer(peer: Peer | MovedPeer, aheadMs: number): MovedPeer {
       ...saslSession,
       endsAtMs: saslSession.endsAtMs + aheadMs,
       renewableAtMs: saslSession.renewableAtMs + aheadMs,
+      revokedAtMs: saslSession.revokedAtMs + aheadMs,
     },
     telemetry: telemetry && {
       ...telemetry,

@@ -54,6 +54,7 @@ export function shardConnections(parts: ConnectionParts): Connections {
     isOfBrokers: (listenerName) => config.isOfBrokers(listenerName),
     delayMs: (address) => access.delayMs(address),
     authorizer: access.authorizer,
+    sasl: services.logins.sasl,
     isMemoryShort: () => shortage.isActive,
     requestTurn,
     ensureTurn: parts.ensureTurn,

@@ -63,6 +63,7 @@ export class ControllerListener {
       requestsAtOnce: values.number('queued.max.requests'),
       idleMs: () => values.number('connections.max.idle.ms'),
       authorizer: services.authorizer,
+      sasl: services.logins.sasl,
       isMemoryShort: () => this.memory.isShort,
       requestTurn,
     });

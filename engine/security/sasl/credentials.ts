@@ -3,7 +3,7 @@ import type { Digests } from '../../base/digests.ts';
 import type { UserScramCredentialRecord } from '../../protocol/generated/user-scram-credential-record.js';
 import { utf8 } from '../../protocol/utf8-bytes.ts';
 import type { CredentialRecords } from './credential-table.ts';
-import { userPrincipal } from './exchange.ts';
+import { type UsedCredential, userPrincipal } from './exchange.ts';
 import { type ScramMechanism, scramIterations, scramMechanisms } from './mechanisms.ts';
 import { type ScramCredential, saltPassword, scramCredential } from './scram-keys.ts';
 import type { ScramUser, ScramUsers } from './scram-server.ts';
@@ -43,6 +43,12 @@ export class StoredScramUsers implements ScramUsers {
     const credential = await this.credentialOfToken(mechanism, id, this.tokenSecret);
     const [type = 'User', name = ''] = token.owner.split(/:(.*)/s);
     return { credential, session: { principal: { type, name, fromToken: true }, expiresAtMs } };
+  }
+
+  isCurrent(mechanism: ScramMechanism, used: UsedCredential): boolean {
+    if (used.kind === 'token') return Number(this.records.token(used.id)?.expirationTimestamp ?? 0) > this.wallMs();
+    const current = this.records.scram(mechanism.number, used.name);
+    return current !== undefined && this.digests.equal(current.storedKey, used.digest);
   }
 
   /**

@@ -5,7 +5,13 @@ import type { Principal } from '../principal.ts';
 export type SaslStep =
   /** Authentication continues with this challenge. */
   | { readonly kind: 'challenge'; readonly bytes: Uint8Array }
-  | { readonly kind: 'authenticated'; readonly bytes: Uint8Array; readonly session: SaslSession }
+  | {
+      readonly kind: 'authenticated';
+      readonly bytes: Uint8Array;
+      readonly session: SaslSession;
+      /** Absent if another system has issued the credential. */
+      readonly credential?: UsedCredential;
+    }
   | {
       readonly kind: 'refused';
       /** The reason for the log. It contains no secret. */
@@ -16,6 +22,11 @@ export type SaslStep =
        */
       readonly told?: string;
     };
+
+/** Identifies the password or delegation token with which a client has authenticated. */
+export type UsedCredential =
+  | { readonly kind: 'password'; readonly name: string; readonly digest: Uint8Array }
+  | { readonly kind: 'token'; readonly id: string };
 
 export interface SaslSession {
   readonly principal: Principal;

@@ -2,7 +2,15 @@
 import type { Digests } from '../../base/digests.ts';
 import { decodeUtf8 } from '../../protocol/utf8.ts';
 import { utf8 } from '../../protocol/utf8-bytes.ts';
-import { refused, type SaslClient, SaslRejection, type SaslServer, type SaslStep, userPrincipal } from './exchange.ts';
+import {
+  refused,
+  type SaslClient,
+  SaslRejection,
+  type SaslServer,
+  type SaslStep,
+  type UsedCredential,
+  userPrincipal,
+} from './exchange.ts';
 import type { LoginModule } from './jaas.ts';
 
 export type PlainUsers = ReadonlyMap<string, string>;
@@ -42,7 +50,15 @@ function check(message: Uint8Array, users: PlainUsers, digests: Digests): SaslSt
   if (authorizationId !== '' && authorizationId !== name) {
     return authenticationFailure('Client requested an authorization id that is different from username');
   }
-  return { kind: 'authenticated', bytes: new Uint8Array(0), session: { principal: userPrincipal(name) } };
+  const credential = { kind: 'password', name, digest: given } as const;
+  return { kind: 'authenticated', bytes: new Uint8Array(0), session: { principal: userPrincipal(name) }, credential };
+}
+
+/** Tells whether a credential is still that of its user. */
+export function plainChecker(users: PlainUsers, digests: Digests): (used: UsedCredential) => boolean {
+  const current = new Map([...users].map(([name, password]) => [name, digests.hash('sha256', utf8(password))]));
+  return (used) =>
+    used.kind === 'password' && current.has(used.name) && digests.equal(used.digest, current.get(used.name)!);
 }
 
 function authenticationFailure(why: string): SaslStep {

@@ -3,7 +3,7 @@ import type { ConfiguredEndpoint } from '../../metadata/config/listeners.ts';
 import type { EffectiveBrokerConfig } from '../../metadata/config/resolve.ts';
 import type { ConfigValues } from '../../metadata/config/values.ts';
 import { listenerValues, usesSasl } from '../protocols.ts';
-import type { SaslServer } from './exchange.ts';
+import type { SaslServer, UsedCredential } from './exchange.ts';
 import { GssapiServer } from './gssapi.ts';
 import { JaasError, parseJaas } from './jaas.ts';
 import type { Kerberos, ServiceKey } from './kerberos.ts';
@@ -12,7 +12,7 @@ import { kerberosOptions, serviceKeyOf } from './kerberos-settings.ts';
 import { mechanismNames, scramMechanism } from './mechanisms.ts';
 import { OauthServer, type TokenChecker } from './oauth-server.ts';
 import { type OauthSettings, oauthSettings } from './oauth-settings.ts';
-import { plainServer, plainUsers } from './plain.ts';
+import { plainChecker, plainServer, plainUsers } from './plain.ts';
 import { ScramServer, type ScramUsers } from './scram-server.ts';
 
 /** The parts of the configuration that mechanisms need. */
@@ -37,10 +37,15 @@ export interface SaslListener {
   maxSessionMs(mechanism: string): number;
   /** `connection.failed.authentication.delay.ms` */
   readonly failureDelayMs: number;
+  /** `millrace.sasl.revocation.delay.ms`; negative: sessions outlast their credentials. */
+  readonly revocationDelayMs: number;
+  /** Whether a client could still authenticate with this credential. */
+  isCurrent(mechanism: string, used: UsedCredential): boolean;
 }
 
 interface Mechanism {
   readonly start: () => SaslServer;
+  readonly isCurrent?: (used: UsedCredential) => boolean;
   readonly maxSessionMs: number;
 }
 
@@ -77,38 +82,42 @@ export class SaslListeners {
     const enabled = new Map<string, Mechanism>();
     for (const name of own.list('sasl.enabled.mechanisms')) {
       const values = listenerValues(config, listenerName, name);
-      const start = this.serverFactory(name, values);
-      if (start !== undefined) enabled.set(name, { start, maxSessionMs: values.number('connections.max.reauth.ms') });
+      const mechanism = this.mechanismOf(name, values);
+      if (mechanism !== undefined)
+        enabled.set(name, { ...mechanism, maxSessionMs: values.number('connections.max.reauth.ms') });
     }
     return {
       mechanisms: [...enabled.keys()],
       start: (name) => enabled.get(name)?.start(),
       maxSessionMs: (name) => enabled.get(name)?.maxSessionMs ?? 0,
       failureDelayMs: own.number('connection.failed.authentication.delay.ms'),
+      revocationDelayMs: config.values.number('millrace.sasl.revocation.delay.ms'),
+      isCurrent: (name, used) => enabled.get(name)?.isCurrent?.(used) ?? false,
     };
   }
 
   /**
    * Undefined if the settings are wrong. A node does not start with such settings, but a dynamic change may bring them.
    */
-  private serverFactory(name: string, values: ConfigValues): (() => SaslServer) | undefined {
+  private mechanismOf(name: string, values: ConfigValues): Omit<Mechanism, 'maxSessionMs'> | undefined {
     const { digests, users, kerberos } = this.options;
     const scram = scramMechanism(name);
-    if (scram !== undefined) return () => new ScramServer(scram, users, digests);
+    if (scram !== undefined)
+      return { start: () => new ScramServer(scram, users, digests), isCurrent: (used) => users.isCurrent(scram, used) };
     if (saslProblem(name, values) !== null) return undefined;
     if (name === 'GSSAPI') {
       const key = serviceKeyIn(values);
       const shortName = shortNamer(values.list(kerberosRulesKey));
-      return () => new GssapiServer(kerberos, key, shortName);
+      return { start: () => new GssapiServer(kerberos, key, shortName) };
     }
     if (name === 'PLAIN') {
       const known = plainUsers(parseJaas(values.text('sasl.jaas.config')));
-      return () => plainServer(known, digests);
+      return { start: () => plainServer(known, digests), isCurrent: plainChecker(known, digests) };
     }
     const settings = oauthSettings(values);
     if (typeof settings === 'string') return undefined;
     const checker = this.checkerFor(settings);
-    return () => new OauthServer(checker);
+    return { start: () => new OauthServer(checker) };
   }
 
   private checkerFor(settings: OauthSettings): TokenChecker {

@@ -6,7 +6,7 @@ import { toBase64 } from '../../base/base64.ts';
 import type { Digests } from '../../base/digests.ts';
 import { decodeUtf8 } from '../../protocol/utf8.ts';
 import { utf8 } from '../../protocol/utf8-bytes.ts';
-import { refused, type SaslServer, type SaslSession, type SaslStep } from './exchange.ts';
+import { refused, type SaslServer, type SaslSession, type SaslStep, type UsedCredential } from './exchange.ts';
 import { type ScramMechanism, scramIterations } from './mechanisms.ts';
 import { type ScramCredential, xor } from './scram-keys.ts';
 import { type ClientFirst, parseClientFinal, parseClientFirst } from './scram-messages.ts';
@@ -21,6 +21,8 @@ export interface ScramUsers {
   find(mechanism: ScramMechanism, name: string): ScramUser | undefined;
   /** Like `find`, for a delegation token ID. */
   findToken(mechanism: ScramMechanism, id: string): Promise<ScramUser | undefined>;
+  /** Whether a credential has been neither replaced nor deleted. */
+  isCurrent(mechanism: ScramMechanism, used: UsedCredential): boolean;
   /** A credential for a name that does not exist. It is the same in each attempt, and looks like a real one. */
   decoy(mechanism: ScramMechanism, name: string): ScramCredential;
 }
@@ -100,7 +102,11 @@ export class ScramServer implements SaslServer {
     if (session === undefined) return refused('there is no such user or token');
     if (!isProved) return refused('the password is wrong');
     const bytes = utf8(`v=${toBase64(digests.hmac(digest, credential.serverKey, signed))}`);
-    return { kind: 'authenticated', bytes, session };
+    // The key is copied, because it may be a view of a large buffer, and moves between threads with the connection.
+    const used: UsedCredential = session.principal.fromToken
+      ? { kind: 'token', id: first.name }
+      : { kind: 'password', name: first.name, digest: Uint8Array.from(credential.storedKey) };
+    return { kind: 'authenticated', bytes, session, credential: used };
   }
 
   private isSame(given: string, expected: string): boolean {

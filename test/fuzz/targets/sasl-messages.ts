@@ -18,7 +18,12 @@ const password = 'secret';
 const salted = { salt: new Uint8Array(8), saltedPassword: new Uint8Array(32), iterations: 4096 };
 const credential = scramCredential(digests, scramMechanisms[0]!, salted);
 const session = { principal: { type: 'User', name: 'alice', fromToken: false } };
-const users = { find: () => ({ credential, session }), findToken: async () => undefined, decoy: () => credential };
+const users = {
+  find: () => ({ credential, session }),
+  isCurrent: () => true,
+  findToken: async () => undefined,
+  decoy: () => credential,
+};
 /** Hashing the salted password is slow, so the result is computed only once. */
 const quick = { ...digests, stretch: async () => salted.saltedPassword };
 const words = [

@@ -209,7 +209,13 @@ test('a move preserves throttling, the idle time and the SASL session lifetime',
   const { group, connect, counts, move, pass } = setUp();
   const [throttled, idle, expiring] = [connect(), connect(), connect()];
   const endsAtMs = group.clock.monotonicMs() + 302_000;
-  servedOf(expiring).peer.saslSession = { mechanism: 'PLAIN', endsAtMs, renewableAtMs: 0 };
+  servedOf(expiring).peer.saslSession = {
+    mechanism: 'PLAIN',
+    endsAtMs,
+    renewableAtMs: 0,
+    credential: undefined,
+    revokedAtMs: Infinity,
+  };
   // The first request of an API waits for its codec.
   throttled.send(hello);
   await pass(300_000);
@@ -277,7 +283,13 @@ test("a peer's timestamps are converted to the other shard's clock", () => {
     hasArrived: false,
     isNewProducer: true,
     asking: { count: 2, sinceMs: ms },
-    saslSession: { mechanism: 'PLAIN', endsAtMs: Number.POSITIVE_INFINITY, renewableAtMs: ms + 1 },
+    saslSession: {
+      mechanism: 'PLAIN',
+      endsAtMs: Number.POSITIVE_INFINITY,
+      renewableAtMs: ms + 1,
+      credential: { kind: 'token', id: 'a' },
+      revokedAtMs: ms + 4,
+    },
     telemetry: {
       id: 'a',
       subscriptionId: 1,

@@ -1,6 +1,7 @@
 import { digests } from '#engine/io/digests.ts';
 import { kerberos } from '#engine/io/kerberos.ts';
 import { fetchToken } from '#engine/io/oauth-token.ts';
+import type { MaterialSource } from '#engine/io/tls/material-link.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import { listenerValues, protocolOf, usesTls } from '#engine/security/protocols.ts';
@@ -14,11 +15,13 @@ interface OwnListener {
   readonly properties: ReadonlyMap<string, string>;
   readonly listener: string;
   readonly address: string;
+  /** The certificates of the running node. Without them, the stores that the properties name are read. */
+  readonly materials?: MaterialSource | undefined;
 }
 
 /** Connects to the cluster as this broker does on one of its listeners. Throws JaasError. */
 export function brokerConnection(
-  { properties, listener, address }: OwnListener,
+  { properties, listener, address, materials }: OwnListener,
   clientId: string,
   clientProperties = properties,
 ): ConnectSettings {
@@ -26,6 +29,7 @@ export function brokerConnection(
   const clients = nodeClients({ config, listenerName: listener, digests, fetchToken, kerberos });
   const own = ownService(resolveBroker(parseBrokerConfig(properties), noDynamicConfigs), listener);
   const tls = async () => {
+    if (materials !== undefined) return materials(listener);
     const { loadMaterial } = await import('#engine/io/tls/load-material.ts');
     return loadMaterial(tlsSettings(textsOf(listenerValues(config, listener))));
   };

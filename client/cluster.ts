@@ -1,6 +1,6 @@
 import { zeroUuid } from '#engine/base/brands.ts';
 import { canonicalNamesOf } from '#engine/io/host-names.ts';
-import { TlsClient } from '#engine/io/net/tls-client.ts';
+import type { TlsClient } from '#engine/io/net/tls-client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { DescribeClusterResponse } from '#engine/protocol/generated/describe-cluster-response.js';
@@ -11,6 +11,7 @@ import { Attempts } from './attempts.ts';
 import type { KnownBroker } from './broker.ts';
 import { ClientConnections } from './connections.ts';
 import { KafkaError, NoResponse, throwIfError } from './errors.ts';
+import { renewingTls } from './renewing-tls.ts';
 import { type ClientSettings, type ConnectSettings, defaultSettings } from './settings.ts';
 import { monotonicMs } from './timers.ts';
 
@@ -85,7 +86,7 @@ export class KnownCluster implements AsyncDisposable {
     this.settings = { ...defaultSettings, ...Object.fromEntries(given) };
     this.usesBootstrapControllers = bootstrapControllers !== undefined;
     this.authenticate = authenticate;
-    this.tls = tls && memoizeAsync(async () => new TlsClient(await tls()));
+    this.tls = tls && renewingTls(tls);
     this.bootstrap = parseAddresses(bootstrap ?? bootstrapControllers ?? '');
     this.connections = this.openConnections();
   }
@@ -348,16 +349,4 @@ async function canonicalized(addresses: readonly Address[]): Promise<Address[]> 
     (await canonicalNamesOf(host)).map((name) => ({ host: name, port })),
   );
   return (await Promise.all(resolved)).flat();
-}
-
-/** Memoizes an asynchronous factory. Failures are not cached. */
-function memoizeAsync<T>(make: () => Promise<T>): () => Promise<T> {
-  let made: Promise<T> | undefined;
-  return () => {
-    made ??= make().catch((error: unknown) => {
-      made = undefined;
-      throw error;
-    });
-    return made;
-  };
 }

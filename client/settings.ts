@@ -26,7 +26,7 @@ export interface ConnectSettings {
   readonly metadataMaxAgeMs?: number;
   /** A larger response closes its connection. */
   readonly maxResponseBytes?: number;
-  /** Connections use TLS, with these certificates. They are read when the first connection is made. */
+  /** Connections use TLS, with these certificates. They are read again for new connections. */
   readonly tls?: (() => Promise<TlsMaterial>) | undefined;
   /** Enables SASL. Built from a configuration by engine/security/sasl/sasl-clients.ts. */
   readonly authenticate?: SaslClients | undefined;

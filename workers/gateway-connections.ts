@@ -4,6 +4,7 @@ import type { TlsMaterial } from '#engine/base/tls.ts';
 import { digests } from '#engine/io/digests.ts';
 import { kerberos } from '#engine/io/kerberos.ts';
 import { fetchToken } from '#engine/io/oauth-token.ts';
+import { nodeMaterials } from '#engine/io/tls/material-link.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import { signForwardedAddress } from '#engine/security/forwarded-address.ts';
@@ -29,11 +30,14 @@ export function gatewayConnections({ properties, ofBrokers, ofCallers, incarnati
   const { protocolMap } = config.fixed;
   const clients = nodeClients({ config, listenerName: ofBrokers.listener, digests, fetchToken, kerberos });
   const authenticate = localClients(clients, ownService(config, ofBrokers.listener), hostOf(ofBrokers));
+  const materials = nodeMaterials(properties);
   const settings = ({ listener, address }: GatewayPeer, isCaller: boolean): ConnectSettings => ({
     bootstrap: address,
     clientId: 'millrace-gateway',
     identityCheck: 'lenient',
-    ...(usesTls(protocolOf(protocolMap, listener)) && { tls: () => certificates(config, listener, isCaller) }),
+    ...(usesTls(protocolOf(protocolMap, listener)) && {
+      tls: async () => certificates(await materials(listener), isCaller),
+    }),
   });
   const [first, ...otherListeners] = ofCallers.map((peer) => ({
     ...settings(peer, true),
@@ -59,9 +63,7 @@ function kerberosService(config: EffectiveBrokerConfig, peer: GatewayPeer): Call
   return own && ((host) => `${own.name}@${host === hostOf(peer) ? own.host : host}`);
 }
 
-async function certificates(config: EffectiveBrokerConfig, listener: string, isCaller: boolean): Promise<TlsMaterial> {
-  const { loadMaterial } = await import('#engine/io/tls/load-material.ts');
-  const material = await loadMaterial(tlsSettings(textsOf(listenerValues(config, listener))));
+function certificates(material: TlsMaterial, isCaller: boolean): TlsMaterial {
   // The gateway connects to its own node, whose certificate need not name this address. Callers must not get the node's
   // identity.
   return { ...material, checksHostNames: false, ...(isCaller && { key: null, chain: null }) };

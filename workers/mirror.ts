@@ -1,9 +1,11 @@
 /** The mirror thread: it copies records and metadata from other clusters (docs/decisions/0054). */
+
 import { parentPort, workerData } from 'node:worker_threads';
 import { brokerConnection } from '#client/broker-connection.ts';
 import { assert } from '#engine/base/assert.ts';
 import { systemClock } from '#engine/io/clock.ts';
 import { createLogger } from '#engine/io/logger.ts';
+import { nodeMaterials } from '#engine/io/tls/material-link.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { mirrorsReported } from '#engine/metrics/metrics-services.ts';
 import type { MirrorCommand } from '#engine/threads/mirror-task.ts';
@@ -24,7 +26,7 @@ try {
   const logger = createLogger({ thread: 'mirror', level: task.logLevels });
   const mirrors = new Mirrors({
     nodeId,
-    local: brokerConnection(task, `millrace-mirror-${nodeId}`),
+    local: brokerConnection({ ...task, materials: nodeMaterials(task.properties) }, `millrace-mirror-${nodeId}`),
     clock: systemClock,
     maxRequestBytes: values.number('socket.request.max.bytes'),
     defaultReplicationFactor: values.number('default.replication.factor'),

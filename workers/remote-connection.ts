@@ -1,12 +1,16 @@
 import { brokerConnection } from '#client/broker-connection.ts';
 import type { ConnectSettings } from '#client/settings.ts';
+import { nodeMaterials } from '#engine/io/tls/material-link.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import type { RemoteTask } from '#engine/threads/remote-task.ts';
 
 /** How the remote thread connects to the cluster. Throws JaasError. */
 export function remoteConnection(task: RemoteTask): ConnectSettings {
   const clientId = `__remote_log_metadata_client_${parseBrokerConfig(task.properties).nodeId}`;
-  return brokerConnection(task, clientId, withClientKeys(task.properties, task.listener));
+  const properties = withClientKeys(task.properties, task.listener);
+  const hasOwnTls = [...properties].some(([key, value]) => key.includes('.ssl.') && task.properties.get(key) !== value);
+  const materials = hasOwnTls ? undefined : nodeMaterials(task.properties);
+  return brokerConnection({ ...task, materials }, clientId, properties);
 }
 
 /** On a listener configured for this purpose, the client's `ssl.` and `sasl.` configs take precedence. */

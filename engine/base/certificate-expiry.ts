@@ -16,3 +16,15 @@ export function expiryWarnings(certificates: readonly CertificateExpiry[], wallM
     return `the certificate of ${subject} in the ${store} of ${listeners} ${when}`;
   });
 }
+
+/** A sentence without its full stop for each reason why changed stores were rejected. */
+export function rejectionWarnings(certificates: readonly CertificateExpiry[]): string[] {
+  const rejected = certificates.filter(({ rejection }) => rejection !== undefined);
+  return Array.from(
+    Map.groupBy(rejected, ({ rejection }) => rejection),
+    ([reason, uses]) => {
+      const listeners = [...new Set(uses.map(({ listener }) => listener))].join(', ');
+      return `the new certificates of ${listeners} cannot be used: ${reason}`;
+    },
+  );
+}

@@ -71,4 +71,6 @@ export interface CertificateExpiry {
   /** In hexadecimal. It distinguishes CAs with the same name. */
   readonly serial: string;
   readonly notAfterMs: number;
+  /** Why the listener's changed stores were rejected, so that this certificate stays in use. */
+  readonly rejection?: string;
 }

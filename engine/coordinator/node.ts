@@ -6,6 +6,7 @@ import { systemClock } from '../io/clock.ts';
 import type { DirectoryLock } from '../io/directory-lock.ts';
 import { freeAddresses } from '../io/net/bind-addresses.ts';
 import { probeBind, supportsReusePort } from '../io/net/bind-probe.ts';
+import { serveMaterials } from '../io/tls/material-link.ts';
 import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import { SharedMetadataWriter } from '../metadata/columns/shared-metadata.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
@@ -57,6 +58,7 @@ export class Node {
   private allDirectories: readonly NodeDirectory[] = [];
   private locks: readonly DirectoryLock[] = [];
   private readonly gateway: HttpThread | undefined;
+  private servedMaterials: Disposable | undefined;
   private remote: ClientThread | undefined;
   private mirror: MirrorThread | undefined;
   /** The broker serves clients, and has not seen a mirror yet. */
@@ -165,6 +167,8 @@ export class Node {
     this.directories = opened.directories;
     this.allDirectories = [...opened.directories, opened.metadata];
     this.locks = opened.locks;
+    if (this.stores.materials.size > 0)
+      this.servedMaterials = serveMaterials(options.properties, this.stores.materials);
     const { directories } = this;
     await Promise.all([evictDoubtfulPages(opened, options.logger), ...directories.map(readCleanShutdown)]);
     await this.startTiering();
@@ -241,6 +245,7 @@ export class Node {
     await broker?.closeLogs();
     this.failures.close();
     this.stores.close();
+    this.servedMaterials?.[Symbol.dispose]();
     this.registration?.close();
     await this.metadata.close();
     await broker?.close();

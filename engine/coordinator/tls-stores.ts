@@ -42,6 +42,8 @@ export class TlsStores {
   private readonly servesHttps: boolean;
   /** The last known dates of the stores that other parts of the node read. */
   private readonly otherDates = new Map<string, readonly CertificateExpiry[]>();
+  /** Why the last reading of its stores failed, by listener or other user. */
+  private readonly rejections = new Map<string, string>();
   private readonly expiryLog: ExpiryLog;
   private expiryTimer: NodeJS.Timeout | undefined;
 
@@ -141,13 +143,18 @@ export class TlsStores {
         const settings = tlsSettings(textOf, user === httpListener ? 'server' : 'client');
         this.watch(settings);
         this.otherDates.set(user, certificateDates(new Map([[user, await loadMaterial(settings)]])));
+        this.rejections.delete(user);
       } catch (error) {
         const reason = (error as Error).message;
+        this.rejections.set(user, reason);
         this.options.logger.warn({ user, reason }, 'the expiry of certificates cannot be checked');
       }
     }
     if (this.isClosed) return;
-    const certificates = [...certificateDates(this.materials), ...[...this.otherDates.values()].flat()];
+    const certificates = [...certificateDates(this.materials), ...[...this.otherDates.values()].flat()].map((each) => {
+      const rejection = this.rejections.get(each.listener);
+      return rejection === undefined ? each : { ...each, rejection };
+    });
     this.options.dated?.(certificates);
     this.expiryLog.check(certificates);
     clearInterval(this.expiryTimer);
@@ -172,6 +179,7 @@ export class TlsStores {
     if (this.isClosed) return;
     try {
       const material = await this.read(listener);
+      this.rejections.delete(listener);
       const before = this.materials.get(listener);
       if (JSON.stringify(material) === JSON.stringify(before) || this.isClosed) return;
       this.materials.set(listener, material);
@@ -179,6 +187,7 @@ export class TlsStores {
       logger.info({ listener }, 'new connections use new certificates');
     } catch (error) {
       const reason = (error as Error).message;
+      this.rejections.set(listener, reason);
       logger.error({ listener, reason }, 'the new certificates cannot be used; the old ones stay in use');
     }
   }

@@ -1,6 +1,6 @@
 /** Connects the gateway to the cluster on behalf of a caller. */
 import { type Client, connect } from '#client/client.ts';
-import { KafkaError } from '#client/errors.ts';
+import { KafkaError, NoResponse } from '#client/errors.ts';
 import type { ConnectSettings } from '#client/settings.ts';
 import { digests } from '#engine/io/digests.ts';
 import { kerberos } from '#engine/io/kerberos.ts';
@@ -67,14 +67,18 @@ export async function connectCaller(
       return { clientsOf, settings: { ...listener, ...forwarded, authenticate } };
     }),
   );
-  for (const [index, way] of ways.entries()) {
+  let refusal: unknown;
+  for (const way of ways) {
     try {
       return { ...way, client: await connect(way.settings) };
     } catch (error) {
-      if (!isAuthenticationFailure(error) || index === ways.length - 1) throw error;
+      // A further listener may have a certificate for outside clients, whose CA the node does not trust.
+      const isUntrusted = error instanceof NoResponse && error.reason === 'insecure';
+      if (isAuthenticationFailure(error)) refusal = error;
+      else if (refusal === undefined || !isUntrusted) throw error;
     }
   }
-  throw unauthorized(`no listener of the cluster accepts ${credentialsText(caller.authorization)}`);
+  throw refusal ?? unauthorized(`no listener of the cluster accepts ${credentialsText(caller.authorization)}`);
 }
 
 /** Null stands for a connection without SASL. */

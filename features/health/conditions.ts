@@ -1,4 +1,4 @@
-/** Warns about certificates that expire and about replicas that have stopped replicating. */
+/** Warns about certificates that expire or were rejected, and about replicas that have stopped replicating. */
 import type { Client } from '#client/client.ts';
 import { NoResponse, throwIfError } from '#client/errors.ts';
 import { expiryWarnings } from '#engine/base/certificate-expiry.ts';
@@ -46,6 +46,15 @@ export function conditionWarnings(node: number, condition: DescribeLogDirsRespon
   return count > 0 ? [stalled, ...expiring] : expiring;
 }
 
+export function rejectedStoreWarnings(node: number, rejected: DescribeLogDirsResponse['rejectedStores']): Diagnostic[] {
+  return (rejected?.warnings ?? []).map((warning) => ({
+    what: `On broker ${node}, ${printable(warning)}.`,
+    advice:
+      "The old ones stay in use, but its next start may fail. Copy the file again, and let the broker's user read it.",
+    broker: node,
+  }));
+}
+
 export async function brokerConditions(client: Client): Promise<Diagnostic[]> {
   const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
   let ofControllers: readonly CertificateExpiry[] = [];
@@ -58,7 +67,7 @@ export async function brokerConditions(client: Client): Promise<Diagnostic[]> {
       );
       throwIfError(response.errorCode, 'DescribeLogDirs');
       ofControllers = response.controllerExpiries?.certificates ?? ofControllers;
-      return conditionWarnings(node, response.condition);
+      return [...rejectedStoreWarnings(node, response.rejectedStores), ...conditionWarnings(node, response.condition)];
     } catch (error) {
       if (!(error instanceof NoResponse)) throw error;
       return [notChecked(`the certificates and the replication of broker ${node}`, error.message)];

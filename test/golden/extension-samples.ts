@@ -283,5 +283,7 @@ export const extensionSamples: readonly (readonly [title: string, name: string, 
   ['dropped-offsets', 'DescribeShareGroupOffsetsResponse', 1, { groups: [{ topics: [{ partitions: [dropped] }] }] }],
   ['dropped-snapshot', 'ShareSnapshotValue', 0, dropped],
   ['dropped-update', 'ShareUpdateValue', 0, dropped],
+  ['known-voters', 'VoteRequest', 2, { topics: [{ partitions: [{ knownVoters: { ids: [1, 2] } }] }] }],
+  ['rejected-stores', 'DescribeLogDirsResponse', 4, { rejectedStores: { warnings: ['why'] } }],
   ['log-epoch', 'AlterPartitionRequest', 3, { topics: [{ partitions: [{ logEpoch: 7 }] }] }],
 ];

@@ -1,4 +1,5 @@
 import type { PartitionRow, TopicRow } from '../../base/brands.ts';
+import { rejectionWarnings } from '../../base/certificate-expiry.ts';
 import { limits } from '../../base/limits.ts';
 import { unknownSize } from '../../metadata/columns/partition-runtime.ts';
 import { isCordoned } from '../../metadata/config/cordoned.ts';
@@ -217,8 +218,10 @@ function conditionFields(condition: ReturnType<MonitoringServices['condition']> 
   if (condition === undefined) return {};
   const certificates = condition.certificates.filter(({ controller }) => controller === undefined);
   const others = condition.certificates.filter(({ controller }) => controller !== undefined);
+  const warnings = rejectionWarnings(certificates);
   return {
     condition: { ...condition, certificates },
+    ...(warnings.length > 0 && { rejectedStores: { warnings } }),
     ...(others.length > 0 && { controllerExpiries: { certificates: others } }),
   };
 }

@@ -84,7 +84,7 @@ function* logicalLines(text: string): Generator<string> {
 }
 
 /** Whether a line ends in a backslash that is not itself escaped. */
-function hasLineContinuation(line: string): boolean {
+export function hasLineContinuation(line: string): boolean {
   let count = 0;
   while (count < line.length && line[line.length - 1 - count] === '\\') count++;
   return count % 2 === 1;

@@ -142,3 +142,31 @@ test('status, doctor and the console name the expiring certificate of a controll
   writeFileSync(store, renewed.key + renewed.certificate);
   await until(async () => !warning.test(await cli.run('status', 0)));
 });
+
+test('the gateway refuses a wrong password with 401, although a further listener has another CA', async (t) => {
+  const [own, outside] = [new TestCertificates(), new TestCertificates()];
+  const [port, controller, further, http] = await freePorts(4);
+  const listeners = `PLAINTEXT://127.0.0.1:${port},OUTSIDE://127.0.0.1:${further},CONTROLLER://127.0.0.1:${controller}`;
+  const properties = {
+    ...own.properties(outside.keyStore('node', ['127.0.0.1'])),
+    listeners,
+    'advertised.listeners': listeners,
+    'controller.quorum.voters': `1@127.0.0.1:${controller}`,
+    'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,OUTSIDE:SASL_SSL,CONTROLLER:PLAINTEXT',
+    'millrace.http.listeners': `http://127.0.0.1:${http}`,
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'sasl.mechanism.inter.broker.protocol': 'PLAIN',
+    'sasl.jaas.config': 'PlainLoginModule required username="a" password="right" user_a="right";',
+  };
+  const node = await startMillrace({ properties, without: ['controller.quorum.bootstrap.servers'] }, t);
+  await until(() => /REST proxy on/.test(node.output()));
+  for (const [password, status] of [
+    ['wrong', 401],
+    ['right', 200],
+  ]) {
+    const response = await fetch(`http://127.0.0.1:${http}/subjects`, {
+      headers: { authorization: `Basic ${btoa(`a:${password}`)}` },
+    });
+    assert.equal(response.status, status, await response.text());
+  }
+});

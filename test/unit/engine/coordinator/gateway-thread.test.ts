@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listenersForCallers } from '#engine/coordinator/gateway-thread.ts';
+import { listenerMaterial } from '#engine/io/tls/listener-material.ts';
+import { serveMaterials } from '#engine/io/tls/material-link.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import { connectCaller } from '#features/gateway/caller-connections.ts';
 import { gatewayConnections } from '#workers/gateway-connections.ts';
 import { TestCertificates } from '../../../support/nodes/test-certificates.ts';
@@ -57,9 +60,15 @@ test("gateway callers never use the node's certificate, and get a 403 if all lis
     threads: [],
     schemaIds: new SharedArrayBuffer(0),
   };
+  const material = await listenerMaterial(resolveBroker(parseBrokerConfig(task.properties), noDynamicConfigs), 'FIRST');
+  const materials = new Map([['FIRST', { ...material, asClient: material }]]);
+  using _served = serveMaterials(task.properties, materials);
   const { cluster, callers } = gatewayConnections({ ...task, ofCallers: [{ ...peer, mechanisms: [] }] });
   assert.notEqual((await cluster.tls!()).key, null);
   assert.equal((await callers.tls!()).key, null);
+  assert.equal((await callers.tls!()).asClient, undefined);
+  materials.set('FIRST', { ...material, asClient: { ...material, trusted: ['renewed'] } });
+  for (const { tls } of [cluster, callers]) assert.deepEqual((await tls!()).trusted, ['renewed']);
   const refusing = gatewayConnections({ ...task, ofCallers: [] }).callers;
   const error = { status: 403, message: /require client certificates/ };
   await assert.rejects(connectCaller(refusing, { authorization: null, address: '127.0.0.1' }), error);

@@ -110,12 +110,14 @@ test('the Debian package installs, starts, upgrades and uninstalls without losin
   assert.equal(await second.sh('millrace consume a'), 'kept\n');
   assert.equal(await second.stop(), 0);
 
-  const paths = ['/usr/lib/millrace', unitFile, configuration, '/var/lib/millrace/data/a-0'];
+  const keyStore = '/etc/millrace/node.pem';
+  writeFileSync(join(root, keyStore), 'a private key');
+  const paths = ['/usr/lib/millrace', unitFile, configuration, keyStore, '/var/lib/millrace/data/a-0'];
   const left = () => paths.filter((path) => existsSync(join(root, path)));
   await shell(t, root, 'dpkg --remove millrace');
   assert.deepEqual(calls(), ['stop millrace.service', 'daemon-reload']);
   assert.deepEqual(left(), paths.slice(2));
   const purge = 'dpkg --purge millrace >/dev/null; ls /etc/systemd/system/multi-user.target.wants /run';
   assert.doesNotMatch(await shell(t, root, purge), /millrace/);
-  assert.deepEqual(left(), paths.slice(3));
+  assert.deepEqual(left(), paths.slice(4));
 });

@@ -23,6 +23,7 @@ export const commandWords = new Set([
   'init',
   'mirror',
   'node',
+  'password',
   'produce',
   'remote',
   'scrub',

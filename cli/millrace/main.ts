@@ -1,4 +1,5 @@
 /** `millrace COMMAND`: the interactive CLI. Apache Kafka's commands are provided separately, for scripts. */
+
 import { Command as Commander, CommanderError, Option } from 'commander';
 import { buildCommit } from '#engine/io/build-commit.ts';
 import { durationIn } from '#features/common/text/units.ts';
@@ -24,6 +25,7 @@ import { addInit } from './commands/init.ts';
 import { addMirror } from './commands/mirror.ts';
 import { addNodeCommands } from './commands/node-life.ts';
 import { addNodes } from './commands/nodes.ts';
+import { addPassword } from './commands/password.ts';
 import { addProduce } from './commands/produce.ts';
 import { addRemote } from './commands/remote.ts';
 import { addScrub } from './commands/scrub.ts';
@@ -84,6 +86,7 @@ export function makeProgram(context: Context): Commander {
     addRemote,
     addScrub,
     addCertificate,
+    addPassword,
     addTop,
     addBench,
     addDashboards,

@@ -33,6 +33,16 @@ export function readTextFile(path: string): string {
   return withFileErrors(`Cannot read ${path}`, () => new TextDecoder().decode(readFileSync(path)));
 }
 
+/** Throws CommandError. */
+export function readJsonFile(path: string): unknown {
+  try {
+    return JSON.parse(readTextFile(path));
+  } catch (error) {
+    // The parser's message quotes the file, which holds a password.
+    throw error instanceof SyntaxError ? new CommandError(`${path} is not valid JSON.`) : error;
+  }
+}
+
 /** Writes a folder that must not exist, and removes it again if that fails. Throws CommandError. */
 export function writeNewFolder(folder: string, files: Files, adviceIfExists: string): void {
   withFileErrors(`Cannot write ${folder}`, () => {

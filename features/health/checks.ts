@@ -3,6 +3,7 @@
 import type { Client } from '#client/client.ts';
 import { unfinishedRestores } from '../backup/restore/unfinished.ts';
 import { mirrorWarnings } from '../mirror/admin/warnings.ts';
+import { brokerDifferences } from './broker-differences.ts';
 import { brokerConditions } from './conditions.ts';
 import { unloadedCoordinators } from './coordinators.ts';
 import { corruptionWarnings } from './corruption.ts';
@@ -77,6 +78,13 @@ const factChecks: readonly HealthCheck[] = [
     onlyIn: 'status',
   },
 ];
+
+export const differencesCheck = {
+  subject: "for differences between the brokers' settings",
+  run: brokerDifferences,
+  mayBeUnknown: true,
+  onlyIn: 'status',
+} as const satisfies HealthCheck;
 
 const metadataChecks: readonly HealthCheck[] = [
   {
@@ -166,6 +174,7 @@ export function healthChecks(schemasTopic = '_schemas'): HealthCheck[] {
     { name: 'mirrors', subject: 'mirrors', run: mirrorWarnings, page: 'mirrors', namesTopics: true },
     { name: 'schemas', subject: 'the schema topic', run: (client) => registryWarnings(client, schemasTopic) },
     { name: 'listeners', subject: 'the client authentication of listeners', run: listenerWarnings },
+    differencesCheck,
   ];
 }
 

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type Credentials, makeAuthority, makeCertificate } from '#features/common/certificates/issue.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import type { CommonOptions, Context } from '../context.ts';
+import type { CommonOptions, Context, Row } from '../context.ts';
 import type { AuthorityFlags } from '../init/authority.ts';
 import { defaults } from '../init/names.ts';
 import { withAuthorityOptions } from './init.ts';
@@ -40,16 +40,48 @@ export function addCertificate(program: Command, context: Context): void {
       context.say(`# for --command-config and other clients; the user is User:CN=${name}\nsecurity.protocol=SSL`);
       context.say(settings(files));
     });
+  addClusterCommands(group, context);
+}
+
+function addClusterCommands(group: Command, context: Context): void {
+  const steps = () => import('../init/certificates.ts');
+  const directory = (): string =>
+    group.getOptionValueSource('directory') === 'default'
+      ? defaults.directory
+      : group.opts<CertificateOptions>().directory;
+  const report = (rows: readonly Row[], next: string): void => {
+    context.print(rows, group.optsWithGlobals<CommonOptions>().format);
+    context.streams.stderr.write(`\n${next}\n`);
+  };
+  const applications = ['[folders...]', 'folders from `millrace app add`, whose truststores change too'] as const;
   withAuthorityOptions(group.command('renew'))
     .description(
       `replace the node certificates that \`millrace init\` wrote to --directory (default: ${defaults.directory})`,
     )
-    .action(async (flags: AuthorityFlags, command: Command) => {
-      const { renewCertificates } = await import('../init/write-cluster.ts');
-      const { directory, format } = command.optsWithGlobals<CertificateOptions & CommonOptions>();
-      const isGiven = group.getOptionValueSource('directory') !== 'default';
-      context.print(await renewCertificates(isGiven ? directory : defaults.directory, flags), format);
-      context.streams.stderr.write('\nCopy each file over the one on its host. The node loads it without a restart.\n');
+    .action(async (flags: AuthorityFlags) => {
+      const rows = await (await steps()).renewCertificates(directory(), flags);
+      report(rows, 'Copy each file over the one on its host. The node loads it without a restart.');
+    });
+  withAuthorityOptions(group.command('add-ca'))
+    .description("add a new CA to that cluster's truststores; the next `renew` signs with it")
+    .argument(...applications)
+    .action(async (folders: readonly string[], flags: AuthorityFlags) => {
+      const files = await (await steps()).addAuthority(directory(), folders, flags);
+      report(
+        files.map((file) => ({ file })),
+        'Give every host and every application its new truststore. Then run `millrace certificate renew`.',
+      );
+    });
+  group
+    .command('remove-ca')
+    .description("remove the CAs that have signed no node's certificate from that cluster's truststores")
+    .argument(...applications)
+    .action(async (folders: readonly string[]) => {
+      const files = (await steps()).removeAuthorities(directory(), folders);
+      report(
+        files.map((file) => ({ file })),
+        'If `millrace status --check` passes, give every host and every application its new truststore.',
+      );
     });
 }
 

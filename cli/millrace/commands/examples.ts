@@ -23,7 +23,11 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace init': [
     'millrace init host1 host2 host3',
     'millrace init host1 host2 host3 --racks a,b,c --ca-cert company-ca.pem --ca-key company-ca.key',
+    'millrace init host1 host2 host3 --retention 30d --external a.example.com,b.example.com,c.example.com',
     'millrace init --add host4',
+    'millrace init --add host5 --controller',
+    'millrace init --update host1 --san host1=kafka.example.com,10.0.0.1',
+    'millrace init --remove host3',
   ],
   'millrace node bootstrap': ['millrace node bootstrap --systemd', 'millrace node bootstrap /opt/millrace/config'],
   'millrace node accept-metadata-loss': ['millrace node accept-metadata-loss /var/lib/millrace'],
@@ -123,6 +127,10 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace certificate node': ['millrace certificate node broker1.example.com 10.0.0.1'],
   'millrace certificate client': ['millrace certificate client alice'],
   'millrace certificate renew': ['millrace certificate renew', 'millrace certificate renew --ca-key /mnt/vault/ca.key'],
+  'millrace certificate add-ca': ['millrace certificate add-ca shop audit'],
+  'millrace certificate remove-ca': ['millrace certificate remove-ca shop audit'],
+  'millrace password admin': ['millrace password admin'],
+  'millrace password nodes': ['millrace password nodes add'],
   'millrace top': ['millrace top', 'millrace top --once --rows 20 --format json'],
   'millrace bench run': [
     'millrace bench --server b1:9092,b2:9092 --command-config client.properties',

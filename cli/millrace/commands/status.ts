@@ -9,6 +9,7 @@ import { type HealthFacts, healthFacts } from '#features/health/facts.ts';
 import { runChecks } from '#features/health/run-checks.ts';
 import { describeTier } from '#features/health/tier.ts';
 import type { Context, Row } from '../context.ts';
+import { retiredNodeWarnings } from '../init/deployed.ts';
 import { maintenanceLines } from './maintenance-status.ts';
 import { withQuorum } from './quorum-status.ts';
 import { describeVersion, versionLines } from './version-status.ts';
@@ -22,7 +23,7 @@ export function addStatus(program: Command, context: Context): void {
       'exit with 1 if a partition is unhealthy, or on any warning except an advance notice, such as a certificate that expires soon',
     )
     .action(async ({ check }: { check?: true }, command: Command) => {
-      await withQuorum(context, command, async (client, { format, server }, members) => {
+      await withQuorum(context, command, async (client, { format, server, commandConfig }, members) => {
         const nodes = await describeNodes(client, members);
         const brokers = nodes.filter(({ broker }) => broker !== null).map(({ node }) => Number(node));
         const tier = await describeTier(client, brokers);
@@ -32,7 +33,7 @@ export function addStatus(program: Command, context: Context): void {
         // Maintenance is read first, so that its parts time out before its check does, and are reported by name.
         const [maintenance, { warnings, hasProblem }, versions] = await Promise.all([
           facts.maintenance(),
-          findWarnings(client, facts),
+          findWarnings(client, facts, commandConfig),
           Promise.all(brokers.map((node) => describeVersion(client, node))),
         ]);
         if (check && hasProblem) context.status = 1;
@@ -64,8 +65,13 @@ export function addStatus(program: Command, context: Context): void {
     });
 }
 
-async function findWarnings(client: Client, facts: HealthFacts) {
+async function findWarnings(client: Client, facts: HealthFacts, commandConfig: string | undefined) {
   const checks = checksFor('status');
+  checks.push({
+    subject: 'for retired nodes',
+    run: () => retiredNodeWarnings(client, commandConfig),
+    mayBeUnknown: true,
+  });
   const found = await Promise.all(checks.map((check) => runChecks(client, [withFacts(check, facts)])));
   return {
     warnings: found.filter((_, at) => !checks[at].isTabulated).flat(),

@@ -1,23 +1,24 @@
 /** The CA that signs the certificates of a cluster's nodes. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { resolve } from 'node:path';
 import { duplexPair } from 'node:stream';
 import { connect, TLSSocket } from 'node:tls';
 import { pemBlocks } from '#engine/io/tls/pem.ts';
 import { type Credentials, makeAuthority, makeCertificate, signsWith } from '#features/common/certificates/issue.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { readTextFile } from '../secret-files.ts';
-import { adminFiles, adminFolder, folderOf, nodeFiles } from './names.ts';
-import type { ClusterPlan, PlannedNode } from './plan.ts';
+import { adminPath, nodePath } from './folder-edits.ts';
+import type { AuthorityFiles, ClusterPlan, PlannedNode } from './plan.ts';
 
 const passwordVariable = 'MILLRACE_CA_PASSWORD';
 
 export interface Authority extends Credentials {
   /** The certificates that a node sends after its own. */
   readonly intermediates: string;
-  /** The certificate that nodes and clients trust. */
   readonly root: string;
+  /** The certificates that nodes and clients trust: the root, and another one while the CA is replaced. */
+  readonly trusted: string;
 }
 
 export interface AuthorityFlags {
@@ -25,26 +26,35 @@ export interface AuthorityFlags {
   readonly caKey?: string;
 }
 
-export function newAuthority(clusterId: string): Authority {
-  const made = makeAuthority(`Millrace cluster ${clusterId}`);
-  return { ...made, intermediates: '', root: made.certificate };
+export function newAuthority(name: string): Authority {
+  const made = makeAuthority(`Millrace cluster ${name}`);
+  return { ...made, intermediates: '', root: made.certificate, trusted: made.certificate };
+}
+
+/** Null if the flags name no CA. Throws CommandError. */
+export function givenAuthority({ caCert, caKey }: AuthorityFlags): AuthorityFiles | null {
+  if ((caCert === undefined) !== (caKey === undefined)) throw new CommandError('Give both --ca-cert and --ca-key.');
+  return caCert === undefined ? null : { certificate: resolve(caCert), key: resolve(caKey!) };
+}
+
+export function authorityFiles(directory: string, { authority }: ClusterPlan): AuthorityFiles {
+  return authority ?? { certificate: adminPath(directory, 'trustStore'), key: adminPath(directory, 'authorityKey') };
 }
 
 /** The CA of an existing cluster, whose files may have moved. Throws CommandError. */
 export function authorityOf(directory: string, plan: ClusterPlan, { caCert, caKey }: AuthorityFlags): Authority {
-  const trustStore = join(directory, adminFolder, adminFiles.trustStore);
-  const files = plan.authority ?? {
-    certificate: trustStore,
-    key: join(directory, adminFolder, adminFiles.authorityKey),
-  };
+  const trustStore = adminPath(directory, 'trustStore');
+  const files = authorityFiles(directory, plan);
   const authority = readAuthority(caCert ?? files.certificate, caKey ?? files.key);
   // An operator may have put certificates of another CA into the nodes' folders, or moved the folders to their hosts.
-  const ofNodes = plan.nodes.map(({ host }) => join(directory, folderOf(host), nodeFiles.trustStore));
+  const ofNodes = plan.nodes.map((node) => nodePath(directory, node, 'trustStore'));
   for (const path of [trustStore, ...ofNodes.filter(existsSync)]) {
     if (readCertificates(path).some((each) => String(each) === authority.root)) continue;
-    throw new CommandError(`The root CA of ${caCert ?? files.certificate} is not in ${path}, which the nodes trust.`);
+    throw new CommandError(
+      `The root CA of ${caCert ?? files.certificate} is not in ${path}, which the nodes trust. \`millrace certificate add-ca\` adds it.`,
+    );
   }
-  return authority;
+  return { ...authority, trusted: readCertificates(trustStore).join('') };
 }
 
 /** The certificate file holds the signing CA and those above it, in any order. Throws CommandError. */
@@ -71,6 +81,7 @@ export function readAuthority(certificatePath: string, keyPath: string): Authori
     certificate: String(signer),
     intermediates: chain.slice(0, -1).join(''),
     root: String(chain.at(-1)),
+    trusted: String(chain.at(-1)),
   };
 }
 
@@ -84,7 +95,8 @@ function problemOf({ ca, validFromDate, validToDate }: X509Certificate): string 
   return validFromDate > new Date() ? `is not valid until ${validFromDate.toISOString()}` : null;
 }
 
-function readCertificates(path: string): X509Certificate[] {
+/** Throws CommandError. */
+export function readCertificates(path: string): X509Certificate[] {
   const blocks = pemBlocks(readTextFile(path)).filter(({ label }) => label === 'CERTIFICATE');
   if (blocks.length === 0) throw new CommandError(`${path} has no certificate in PEM format.`);
   try {
@@ -110,8 +122,8 @@ function readKey(path: string): KeyObject {
 }
 
 /** A new key with its certificate chain, in PEM. Throws CommandError if clients would reject it. */
-export async function keyStoreFor(authority: Authority, { id, host }: PlannedNode): Promise<string> {
-  const { key, certificate } = makeCertificate(authority, `Millrace node ${id}`, [host]);
+export async function keyStoreFor(authority: Authority, { id, host, names }: PlannedNode): Promise<string> {
+  const { key, certificate } = makeCertificate(authority, `Millrace node ${id}`, [host, ...names]);
   const chain = `${certificate}${authority.intermediates}`;
   try {
     await shakeHands(key, chain, authority.root);

@@ -1,11 +1,14 @@
 /** Validates the arguments of `millrace init`. Everything here throws CommandError. */
+
 import { posix } from 'node:path';
+import { type Address, addressText } from '#client/addresses.ts';
 import { PropertiesError, parseOverride } from '#engine/metadata/config/properties.ts';
 import { CommandError } from '#features/common/command-error.ts';
+import { duplicatesOf } from '../../kit/duplicates-of.ts';
 import type { AuthorityFlags } from './authority.ts';
-import { parseHosts } from './hosts.ts';
-import { superUsers } from './names.ts';
-import type { ClusterPlan, PlannedNode } from './plan.ts';
+import { parseHost, parseHosts } from './hosts.ts';
+import { portOffsets } from './names.ts';
+import { type ClusterPlan, type PlannedNode, planDefaults, rolesOf } from './plan.ts';
 
 export interface InitFlags extends AuthorityFlags {
   readonly directory: string;
@@ -14,7 +17,14 @@ export interface InitFlags extends AuthorityFlags {
   readonly port: number;
   readonly racks?: string;
   readonly override?: readonly string[];
+  /** In milliseconds. */
+  readonly retention?: number;
+  readonly san?: readonly string[];
+  readonly external?: string;
   readonly add?: true;
+  readonly controller?: true;
+  readonly update?: true;
+  readonly remove?: true;
 }
 
 /** The properties that other files depend on, or that differ between nodes, with what decides them. */
@@ -31,33 +41,90 @@ const reservedKeys = new Map([
   ['log.dirs', '--log-dirs'],
 ]);
 
-/** The nodes that follow those in `present`. */
+/** The nodes that follow those of a plan. The first `controllerCount` of them are controllers too. */
 export function nodesOf(
   words: readonly string[],
-  racks: string | undefined,
-  present: readonly PlannedNode[],
+  flags: InitFlags,
+  { nodes: present, retired, port }: Pick<ClusterPlan, 'nodes' | 'retired' | 'port'>,
+  controllerCount: number,
 ): PlannedNode[] {
   const hosts = parseHosts(
     words,
     present.map(({ host }) => host),
   );
-  const names = racks?.split(',').map((each) => each.trim());
-  if (names !== undefined && (names.length !== hosts.length || names.includes(''))) {
-    throw new CommandError(`--racks needs one name for each host, so ${hosts.length} in all.`);
-  }
+  const names = oneForEach('--racks', flags.racks, hosts.length);
   if (present.some(({ rack }) => (rack === null) !== (names === undefined))) {
     const advice = names === undefined ? 'have racks, so give --racks' : 'have no racks, so omit --racks';
     throw new CommandError(`The other nodes ${advice}.`);
   }
-  const firstId = Math.max(0, ...present.map(({ id }) => id)) + 1;
-  return hosts.map((host, at) => ({ id: firstId + at, host, rack: names?.[at] ?? null }));
+  const firstId = Math.max(0, ...[...present, ...retired].map(({ id }) => id)) + 1;
+  const nodes = hosts.map((host, at) => ({
+    id: firstId + at,
+    host,
+    rack: names?.[at] ?? null,
+    roles: rolesOf(at < controllerCount),
+    names: [],
+    external: null,
+  }));
+  return withNames(nodes, flags, port);
 }
 
-export function layoutOf(flags: InitFlags): Pick<ClusterPlan, 'port' | 'configDir' | 'logDirs' | 'overrides'> {
-  const { port, configDir, logDirs, override = [] } = flags;
+function oneForEach(flag: string, list: string | undefined, hostCount: number): string[] | undefined {
+  const names = list?.split(',').map((each) => each.trim());
+  if (names === undefined || (names.length === hostCount && !names.includes(''))) return names;
+  throw new CommandError(`${flag} needs one name for each host, so ${hostCount} in all.`);
+}
+
+/** Applies --san and --external. Names are only added, because a running node rejects a certificate that lacks one. */
+export function withNames(
+  nodes: readonly PlannedNode[],
+  { san = [], external }: InitFlags,
+  port: number,
+): PlannedNode[] {
+  const further = san.map((word) => {
+    const [, owner, list] = /^(?:([^=]*)=)?(.*)$/s.exec(word)!;
+    const host = owner === undefined ? null : parseHost(owner);
+    if (host !== null && !nodes.some((node) => node.host === host))
+      throw new CommandError(`--san: ${host} is not among the given hosts.`);
+    return { host, names: list.split(',').map((name) => parseHost(name.trim())) };
+  });
+  const addresses = oneForEach('--external', external, nodes.length)?.map((word) => externalAddress(word, port));
+  return nodes.map((node, at) => {
+    const address = addresses?.[at] ?? node.external;
+    const own = further.filter(({ host }) => host === null || host === node.host).flatMap(({ names }) => names);
+    const names = new Set([...node.names, ...own, address?.host ?? node.host]);
+    names.delete(node.host);
+    return { ...node, names: [...names], external: address };
+  });
+}
+
+function externalAddress(word: string, clientPort: number): Address {
+  const [, host = word, digits] = /^([^:]+|\[.*\]):(\d+)$/.exec(word) ?? [];
+  const port = digits === undefined ? clientPort + portOffsets.EXTERNAL : Number(digits);
+  if (port < 1 || port > 65_535) throw new CommandError(`--external: ${port} is not a port.`);
+  return { host: parseHost(host), port };
+}
+
+/** Outside clients must reach every broker, each at its own address. */
+export function requireReachable({ nodes }: ClusterPlan): void {
+  const addresses = nodes.flatMap(({ external }) => (external === null ? [] : [addressText(external)]));
+  const [twice] = duplicatesOf(addresses);
+  if (twice !== undefined) throw new CommandError(`--external: two nodes cannot both advertise ${twice}.`);
+  const lacking = nodes.find(({ external }) => external === null);
+  if (lacking === undefined || addresses.length === 0) return;
+  throw new CommandError(`Outside clients could not reach ${lacking.host}. Either all nodes have --external, or none.`);
+}
+
+export function layoutOf(
+  flags: InitFlags,
+): Pick<ClusterPlan, 'port' | 'configDir' | 'logDirs' | 'overrides' | 'retentionMs'> {
+  const { port, configDir, logDirs, retention, override = [] } = flags;
   requireAbsolute('--config-dir', configDir);
   for (const path of logDirs.split(',')) requireAbsolute('--log-dirs', path.trim());
-  return { port, configDir, logDirs, overrides: Object.fromEntries(override.map(overrideOf)) };
+  const overrides = Object.fromEntries(override.map(overrideOf));
+  const rival = Object.keys(overrides).find((key) => /^log\.retention\.(hours|minutes|ms)$/.test(key));
+  if (retention !== undefined && rival !== undefined) throw new CommandError(`Give either --retention or ${rival}.`);
+  return { port, configDir, logDirs, overrides, retentionMs: retention ?? planDefaults.retentionMs };
 }
 
 function requireAbsolute(flag: string, path: string): void {
@@ -69,14 +136,8 @@ function overrideOf(word: string): [key: string, value: string] {
     const [key, value] = parseOverride(word);
     if (!/^[\w.-]+$/.test(key)) throw new CommandError(`--override: ${JSON.stringify(key)} is not a property name.`);
     if (reservedKeys.has(key)) throw new CommandError(`--override: ${key} follows from ${reservedKeys.get(key)}.`);
-    return [key, key === 'super.users' ? withOwnSuperUsers(value) : value];
+    return [key, value];
   } catch (error) {
     throw error instanceof PropertiesError ? new CommandError(error.message) : error;
   }
-}
-
-/** Without its own super users, the cluster could neither form a quorum nor be administered. */
-function withOwnSuperUsers(value: string): string {
-  const given = value.split(';').map((each) => each.trim());
-  return [...new Set([...superUsers, ...given])].filter((each) => each !== '').join(';');
 }

@@ -10,26 +10,30 @@ import { randomDirectoryId } from '#engine/protocol/uuid.ts';
 import { scramIterations, scramMechanism } from '#engine/security/sasl/mechanisms.ts';
 import { saltPassword } from '#engine/security/sasl/scram-keys.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { propertyLines } from '#features/common/text/properties-text.ts';
+import { editProperties, type PropertyEdits, propertyLines } from '#features/common/text/properties-text.ts';
 import { javaSettings } from '../app/client-texts.ts';
 import type { Files } from '../secret-files.ts';
 import { shellWord } from '../shell-word.ts';
 import { type Authority, keyStoreFor } from './authority.ts';
 import { adminFiles, adminFolder, clientMechanism, formatKeys, nodeFiles, users } from './names.ts';
-import { type ClusterPlan, type PlannedNode, planText } from './plan.ts';
-import { addressOf, controllersOf, serverProperties } from './server-properties.ts';
+import { type ClusterPlan, controllersOf, type PlannedNode, planText } from './plan.ts';
+import { addressOf, serverProperties } from './server-properties.ts';
 
 type FormatEntries = Readonly<Record<string, string>>;
 
-/** What all initial controllers are formatted with. The administrator's password is salted. */
+/** What all initial controllers are formatted with. */
 export async function controllerFormat(plan: ClusterPlan, adminPassword: string): Promise<FormatEntries> {
   const voters = controllersOf(plan).map(
     ({ id, host }) => `${id}@${addressOf(plan, host, 'CONTROLLER')}:${randomDirectoryId(new SystemRandom())}`,
   );
+  return { [formatKeys.voters]: voters.join(','), ...(await adminCredential(adminPassword)) };
+}
+
+/** The administrator's password is salted. */
+export async function adminCredential(adminPassword: string): Promise<FormatEntries> {
   const salted = await saltPassword(digests, scramMechanism(clientMechanism)!, adminPassword, scramIterations.min);
   const [salt, secret] = [salted.salt, salted.saltedPassword].map((bytes) => Buffer.from(bytes).toString('base64'));
   return {
-    [formatKeys.voters]: voters.join(','),
     [formatKeys.scram]: `${clientMechanism}=[name=${users.admin},salt=${salt},saltedpassword=${secret}]`,
   };
 }
@@ -40,20 +44,21 @@ export async function nodeFolder(
   node: PlannedNode,
   authority: Authority,
   format: FormatEntries = {},
+  edits: PropertyEdits = {},
 ): Promise<Files> {
-  const properties = serverProperties(plan, node);
-  validate(properties);
+  const properties = editProperties(serverProperties(plan, node), edits);
+  validateProperties(properties);
   const formatLines = propertyLines({ [formatKeys.clusterId]: plan.clusterId, ...format });
   return {
     [nodeFiles.properties]: properties,
     [nodeFiles.keyStore]: await keyStoreFor(authority, node),
-    [nodeFiles.trustStore]: authority.root,
+    [nodeFiles.trustStore]: authority.trusted,
     [nodeFiles.format]: `# \`millrace node bootstrap\` formats the node with these.\n${formatLines.join('\n')}\n`,
   };
 }
 
 /** Only the host can resolve config providers, so properties that use them are validated there. */
-function validate(text: string): void {
+export function validateProperties(text: string): void {
   const properties = parseProperties(text);
   if (properties.has('config.providers')) return;
   try {
@@ -64,16 +69,21 @@ function validate(text: string): void {
   }
 }
 
+export function clientServers(plan: ClusterPlan): string {
+  return controllersOf(plan)
+    .map(({ host }) => addressOf(plan, host, 'CLIENTS'))
+    .join(',');
+}
+
 export function administratorFolder(
   directory: string,
   plan: ClusterPlan,
   authority: Authority,
   password: string,
 ): Files {
-  const servers = controllersOf(plan).map(({ host }) => addressOf(plan, host, 'CLIENTS'));
   const login = { user: users.admin, password, mechanism: clientMechanism };
   const variables = {
-    MILLRACE_SERVER: servers.join(','),
+    MILLRACE_SERVER: clientServers(plan),
     MILLRACE_COMMAND_CONFIG: resolve(directory, adminFolder, adminFiles.properties),
   };
   return {

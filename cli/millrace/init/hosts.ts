@@ -15,7 +15,9 @@ export function parseHosts(words: readonly string[], present: readonly string[] 
   const [twice] = duplicatesOf(all.map(normalizeAddress));
   if (twice !== undefined) {
     const host = all.find((each) => normalizeAddress(each) === twice)!;
-    throw new CommandError(`${host} ${present.includes(host) ? 'already has a node' : 'is given twice'}.`);
+    throw new CommandError(
+      `${host} ${present.includes(host) ? 'already has a node. If that has left the cluster, retire it with --remove first' : 'is given twice'}.`,
+    );
   }
   const local = all.find(isLoopback);
   if (local !== undefined && all.length > 1) {
@@ -26,7 +28,8 @@ export function parseHosts(words: readonly string[], present: readonly string[] 
   return hosts;
 }
 
-function parseHost(word: string): string {
+/** Throws CommandError. */
+export function parseHost(word: string): string {
   const host = word.toLowerCase().replace(/^\[(.*:.*)\]$/, '$1');
   const problem = isIP(host) === 0 ? nameProblem(host) : addressProblem(host);
   if (problem !== null) throw new CommandError(`${JSON.stringify(word)} cannot be a host: ${problem}.`);

@@ -1,32 +1,76 @@
 /** The record of a cluster in the administrator's folder, from which nodes are added and certificates renewed. */
+
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Address } from '#client/addresses.ts';
 import { errnoOf } from '#engine/io/disk/errors.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { readTextFile, withFileErrors } from '../secret-files.ts';
-import { parseHosts } from './hosts.ts';
-import { adminFiles, adminFolder } from './names.ts';
+import { unitMs } from '#features/common/text/units.ts';
+import { readJsonFile, withFileErrors } from '../secret-files.ts';
+import { parseHost, parseHosts } from './hosts.ts';
+import { adminFiles, adminFolder, users } from './names.ts';
 
 export interface PlannedNode {
   readonly id: number;
   readonly host: string;
   readonly rack: string | null;
+  readonly roles: readonly ('broker' | 'controller')[];
+  /** Further names and addresses in its certificate. */
+  readonly names: readonly string[];
+  /** What it advertises to outside clients. */
+  readonly external: Address | null;
+}
+
+export interface AuthorityFiles {
+  readonly certificate: string;
+  readonly key: string;
 }
 
 export interface ClusterPlan {
   readonly clusterId: string;
   readonly nodes: readonly PlannedNode[];
-  /** The first nodes are the controllers. */
-  readonly controllerCount: number;
+  /** Removed nodes, whose IDs are never given out again. */
+  readonly retired: readonly Pick<PlannedNode, 'id' | 'host'>[];
+  /** Settings that the release which created the cluster chose, and that older clusters lack. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** Negative for no limit. */
+  readonly retentionMs: number;
   readonly replicationFactor: number;
   /** For clients. Controllers use the next port, and replication the one after it. */
   readonly port: number;
   readonly configDir: string;
   readonly logDirs: string;
   readonly overrides: Readonly<Record<string, string>>;
+  readonly nodeUser: string;
   readonly nodePassword: string;
+  /** While the nodes' password is replaced, they also accept this user: the new one after `add`, the old after `use`. */
+  readonly otherLogin: { readonly step: 'add' | 'use'; readonly user: string; readonly password: string } | null;
   /** The files of the user's own CA, or null for the one in the administrator's folder. */
-  readonly authority: { readonly certificate: string; readonly key: string } | null;
+  readonly authority: AuthorityFiles | null;
+  /** A CA that is in the truststores already, and signs from the next renewal on. */
+  readonly nextAuthority: AuthorityFiles | 'generated' | null;
+}
+
+/** The values of the fields that 0.7.0 did not write. */
+export const planDefaults = {
+  retired: [],
+  settings: {},
+  retentionMs: 168 * unitMs.h,
+  nodeUser: users.node,
+  otherLogin: null,
+  nextAuthority: null,
+} as const satisfies Partial<ClusterPlan>;
+
+export function rolesOf(hasController: boolean): PlannedNode['roles'] {
+  return hasController ? ['broker', 'controller'] : ['broker'];
+}
+
+export function isController({ roles }: PlannedNode): boolean {
+  return roles.includes('controller');
+}
+
+export function controllersOf({ nodes }: ClusterPlan): PlannedNode[] {
+  return nodes.filter(isController);
 }
 
 type Checks<T> = Readonly<Record<keyof T, (value: unknown) => boolean>>;
@@ -40,26 +84,55 @@ function invalidField<T>(value: unknown, checks: Checks<T>): string | undefined 
   return entries.find(([name, isValid]) => !isObject(value) || !isValid(value[name]))?.[0];
 }
 
-const nodeChecks: Checks<PlannedNode> = { id: isCount, host: isText, rack: (rack) => rack === null || isText(rack) };
+const isListOf = (isValid: (value: unknown) => boolean) => (list: unknown) =>
+  Array.isArray(list) && list.every(isValid);
+const isNullOr =
+  <T>(checks: Checks<T>) =>
+  (value: unknown) =>
+    value === null || !invalidField(value, checks);
+const isProperties = (value: unknown) =>
+  isObject(value) && Object.values(value).every((each) => typeof each === 'string');
+const isAuthority = isNullOr({ certificate: isText, key: isText });
+
+const nodeChecks: Checks<PlannedNode> = {
+  id: isCount,
+  host: isText,
+  rack: (rack) => rack === null || isText(rack),
+  roles: (roles) => Array.isArray(roles) && /^broker(,controller)?$/.test(roles.join()),
+  names: isListOf(isText),
+  external: isNullOr({ host: isText, port: isCount }),
+};
 const planChecks: Checks<ClusterPlan> = {
   clusterId: isText,
   nodes: (nodes) => Array.isArray(nodes) && nodes.length > 0 && !nodes.some((each) => invalidField(each, nodeChecks)),
-  controllerCount: isCount,
+  retired: isListOf((each) => !invalidField(each, { id: isCount, host: isText })),
+  settings: isProperties,
+  retentionMs: Number.isSafeInteger,
   replicationFactor: isCount,
   port: isCount,
   configDir: isText,
   logDirs: isText,
-  overrides: (overrides) => isObject(overrides) && Object.values(overrides).every((each) => typeof each === 'string'),
+  overrides: isProperties,
+  nodeUser: isText,
   nodePassword: isText,
-  authority: (files) => files === null || !invalidField(files, { certificate: isText, key: isText }),
+  otherLogin: isNullOr({ step: (step) => step === 'add' || step === 'use', user: isText, password: isText }),
+  authority: isAuthority,
+  nextAuthority: (next) => next === 'generated' || isAuthority(next),
 };
 
-export function planPath(directory: string): string {
+function planPath(directory: string): string {
   return join(directory, adminFolder, adminFiles.plan);
 }
 
+/** 0.7.0 takes the first `controllerCount` nodes for the controllers. */
 export function planText(plan: ClusterPlan): string {
-  return `${JSON.stringify(plan, null, 2)}\n`;
+  const controllers = controllersOf(plan);
+  const nodes = [...controllers, ...plan.nodes.filter((node) => !isController(node))];
+  return `${JSON.stringify({ ...plan, nodes, controllerCount: controllers.length }, null, 2)}\n`;
+}
+
+export function planFile(directory: string, plan: ClusterPlan): [path: string, text: string] {
+  return [planPath(directory), planText(plan)];
 }
 
 function existingPlanPath(directory: string): string {
@@ -81,7 +154,7 @@ export function lockPlan(directory: string): Disposable {
     } catch (error) {
       if (errnoOf(error) !== 'EEXIST') throw error;
       throw new CommandError(
-        `Another command is adding nodes or renewing certificates. If it was interrupted, remove ${lock}.`,
+        `Another command is adding nodes or removing them, replacing a password or renewing certificates. If it was interrupted, remove ${lock}.`,
       );
     }
   });
@@ -91,19 +164,21 @@ export function lockPlan(directory: string): Disposable {
 /** Throws CommandError. */
 export function readPlan(directory: string): ClusterPlan {
   const path = existingPlanPath(directory);
-  const plan = parseJson(path);
+  const plan = withDefaults(readJsonFile(path));
   const invalid = invalidField(plan, planChecks);
   if (invalid !== undefined) throw new CommandError(`${path} has no valid "${invalid}".`);
   // Hosts become paths and certificate names.
   parseHosts((plan as ClusterPlan).nodes.map(({ host }) => host));
+  for (const { names } of (plan as ClusterPlan).nodes) names.forEach(parseHost);
   return plan as ClusterPlan;
 }
 
-function parseJson(path: string): unknown {
-  try {
-    return JSON.parse(readTextFile(path));
-  } catch (error) {
-    // The parser's message quotes the file, which holds a password.
-    throw error instanceof SyntaxError ? new CommandError(`${path} is not valid JSON.`) : error;
-  }
+function withDefaults(stored: unknown): unknown {
+  if (!isObject(stored) || !Array.isArray(stored.nodes)) return stored;
+  const { controllerCount, ...fields } = stored;
+  const nodes = stored.nodes.map((node, at) => {
+    const roles = isCount(controllerCount) ? rolesOf(at < Number(controllerCount)) : undefined;
+    return { roles, names: [], external: null, ...node };
+  });
+  return { ...planDefaults, ...fields, nodes };
 }

@@ -4,41 +4,62 @@ import { join } from 'node:path';
 import type { Row } from '../context.ts';
 import { shellWord } from '../shell-word.ts';
 import type { InitFlags } from './flags.ts';
+import { adminPath } from './folder-edits.ts';
 import { adminFiles, adminFolder, defaults, folderOf } from './names.ts';
-import { addressOf, isController } from './server-properties.ts';
+import { controllersOf } from './plan.ts';
+import { addressOf } from './server-properties.ts';
 import { unitNotes } from './unit-notes.ts';
 import type { WrittenNodes } from './write-cluster.ts';
 
-export function nodeRows({ plan, nodes }: WrittenNodes, directory: string): Row[] {
+export function nodeRows({ plan, nodes }: WrittenNodes, { directory, remove }: InitFlags): Row[] {
   return nodes.map((node) => ({
     node: node.id,
     broker: addressOf(plan, node.host, 'CLIENTS'),
-    roles: isController(plan, node) ? ['broker', 'controller'] : ['broker'],
-    folder: join(directory, folderOf(node.host)),
+    roles: node.roles,
+    folder: remove ? join(adminPath(directory, 'retired'), String(node.id)) : join(directory, folderOf(node.host)),
   }));
 }
 
 /** What would otherwise surprise the operator after the start. */
-function notes({ plan, nodes }: WrittenNodes): string[] {
+function notes({ plan, nodes, notes: own }: WrittenNodes): string[] {
+  const controllers = controllersOf(plan);
   const cases: [applies: boolean, text: string][] = [
     [
       nodes.some(({ host }) => isIPv6(host)),
       'kafkajs and some releases of librdkafka need host names instead of IPv6 addresses.',
     ],
     [
-      plan.controllerCount === 2,
+      controllers.length === 2,
       'two controllers stop when either fails, so `millrace status --check` fails until --add gives them a third.',
     ],
     [
       plan.replicationFactor < Math.min(plan.nodes.length, 3),
       `the replication factor stays ${plan.replicationFactor}. Raise it in each server.properties, and for existing topics.`,
     ],
-    [plan.controllerCount === 1 && plan.nodes.length > 1, `${plan.nodes[0].host} remains the only controller.`],
+    [controllers.length === 1 && plan.nodes.length > 1, `${controllers[0]?.host} remains the only controller.`],
   ];
-  return cases.filter(([applies]) => applies).map(([, text]) => `Note: ${text}`);
+  return [...own, ...cases.filter(([applies]) => applies).map(([, text]) => text)].map((text) => `Note: ${text}`);
 }
 
-export function nextSteps({ plan, nodes }: WrittenNodes, { directory, add }: InitFlags): string[] {
+export function nextSteps(written: WrittenNodes, flags: InitFlags): string[] {
+  if (flags.remove) return [...notes(written), ...removalSteps(written)];
+  if (!flags.update) return [...notes(written), ...startSteps(written, flags)];
+  return flags.external === undefined
+    ? ['Copy each node.pem to its host. The node loads it without a restart.']
+    : ['Copy each node.pem and server.properties to its host, and run `millrace node restart --all`.'];
+}
+
+function removalSteps({ nodes }: WrittenNodes): string[] {
+  return [
+    'Only the folders have changed. Unless you have done so, decommission each node, and keep it from starting at boot:',
+    ...nodes.map(
+      ({ id }) =>
+        `  millrace node drain ${id} --remove --stop-with 'ssh root@$NODE_HOST systemctl disable --now millrace'`,
+    ),
+  ];
+}
+
+function startSteps({ plan, nodes }: WrittenNodes, { directory, add }: InitFlags): string[] {
   const [{ id, host }] = nodes;
   // A relative path must look neither like an option nor like a remote file.
   const local = (...names: string[]) => shellWord(join(directory, ...names).replace(/^(?=-|[^/]*:)/, './'));
@@ -46,7 +67,6 @@ export function nextSteps({ plan, nodes }: WrittenNodes, { directory, add }: Ini
   const usesUnit = plan.configDir === defaults.configDir;
   const how = usesUnit ? '--systemd' : shellWord(shellWord(plan.configDir));
   return [
-    ...notes({ plan, nodes }),
     ...(usesUnit ? unitNotes(plan.logDirs.split(',').map((path) => path.trim())) : []),
     `Copy each folder to its host, and start its node. For ${host}:`,
     `  scp -p ${local(folderOf(host))}/* ${shellWord(target)}`,

@@ -1,66 +1,92 @@
 /** A node's `server.properties`, with docs/operations/production.md applied. */
+
 import { posix } from 'node:path';
 import { hostAndPort } from '#engine/base/host-address.ts';
-import { propertyLines } from '#features/common/text/properties-text.ts';
-import { clientMechanism, nodeFiles, superUsers, users } from './names.ts';
-import type { ClusterPlan, PlannedNode } from './plan.ts';
+import { parseProperties } from '#engine/metadata/config/properties.ts';
+import { editProperties, propertyLines } from '#features/common/text/properties-text.ts';
+import { unitMs } from '#features/common/text/units.ts';
+import { clientMechanism, nodeFiles, nodeLoginKeys, portOffsets, superUsersIn, users } from './names.ts';
+import { type ClusterPlan, controllersOf, isController, type PlannedNode } from './plan.ts';
 
 type Section = readonly [comment: string, properties: Readonly<Record<string, string | number>>];
 
-const portOffsets = { CLIENTS: 0, CONTROLLER: 1, NODES: 2 } as const;
+const scramKey = `${clientMechanism.toLowerCase()}.sasl.jaas.config`;
+const scram = 'org.apache.kafka.common.security.scram.ScramLoginModule required;';
 const consolePort = 8081;
 
 export function addressOf({ port }: ClusterPlan, host: string, listener: keyof typeof portOffsets): string {
   return hostAndPort(host, port + portOffsets[listener]);
 }
 
-export function controllersOf({ nodes, controllerCount }: ClusterPlan): PlannedNode[] {
-  return nodes.slice(0, controllerCount);
+/** A new cluster stores these in its plan, so that an added node of an older cluster does not differ from the others. */
+export const newClusterSettings = { 'millrace.sasl.revocation.delay.ms': '60000' };
+
+export function bootstrapServers(plan: ClusterPlan): Record<string, string> {
+  const addresses = controllersOf(plan).map(({ host }) => addressOf(plan, host, 'CONTROLLER'));
+  return { 'controller.quorum.bootstrap.servers': addresses.join(',') };
 }
 
-export function isController(plan: ClusterPlan, node: PlannedNode): boolean {
-  return controllersOf(plan).some(({ id }) => id === node.id);
+/** The edits that add a node's listener for outside clients, if it has one, to the present listeners. */
+export function externalListener(
+  plan: ClusterPlan,
+  { external }: PlannedNode,
+  present: ReadonlyMap<string, string>,
+): Record<string, string> {
+  if (external === null) return {};
+  const entries = {
+    listeners: `EXTERNAL://${addressOf(plan, '', 'EXTERNAL')}`,
+    'advertised.listeners': `EXTERNAL://${hostAndPort(external.host, external.port)}`,
+    'listener.security.protocol.map': 'EXTERNAL:SASL_SSL',
+  };
+  const lists = Object.entries(entries).map(([key, entry]) => {
+    const others =
+      present
+        .get(key)
+        ?.split(',')
+        .filter((each) => !/^\s*EXTERNAL:/i.test(each)) ?? [];
+    return [key, [...others, entry].join(',')];
+  });
+  return { ...Object.fromEntries(lists), [`listener.name.external.${scramKey}`]: scram };
 }
 
 export function serverProperties(plan: ClusterPlan, node: PlannedNode): string {
+  const { 'super.users': superUsers, ...overrides } = plan.overrides;
   const sections: Section[] = [
     quorum(plan, node),
     listeners(plan, node),
-    ...security(plan),
+    ...security(plan, superUsers),
     ...storage(plan),
     [
       'The console, schema registry and REST proxy. Metrics stay on loopback until you set millrace.metrics.listener.',
       { 'millrace.http.listeners': `https://0.0.0.0:${consolePort}` },
     ],
-    ['From --override.', plan.overrides],
+    ['From --override.', overrides],
   ];
   const texts = sections.flatMap(([comment, properties]) => {
     const kept = Object.entries(properties).filter(
-      ([key]) => properties === plan.overrides || !Object.hasOwn(plan.overrides, key),
+      ([key]) => properties === overrides || !Object.hasOwn(overrides, key),
     );
     return kept.length === 0 ? [] : [[`# ${comment}`, ...propertyLines(Object.fromEntries(kept))].join('\n')];
   });
-  return `${texts.join('\n\n')}\n`;
+  const text = `${texts.join('\n\n')}\n`;
+  return editProperties(text, externalListener(plan, node, parseProperties(text)));
 }
 
 function quorum(plan: ClusterPlan, node: PlannedNode): Section {
-  const controllers = controllersOf(plan).map(({ host }) => addressOf(plan, host, 'CONTROLLER'));
   return [
     `Node ${node.id} of cluster ${plan.clusterId}, with a dynamic quorum. This file holds a password.`,
     {
       'node.id': node.id,
-      'process.roles': isController(plan, node) ? 'broker,controller' : 'broker',
+      'process.roles': node.roles.join(','),
       ...(node.rack !== null && { 'broker.rack': node.rack }),
-      'controller.quorum.bootstrap.servers': controllers.join(','),
-      ...(isController(plan, node) && { 'controller.quorum.auto.join.enable': 'true' }),
+      ...bootstrapServers(plan),
+      ...(isController(node) && { 'controller.quorum.auto.join.enable': 'true' }),
     },
   ];
 }
 
 function listeners(plan: ClusterPlan, node: PlannedNode): Section {
-  const names = isController(plan, node)
-    ? (['CLIENTS', 'CONTROLLER', 'NODES'] as const)
-    : (['CLIENTS', 'NODES'] as const);
+  const names = isController(node) ? (['CLIENTS', 'CONTROLLER', 'NODES'] as const) : (['CLIENTS', 'NODES'] as const);
   const at = (host: string): string => names.map((name) => `${name}://${addressOf(plan, host, name)}`).join(',');
   return [
     'Every listener has TLS and authentication. The node loads a renewed certificate without a restart.',
@@ -78,12 +104,21 @@ function listeners(plan: ClusterPlan, node: PlannedNode): Section {
   ];
 }
 
-function security({ nodePassword }: ClusterPlan): Section[] {
-  const scramKey = `${clientMechanism.toLowerCase()}.sasl.jaas.config`;
-  const scram = 'org.apache.kafka.common.security.scram.ScramLoginModule required;';
+function security(
+  { nodeUser, nodePassword, otherLogin, settings }: ClusterPlan,
+  furtherSuperUsers: string | undefined,
+): Section[] {
+  const others = otherLogin === null ? [] : [otherLogin];
+  const accepted = [{ user: nodeUser, password: nodePassword }, ...others].map(
+    ({ user, password }) => `user_${user}="${password}"`,
+  );
   const plain =
     'org.apache.kafka.common.security.plain.PlainLoginModule required ' +
-    `username="${users.node}" password="${nodePassword}" user_${users.node}="${nodePassword}";`;
+    `username="${nodeUser}" password="${nodePassword}" ${accepted.join(' ')};`;
+  // Without its own super users, the cluster could neither form a quorum nor be administered.
+  const own = [nodeUser, users.admin, ...others.map(({ user }) => user)].map((name) => `User:${name}`);
+  // The overrides of 0.7.0 include the nodes' first user, which may have been retired.
+  const further = superUsersIn(furtherSuperUsers).filter((principal) => principal !== `User:${users.node}`);
   return [
     [
       'Clients use SCRAM. Nodes use PLAIN, because SCRAM credentials are unavailable until there is a quorum.',
@@ -95,24 +130,26 @@ function security({ nodePassword }: ClusterPlan): Section[] {
         'sasl.mechanism.inter.broker.protocol': 'PLAIN',
         [`listener.name.clients.${scramKey}`]: scram,
         [`listener.name.controller.${scramKey}`]: scram,
-        'listener.name.controller.plain.sasl.jaas.config': plain,
-        'listener.name.nodes.plain.sasl.jaas.config': plain,
+        ...Object.fromEntries(nodeLoginKeys.map((key) => [key, plain])),
       },
     ],
     [
       'Other users can do only what their ACLs allow.',
       {
         'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-        'super.users': superUsers.join(';'),
+        'super.users': [...new Set([...own, ...further])].join(';'),
+        ...settings,
       },
     ],
   ];
 }
 
-function storage({ logDirs, replicationFactor: replicas }: ClusterPlan): Section[] {
+function storage({ logDirs, retentionMs, replicationFactor: replicas }: ClusterPlan): Section[] {
+  const hours = retentionMs / unitMs.h;
+  const [unit, retention] = Number.isInteger(hours) ? ['hours', hours] : ['ms', retentionMs];
   const logs: Section = [
-    'Set the retention to what the disks can hold.',
-    { 'log.dirs': logDirs, 'log.retention.hours': 168, 'auto.create.topics.enable': 'false' },
+    'Set the retention to what the disks can hold, alike on all nodes and in the folders of `millrace init`.',
+    { 'log.dirs': logDirs, [`log.retention.${unit}`]: retention, 'auto.create.topics.enable': 'false' },
   ];
   if (replicas >= 3) {
     const properties = { 'default.replication.factor': 3, 'min.insync.replicas': 2 };

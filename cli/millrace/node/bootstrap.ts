@@ -1,6 +1,8 @@
 /** `millrace node bootstrap`: formats and starts a node from its folder. See docs/decisions/0069. */
-import { chmodSync, existsSync, lchownSync, lstatSync } from 'node:fs';
+
+import { chmodSync, existsSync, lchownSync, lstatSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { errnoOf } from '#engine/io/disk/errors.ts';
 import { listenerMaterial } from '#engine/io/tls/listener-material.ts';
 import { KeyStoreError } from '#engine/io/tls/store-error.ts';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
@@ -30,13 +32,16 @@ const systemdCommand = 'systemctl enable --now --no-block millrace';
 /** Skips the steps that are done. Throws CommandError. */
 export async function bootstrapNode(directory: string, flags: BootstrapFlags, say: PrintLine): Promise<void> {
   const file = resolve(directory, nodeFiles.properties);
-  const initial = readInitialFormat(directory);
+  const stored = readInitialFormat(directory);
   const config = readBrokerConfig(file);
+  // A sole initial controller that others have joined must not found the cluster again.
+  const joins = flags.replace && stored.voterCount === 1 && config.bootstrapServers.length > 1;
+  const initial = joins ? { ...stored, initialControllers: undefined, voterCount: 0, scram: [] } : stored;
   await requireCertificates(config);
   if (flags.systemd) requireUnitPaths(directory, config);
   const startWith = flags.systemd ? systemdCommand : flags.startWith;
   const marker = join(directory, nodeFiles.formatted);
-  const isFirst = !existsSync(marker);
+  const isFirst = !hasMarker(marker, config);
   const isRunning = runningNodes().some((each) => each.file === file);
   const empty = await emptyDirectories(config, initial.clusterId);
   if (empty.length > 0 && isRunning) throw new CommandError(`Node ${config.nodeId} is running. Stop it first.`);
@@ -55,6 +60,18 @@ export async function bootstrapNode(directory: string, flags: BootstrapFlags, sa
   if (isRunning) say(`Node ${config.nodeId} is already running.`);
   else if (startWith === undefined) await startLocally({ say }, config.nodeId, [file]);
   else await runShell({ say }, startWith, config.nodeId, advertisedHost(config));
+}
+
+/** A host that is added again has the marker of its retired node. */
+function hasMarker(path: string, { nodeId }: BrokerConfig): boolean {
+  if (!existsSync(path)) return false;
+  try {
+    return Number(/^Node (\d+) /.exec(readFileSync(path, 'utf8'))?.[1] ?? nodeId) === nodeId;
+  } catch (error) {
+    // Root may have written it, and then it counts for every node.
+    if (errnoOf(error) === 'EACCES') return true;
+    throw new CommandError(`Cannot read ${path}: ${(error as Error).message}`);
+  }
 }
 
 function markerText({ nodeId }: BrokerConfig): string {

@@ -56,6 +56,7 @@ export async function decommissionNode(
   if (isBroker) await requireNoNewReplicas(work, id);
   if (isVoter) await removeVoterOf(work, id);
   await unregister(work, id, isBroker, isVoter);
+  work.say(`Disable any service that starts node ${id}, or it rejoins at its next boot.`);
   work.say(`Node ${id} has left the cluster.`);
 }
 

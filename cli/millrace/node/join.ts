@@ -1,19 +1,22 @@
 /** `millrace node add` and `replace`: joins a node with empty disks to the cluster. */
+
 import { resolve } from 'node:path';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { fillBroker } from '#features/balance/nodes/drain.ts';
 import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
 import { partitionsText, votersIn } from '#features/balance/nodes/safety.ts';
-import { isKnown, isUpIn, waitUntilRecovered } from '#features/balance/nodes/steps.ts';
+import { isKnown, isUpIn, untilBrokerIs, waitUntilRecovered } from '#features/balance/nodes/steps.ts';
 import type { RunSettings } from '#features/balance/once.ts';
 import type { ClusterSurvey } from '#features/balance/survey.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { readBrokerConfig } from '#features/common/properties-file.ts';
 import { formatNode } from '#features/common/storage/format-node.ts';
+import { differencesCheck } from '#features/health/checks.ts';
+import { runChecks } from '#features/health/run-checks.ts';
 import { runningNodes } from '../../kit/server/stop-nodes.ts';
 import { asOwnerOf, type OwnDirectory, readDirectories, requireOwnDirectories } from './directories.ts';
 import { advertisedHost, runShell, startLocally } from './switches.ts';
-import { addVoterFor, mayChangeVoters } from './votes.ts';
+import { addVoterFor, mayChangeVoters, untilAutoJoined } from './votes.ts';
 
 /** The initial state of the local node and the cluster. */
 interface JoiningNode {
@@ -66,7 +69,13 @@ async function bringUp(work: NodeOperation, { file, config, empty, survey, runs 
 export async function addNode(work: NodeOperation, fileOrId: string | number, fill: RunSettings | null): Promise<void> {
   const { id, isBroker } =
     typeof fileOrId === 'string' ? await addFromFile(work, fileOrId) : { id: fileOrId, isBroker: true };
-  if (isBroker) await fillBroker(work, id, fill);
+  if (isBroker) {
+    await untilBrokerIs(work, id, 'up');
+    for (const { what, advice } of await runChecks(work.client, [differencesCheck]))
+      work.say(`Warning: ${what} ${advice}`);
+    await fillBroker(work, id, fill);
+  }
+  if (typeof fileOrId === 'number') await untilAutoJoined(work, id);
   work.say(`Node ${id} is part of the cluster.`);
 }
 

@@ -5,6 +5,7 @@ import { lostVoters, type QuorumMember } from '#client/quorum.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
 import { isCaughtUp, votersIn } from '#features/balance/nodes/safety.ts';
+import { readSetting } from '#features/balance/nodes/steps.ts';
 import { addController, removeController } from '../../kit/change-voters.ts';
 
 /** A controller with `controller.quorum.auto.join.enable` may make the same change first. */
@@ -45,6 +46,18 @@ export function addVoterFor(
     await work.cluster.confirmLease();
     await addController(work.client, properties, false).catch(ignoreAlreadyDone);
     return 'the change is not committed yet';
+  });
+}
+
+/** Waits for a running broker that is also a controller, and that adds itself to the quorum. */
+export async function untilAutoJoined(work: NodeOperation, id: number): Promise<void> {
+  if ((await readSetting(work, id, 'controller.quorum.auto.join.enable')) !== 'true') return;
+  if (!(await readSetting(work, id, 'process.roles')).includes('controller')) return;
+  await work.waitFor(`node ${id} is a voter`, async () => {
+    const members = await work.members();
+    return !mayChangeVoters(members) || votersIn(members).some((each) => each.id === id)
+      ? null
+      : 'it has not joined yet';
   });
 }
 

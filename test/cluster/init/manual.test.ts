@@ -85,7 +85,7 @@ async function renews(site: Site, load: Load): Promise<void> {
   const issued = (number: number) =>
     new X509Certificate(readFileSync(join(site.home, `cluster/host${number}/node.pem`)));
   const before = hosts.map((number) => issued(number).serialNumber);
-  await site.run(block('operations/security.md', 'renew'));
+  await site.run(block('operations/secrets.md', 'renew'));
   for (const [at, number] of hosts.entries()) {
     assert.notEqual(issued(number).serialNumber, before[at]);
     for (const port of [9092, 9093, 9094, 8081]) {

@@ -29,7 +29,7 @@ exec nsenter --target "$(cat "$SITE/$host.pid")" --net --mount --pid --uts --wd=
 for target; do :; done
 while [ $# -gt 1 ]; do ssh "\${target%%:*}" "cat >\${target#*:}$(basename "$1")" <"$1"; shift; done`,
   // The capability lets the service read a checkout in any home directory.
-  systemctl: `if [ "$*" = 'stop millrace' ]; then
+  systemctl: `if [ "$*" = 'stop millrace' ] || [ "$*" = 'disable --now millrace' ]; then
   kill "$(cat /etc/service.pid)"
   while grep -qs . "/proc/$(cat /etc/service.pid)/cmdline"; do sleep 0.1; done
   exit

@@ -86,3 +86,24 @@ test('a folder that is incomplete or misplaced is reported before anything is fo
   await fails(/node.pem|authority.pem.*\n.*--config-dir/, ...bootstrap.with(2, join(directory, 'a')));
   assert.ok(!existsSync(data));
 });
+
+test('a host that is added again is formatted under its new ID, once its old data is gone', async (t) => {
+  const { directory, config, data, second, bootstrap } = await deployed(t, 'a', 'b', 'c');
+  await succeeds(...bootstrap);
+  for (const flag of ['--remove', '--add']) await succeeds('init', flag, 'a', '-d', directory);
+  cpSync(join(directory, 'a'), config, { recursive: true });
+  await fails(/belongs to node 1 .* this is node 4/, ...bootstrap);
+  for (const path of [data, second]) rmSync(path, { recursive: true });
+  assert.match(await succeeds(...bootstrap), /^Formatting .*\nRunning for node 4/);
+  rmSync(data, { recursive: true });
+  await fails(/shows that node 4 was formatted/, ...bootstrap);
+});
+
+test('a sole initial controller that others have joined is replaced as a node without a vote', async (t) => {
+  const { directory, config, data, bootstrap } = await deployed(t, 'a');
+  await succeeds('init', '--add', 'b', 'c', '--controller', '-d', directory);
+  cpSync(join(directory, 'a'), config, { recursive: true });
+  await succeeds(...bootstrap, '--replace');
+  assert.ok(filesIn(data).has('meta.properties'));
+  assert.doesNotMatch([...filesIn(data).values()].join(), /CONTROLLER/, "no snapshot has a voter's endpoint");
+});

@@ -7,6 +7,8 @@ export interface AccessSettings {
   readonly claims: TokenClaims;
   /** See `Editors`. */
   readonly editors: string;
+  /** Whether the ACLs of each subject's topic apply, and not only those of the schema topic. */
+  readonly hasSubjectAcls: boolean;
   /** Where browsers reach the console, if a proxy in front changes the address; otherwise null. */
   readonly publicUrl: string | null;
   /** The audit log file, with a line per change, or null. */
@@ -32,6 +34,7 @@ export function accessSettings(text: (key: string) => string | null): AccessSett
       groups: orNull('millrace.http.openid.groups.claim') ?? 'groups',
     },
     editors: text('millrace.http.editors') ?? '',
+    hasSubjectAcls: text('millrace.schema.subject.acls.enable')?.trim().toLowerCase() === 'true',
     publicUrl: orNull('millrace.http.public.url'),
     auditLog: orNull('millrace.audit.log'),
   };

@@ -111,14 +111,16 @@ export class Gateway implements AsyncDisposable {
     this.#monitor = new SchemaTopicMonitor(schemas.name, logger, schemaIds);
     this.#schemaLog = new KafkaSchemaLog({
       client: () => this.#getClient(),
-      writer: () => this.#authorize('Write'),
+      // With subject ACLs, the registry has authorized the change, and no caller needs access to the schema topic.
+      writer: () => (access.hasSubjectAcls ? this.#getClient() : this.#authorize('Write')),
       state,
       topic: schemas,
       checked: (problem) => this.#monitor.checked(problem),
       passedOver: (offset, reason) =>
         logger.warn({ topic: schemas.name, offset, reason }, 'skipping a record that is not a schema registry record'),
     });
-    this.#registry = new Registry(state, this.#schemaLog, (task) => this.#schemaProcesses.run(task));
+    const acls = access.hasSubjectAcls ? this.#access.subjectAcls(() => this.#callers.client()) : null;
+    this.#registry = new Registry(state, this.#schemaLog, (task) => this.#schemaProcesses.run(task), acls);
     this.#rest = {
       client: () => this.#callers.client(),
       lastingClient: () => this.#callers.lastingClient(),
@@ -231,6 +233,7 @@ export class Gateway implements AsyncDisposable {
       version,
       traffic,
       schemasTopic: schemas.name,
+      hasSubjectAcls: this.#options.access?.hasSubjectAcls,
       history: this.#history,
       runs: this.#runs,
       backups,
@@ -278,7 +281,11 @@ export class Gateway implements AsyncDisposable {
 
   /** Returns the registry once it has caught up with all earlier writes. */
   async #readyRegistry(): Promise<Registry> {
-    await this.#authorize('Read');
+    if (this.#options.access?.hasSubjectAcls) {
+      // The caller is authenticated here, and authorized for each subject.
+      await this.#callers.client();
+      await this.#schemaLog.ready();
+    } else await this.#authorize('Read');
     return this.#registry;
   }
 

@@ -23,7 +23,7 @@ export interface SchemaTopic {
 
 export interface SchemaLogOptions {
   readonly client: () => Promise<Client>;
-  /** The caller's client, which creates the topic if authorized. Throws HttpError if the caller may not write. */
+  /** The client that creates the topic, if it is authorized to. Throws HttpError if the caller may not write. */
   readonly writer: () => Promise<Client>;
   readonly state: RegistryState;
   readonly topic: SchemaTopic;

@@ -46,6 +46,8 @@ async function deniedOperations(
   call: Call,
 ): Promise<{ resource: string; denied: string[] }> {
   const client = await services.client();
+  // The permissions differ between subjects, and the registry's errors name the missing one.
+  if (call.flag('schemas') && services.hasSubjectAcls) return { resource: 'the schemas', denied: [] };
   const topic = call.flag('schemas') ? services.schemasTopic : call.text('topic');
   const group = call.text('group');
   if (topic !== undefined) return { resource: `topic ${topic}`, denied: await deniedOnTopic(client, topic) };

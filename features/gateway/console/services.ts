@@ -13,6 +13,8 @@ export interface ConsoleServices {
   readonly payloads: Payloads;
   readonly version: string;
   readonly schemasTopic: string;
+  /** See `AccessSettings`. */
+  readonly hasSubjectAcls?: boolean | undefined;
   /** Empty if the gateway is not part of a broker. */
   readonly traffic: readonly TrafficSample[];
   readonly history: TopicHistory;

@@ -17,15 +17,20 @@ import { contentForLookup, NewVersions, type Registration } from './new-versions
 import { isCompiled } from './protobuf/read-schema.ts';
 import type { ParsedSchema } from './schema-format.ts';
 import { type OffloadTask, Schemas } from './schemas.ts';
+import { SubjectAccess, type SubjectAcls } from './subject-access.ts';
 import type { SchemaTags } from './tags/entity.ts';
 
 /** Whether soft-deleted versions and subjects are excluded, included or the only ones returned. */
 export type DeletedFilter = 'without' | 'with' | 'only';
 
-/** The schemas and settings of a cluster. Reads are served from the state, and changes go through the log. */
+/**
+ * The schemas and settings of a cluster. Reads are served from the state, and changes go through the log. Changes and
+ * references are authorized here; whoever reads a subject checks `access` first.
+ */
 export class Registry {
   readonly state: RegistryState;
   readonly settings: Settings;
+  readonly access: SubjectAccess;
   private readonly log: SchemaLog;
   private readonly schemas: Schemas;
   private readonly known: KnownSchemas;
@@ -33,7 +38,8 @@ export class Registry {
   private readonly deletions: Deletions;
 
   /** `longWork` runs tasks that would block this thread. */
-  constructor(state: RegistryState, log: SchemaLog, longWork: OffloadTask) {
+  constructor(state: RegistryState, log: SchemaLog, longWork: OffloadTask, acls: SubjectAcls | null = null) {
+    this.access = new SubjectAccess(state, acls);
     this.state = state;
     this.settings = new Settings(state);
     this.log = log;
@@ -76,7 +82,13 @@ export class Registry {
   }
 
   /** The subject's newest version of this schema. Throws HttpError. */
-  find(subject: string, content: SchemaContent, normalize: boolean, deleted: DeletedFilter): Promise<SchemaVersion> {
+  async find(
+    subject: string,
+    content: SchemaContent,
+    normalize: boolean,
+    deleted: DeletedFilter,
+  ): Promise<SchemaVersion> {
+    await this.access.requireReferences(subject, content);
     return this.schemas.complete(() => {
       for (const place of this.candidateSubjects(subject)) {
         const found = this.findIn(place, content, normalize, deleted);
@@ -112,6 +124,12 @@ export class Registry {
    * other registrations can proceed. Throws HttpError.
    */
   async register(subject: string, registration: Registration): Promise<SchemaVersion> {
+    await this.access.require('Write', subject);
+    if (registration.isForced) await this.access.require('AlterConfigs', subject);
+    // All subjects share the IDs, which an import can choose.
+    if (this.settings.modeFor(subject) === 'IMPORT' && registration.id !== undefined)
+      await this.access.requireAdministrator();
+    await this.access.requireReferences(subject, registration.content);
     const decide = () => this.newVersions.decide(subject, registration);
     const decided = await this.schemas.complete(() => this.log.write(decide));
     // Only the version that was read back from the log has a timestamp.
@@ -123,41 +141,50 @@ export class Registry {
    * The reasons why the schema is incompatible with these versions under the subject's settings. Throws HttpError for
    * an invalid schema.
    */
-  incompatibilities(
+  async incompatibilities(
     subject: string,
     content: SchemaContent,
     versions: readonly SchemaVersion[],
   ): Promise<readonly string[]> {
+    await this.access.requireReferences(subject, content);
     return this.schemas.complete(() => this.newVersions.incompatibilities(subject, content, versions));
   }
 
   /** Returns the deleted versions. Throws HttpError. */
-  deleteSubject(subject: string, isPermanent: boolean): Promise<number[]> {
+  async deleteSubject(subject: string, isPermanent: boolean): Promise<number[]> {
+    await this.access.require('Delete', subject);
     return this.log.write(() => this.deletions.subject(subject, isPermanent));
   }
 
   /** Throws HttpError. */
-  deleteVersion(subject: string, version: number | 'latest', isPermanent: boolean): Promise<number> {
+  async deleteVersion(subject: string, version: number | 'latest', isPermanent: boolean): Promise<number> {
+    await this.access.require('Delete', subject);
     return this.log.write(() => this.deletions.version(subject, version, isPermanent));
   }
 
   /** Throws HttpError if the context has subjects. */
-  deleteContext(context: string): Promise<void> {
+  async deleteContext(context: string): Promise<void> {
+    await this.access.requireAdministrator();
     return this.log.write(() => this.deletions.context(context));
   }
 
   /** Returns the new settings, or the removed ones. Throws HttpError. */
-  setConfig(scope: string, changes: ConfigChanges | null): Promise<Config> {
+  async setConfig(scope: string, changes: ConfigChanges | null): Promise<Config> {
+    // Nothing is stored, so that the subject still follows the administrator's settings.
+    if (await this.confirmsLevel(scope, changes)) return this.settings.configFor(scope);
+    await this.access.require('AlterConfigs', scope);
     return this.log.write(() => (changes === null ? this.settings.reset(scope) : this.settings.change(scope, changes)));
   }
 
   /** `isForced` allows the change even if an import could conflict with existing schemas. Throws HttpError. */
-  setMode(scope: string, mode: Mode | null, isForced: boolean): Promise<void> {
+  async setMode(scope: string, mode: Mode | null, isForced: boolean): Promise<void> {
+    await this.access.requireAdministrator();
     return this.log.write(() => this.settings.changeMode(scope, mode, isForced));
   }
 
   /** Returns the previous mode. `isForAll` also resets the subjects in a context. Throws HttpError. */
-  resetMode(scope: string, isForAll: boolean): Promise<Mode | undefined> {
+  async resetMode(scope: string, isForAll: boolean): Promise<Mode | undefined> {
+    await this.access.requireAdministrator();
     return this.log.write(() => this.settings.resetMode(scope, isForAll));
   }
 
@@ -173,12 +200,21 @@ export class Registry {
     return first;
   }
 
-  /** A schema by its GUID, which is the same in all contexts. */
-  byGuid(guid: string): SchemaVersion {
-    const [place] = this.state.idsOfGuid(guid);
-    const [found] = place === undefined ? [] : this.state.withId(place.context, place.id);
+  /** As `byId`, in a subject that the caller may read. Throws HttpError. */
+  async readableById(id: number, subject = ''): Promise<SchemaVersion> {
+    const found = this.byId(id, subject);
+    // A client that names a subject relies on the version in that subject.
+    const isNamed = splitSubject(found.subject).name === splitSubject(subject).name;
+    if (isNamed && (await this.access.allows('Read', found.subject))) return found;
+    return this.access.requireSchema(found, () => this.state.withId(splitSubject(found.subject).context, id));
+  }
+
+  /** A schema by its GUID, which is the same in all contexts. Throws HttpError. */
+  async readableByGuid(guid: string): Promise<SchemaVersion> {
+    const places = this.state.idsOfGuid(guid).map(({ context, id }) => this.state.withId(context, id));
+    const found = places[0]?.[0];
     if (found === undefined) throw refused.schemaNotFound(guid);
-    return found;
+    return this.access.requireSchema(found, () => places.flat());
   }
 
   parsed(stored: SchemaVersion): ParsedSchema {
@@ -195,6 +231,17 @@ export class Registry {
   async tagged(stored: SchemaVersion, wanted: readonly string[]): Promise<SchemaTags[]> {
     const all = await this.schemas.complete(() => this.schemas.tags(stored));
     return wanted.includes('*') ? all : all.filter(({ tags }) => tags.some((tag) => wanted.includes(tag)));
+  }
+
+  /** The client of kafkajs sets the level of each new subject. A producer may do so if that level applies anyway. */
+  private async confirmsLevel(scope: string, changes: ConfigChanges | null): Promise<boolean> {
+    return (
+      changes?.compatibilityLevel === this.settings.configFor(scope).compatibilityLevel &&
+      Object.values(changes ?? {}).filter((value) => value !== undefined).length === 1 &&
+      !(await this.access.allows('AlterConfigs', scope)) &&
+      splitSubject(scope).name !== '' &&
+      (await this.access.allows('Write', scope))
+    );
   }
 
   /** Yields the subject, then its namesakes in other contexts, for clients without context support. */

@@ -42,6 +42,13 @@ export function subjectOf(call: Call<unknown>, registry: Registry): string {
   return registry.settings.resolveAlias(normalizeSubject(call.part('subject')));
 }
 
+/** As `subjectOf`. Throws HttpError if the caller may not read it. */
+export async function readableSubjectOf(call: Call<unknown>, registry: Registry): Promise<string> {
+  const subject = subjectOf(call, registry);
+  await registry.access.require('Read', subject);
+  return subject;
+}
+
 /** Parses the version in the path. -1 means the latest. Throws HttpError. */
 export function versionOf(call: Call<unknown>): number | 'latest' {
   const text = call.part('version').trim();

@@ -13,6 +13,7 @@ import {
   page,
   pages,
   rawSchema,
+  readableSubjectOf,
   subjectOf,
   versionOf,
 } from './responses.ts';
@@ -42,8 +43,11 @@ function subjectRoutes(registry: () => Promise<Registry>): Route[] {
       path: '/subjects',
       summary: 'Names of all subjects',
       query: { subjectPrefix: 'string', ...deletedFlags, ...pages },
-      handle: async (call) =>
-        page(call, (await registry()).subjects(call.text('subjectPrefix') ?? ':*:', deletedOf(call))),
+      handle: async (call) => {
+        const known = await registry();
+        const subjects = known.subjects(call.text('subjectPrefix') ?? ':*:', deletedOf(call));
+        return page(call, await known.access.readableSubjects(subjects));
+      },
     },
     withBody(schemaShape, {
       method: 'POST',
@@ -54,7 +58,12 @@ function subjectRoutes(registry: () => Promise<Registry>): Route[] {
       handle: async (call) => {
         const content = parseLookupSchema(await call.body());
         const known = await registry();
-        const found = await known.find(subjectOf(call, known), content, call.flag('normalize'), deletedOf(call));
+        const found = await known.find(
+          await readableSubjectOf(call, known),
+          content,
+          call.flag('normalize'),
+          deletedOf(call),
+        );
         return described(known, found, call);
       },
     }),
@@ -78,7 +87,7 @@ function subjectRoutes(registry: () => Promise<Registry>): Route[] {
         const values = call.texts('value');
         const wanted = call.texts('key').map((key, index) => [key, values[index]] as const);
         const found = known
-          .versions(subjectOf(call, known), deletedOf(call))
+          .versions(await readableSubjectOf(call, known), deletedOf(call))
           .findLast(({ metadata }) => wanted.every(([key, value]) => metadata?.properties?.[key] === value));
         if (found === undefined) throw refused.schemaNotFound();
         return described(known, found, call);
@@ -90,7 +99,9 @@ function subjectRoutes(registry: () => Promise<Registry>): Route[] {
 function versionRoutes(registry: () => Promise<Registry>): Route[] {
   const find = async (call: Call): Promise<[Registry, SchemaVersion]> => {
     const known = await registry();
-    return [known, known.version(subjectOf(call, known), versionOf(call), deletedOf(call))];
+    const [subject, version] = [subjectOf(call, known), versionOf(call)];
+    await known.access.requireVersion(subject, version);
+    return [known, known.version(subject, version, deletedOf(call))];
   };
   return [
     {
@@ -101,7 +112,7 @@ function versionRoutes(registry: () => Promise<Registry>): Route[] {
       handle: async (call) => {
         const known = await registry();
         const isSigned = call.flag('deletedAsNegative');
-        const versions = known.versions(subjectOf(call, known), isSigned ? 'with' : deletedOf(call));
+        const versions = known.versions(await readableSubjectOf(call, known), isSigned ? 'with' : deletedOf(call));
         return page(
           call,
           versions.map(({ version, deleted }) => (isSigned && deleted ? -version : version)),
@@ -132,7 +143,7 @@ function versionRoutes(registry: () => Promise<Registry>): Route[] {
       query: { deleted: 'boolean', ...pages },
       handle: async (call) => {
         const known = await registry();
-        const { subject, version } = known.version(subjectOf(call, known), versionOf(call), 'with');
+        const { subject, version } = known.version(await readableSubjectOf(call, known), versionOf(call), 'with');
         const referrers = known.state
           .referrers(subject, version)
           .filter(({ deleted }) => !deleted || call.flag('deleted'));

@@ -25,10 +25,15 @@ export function schemaRoutes(registry: () => Promise<Registry>): Route[] {
       handle: async (call) => {
         const known = await registry();
         const prefix = call.text('subjectPrefix') ?? '';
+        const names = [...known.state.subjects, ...known.state.scopesWithConfig];
+        const readable = new Set(await known.access.readableSubjects(names));
+        const isReadable = (subject: string): boolean => readable.has(subject);
         const aliases = call.flag('aliases') ? known.settings.aliases(prefix) : new Map<string, string[]>();
         const aliased =
           aliases.size === 0 ? [] : known.subjects(':*:', deletedOf(call)).filter((each) => aliases.has(each));
-        const subjects = [...new Set([...known.subjects(prefix, deletedOf(call)), ...aliased])].sort();
+        const subjects = [...new Set([...known.subjects(prefix, deletedOf(call)), ...aliased])]
+          .filter(isReadable)
+          .sort();
         const ruleType = call.text('ruleType') ?? '';
         const found = subjects.flatMap((subject) => {
           const versions = known.versions(subject, deletedOf(call));
@@ -37,7 +42,7 @@ export function schemaRoutes(registry: () => Promise<Registry>): Route[] {
         const wanted = ruleType === '' ? found : found.filter((each) => hasRule(each, ruleType));
         const list = jsonList(page(call, wanted), async (each) => ({
           ...(await described(known, each, call)),
-          aliases: aliases.get(each.subject),
+          aliases: aliases.get(each.subject)?.filter(isReadable),
         }));
         return new Reply(200, list, { 'Content-Type': registryContentType });
       },
@@ -56,7 +61,7 @@ export function schemaRoutes(registry: () => Promise<Registry>): Route[] {
       query: formats,
       handle: async (call) => {
         const known = await registry();
-        const found = known.byGuid(call.part('guid'));
+        const found = await known.readableByGuid(call.part('guid'));
         const { subject: _, version: __, id: ___, ...schema } = await described(known, found, call);
         return schema;
       },
@@ -65,7 +70,12 @@ export function schemaRoutes(registry: () => Promise<Registry>): Route[] {
       method: 'GET',
       path: '/schemas/guids/:guid/ids',
       summary: 'The ids that a schema has, by context',
-      handle: async (call) => (await registry()).state.idsOfGuid(call.part('guid')),
+      handle: async (call) => {
+        const known = await registry();
+        const ids = known.state.idsOfGuid(call.part('guid'));
+        if (ids.length > 0) await known.readableByGuid(call.part('guid'));
+        return ids;
+      },
     },
   ];
 }
@@ -77,11 +87,11 @@ function hasRule({ ruleSet = {} }: SchemaVersion, ruleType: string): boolean {
 function idRoutes(registry: () => Promise<Registry>): Route[] {
   const find = async (call: Call): Promise<[Registry, SchemaVersion]> => {
     const known = await registry();
-    return [known, known.byId(idOf(call), known.settings.resolveAlias(call.text('subject') ?? ''))];
+    return [known, await known.readableById(idOf(call), known.settings.resolveAlias(call.text('subject') ?? ''))];
   };
   const users = async (call: Call): Promise<SchemaVersion[]> => {
     const [known, { id, subject }] = await find(call);
-    const all = known.state.withId(splitSubject(subject).context, id);
+    const all = await known.access.readableVersions(known.state.withId(splitSubject(subject).context, id));
     return all.filter(({ deleted }) => !deleted || call.flag('deleted'));
   };
   return [

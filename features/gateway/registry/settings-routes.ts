@@ -1,11 +1,11 @@
 import { isInvalid, refused } from '../../common/schemas/errors.ts';
-import { isSubjectName, normalizeSubject } from '../../common/schemas/subjects.ts';
+import { isSubjectName, normalizeSubject, splitSubject } from '../../common/schemas/subjects.ts';
 import { type Config, modes } from '../../common/schemas/types.ts';
 import { type Call, type Route, withBody } from '../http/route.ts';
 import { openObject, settable, text, type ValueOf } from '../http/shapes.ts';
 import type { Registry } from './registry.ts';
 import { parseLookupSchema, type SchemaFields, schemaShape } from './request-fields.ts';
-import { subjectOf, versionOf } from './responses.ts';
+import { readableSubjectOf, versionOf } from './responses.ts';
 import { configOf, configShape } from './settings-fields.ts';
 
 /** Compatibility levels and modes, global or for a subject; and checks of schemas that are not registered yet. */
@@ -17,8 +17,8 @@ const defaultToGlobal = { defaultToGlobal: 'boolean' } as const;
 
 function configRoutes(registry: () => Promise<Registry>): Route[] {
   const get = async (call: Call): Promise<Config> => {
-    const { settings } = await registry();
-    const scope = scopeOf(call);
+    const { settings, access } = await registry();
+    const scope = await readableScope(call, access);
     const config = call.flag('defaultToGlobal') ? settings.configFor(scope) : settings.configOf(scope);
     if (config === undefined) throw refused.noConfig(scope);
     return config;
@@ -63,8 +63,8 @@ const modeShape = openObject({ mode: settable(text) });
 
 function modeRoutes(registry: () => Promise<Registry>): Route[] {
   const get = async (call: Call): Promise<unknown> => {
-    const { settings } = await registry();
-    const scope = scopeOf(call);
+    const { settings, access } = await registry();
+    const scope = await readableScope(call, access);
     const mode = call.flag('defaultToGlobal') ? settings.modeFor(scope) : settings.modeOf(scope);
     if (mode === undefined) throw refused.noMode(scope);
     return { mode };
@@ -113,7 +113,7 @@ function compatibilityRoutes(registry: () => Promise<Registry>): Route[] {
   const check = async (call: Call<SchemaFields>, isForAll: boolean): Promise<unknown> => {
     const body = await call.body();
     const known = await registry();
-    const subject = subjectOf(call, known);
+    const subject = await readableSubjectOf(call, known);
     const active = known.state.versions(subject).filter(({ deleted }) => !deleted);
     const wanted = isForAll ? undefined : versionOf(call);
     const compared =
@@ -153,6 +153,13 @@ function compatibilityRoutes(registry: () => Promise<Registry>): Route[] {
 /** Empty for the global settings. */
 function scopeOf(call: Call<unknown>): string {
   return normalizeSubject(call.part('subject'));
+}
+
+/** Every caller may read the settings that apply to all subjects. Throws HttpError. */
+async function readableScope(call: Call<unknown>, access: Registry['access']): Promise<string> {
+  const scope = scopeOf(call);
+  if (splitSubject(scope).name !== '') await access.require('Read', scope);
+  return scope;
 }
 
 /** Throws HttpError for an invalid subject name. */

@@ -5,7 +5,7 @@ import { type Route, withBody } from '../http/route.ts';
 import { integer, listOf, openObject, optional, text, type ValueOf } from '../http/shapes.ts';
 import type { Registry } from './registry.ts';
 import { tagEditsOf, tagsShape } from './request-fields.ts';
-import { described, subjectOf, versionOf } from './responses.ts';
+import { described, readableSubjectOf, versionOf } from './responses.ts';
 import { metadataShape, refuseInvalidRules, ruleSetShape } from './rule-shapes.ts';
 import { withVersionProperty } from './version-property.ts';
 
@@ -29,7 +29,7 @@ export function tagRoute(registry: () => Promise<Registry>): Route {
     handle: async (call) => {
       const body = await call.body();
       const known = await registry();
-      const base = known.version(subjectOf(call, known), versionOf(call));
+      const base = known.version(await readableSubjectOf(call, known), versionOf(call));
       const { subject, schemaType, schema, references } = base;
       const { newVersion: version = 0, metadata = base.metadata } = body;
       const ruleSet = rulesAfter(body, known.version(subject, 'latest').ruleSet);

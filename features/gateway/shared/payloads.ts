@@ -66,8 +66,9 @@ export class Payloads {
 
   async #find({ subject, id, version, schema, schemaType = 'AVRO' }: SchemaChoice): Promise<SchemaVersion> {
     const registry = await this.#registry();
-    if (id !== undefined) return registry.byId(id, subject);
+    if (id !== undefined) return registry.readableById(id, subject);
     const real = registry.settings.resolveAlias(subject);
+    await registry.access.require('Read', real);
     if (schema === undefined) return registry.version(real, version ?? 'latest');
     const content: SchemaContent = { schemaType, schema, references: [] };
     return registry.register(real, { content, normalize: false });
@@ -123,7 +124,9 @@ export class Payloads {
     const registry = await this.#registry();
     try {
       const schema = reference.nameIn(source);
-      return typeof schema === 'number' ? registry.byId(schema >>> 0) : registry.byGuid(guidText(schema));
+      return await (typeof schema === 'number'
+        ? registry.readableById(schema >>> 0)
+        : registry.readableByGuid(guidText(schema)));
     } catch (error) {
       if (error instanceof HttpError && error.status === 404) return null;
       throw error;

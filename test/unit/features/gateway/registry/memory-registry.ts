@@ -8,9 +8,10 @@ import { registryRoutes } from '#features/gateway/registry/routes.ts';
 import { outcomeOf } from '#features/gateway/registry/schema-outcome.ts';
 import type { SchemaTask } from '#features/gateway/registry/schema-tasks.ts';
 import type { OffloadTask } from '#features/gateway/registry/schemas.ts';
+import type { SubjectAcls } from '#features/gateway/registry/subject-access.ts';
 
 /** An in-memory registry. `longTasks` records the tasks that it offloaded. */
-export function registryWith(longWork: OffloadTask = elsewhere) {
+export function registryWith(longWork: OffloadTask = elsewhere, acls: SubjectAcls | null = null) {
   const state = new RegistryState();
   const longTasks: SchemaTask[] = [];
   const log: SchemaLog = {
@@ -20,10 +21,15 @@ export function registryWith(longWork: OffloadTask = elsewhere) {
       return response;
     },
   };
-  const registry = new Registry(state, log, (task) => {
-    longTasks.push(task);
-    return longWork(task);
-  });
+  const registry = new Registry(
+    state,
+    log,
+    (task) => {
+      longTasks.push(task);
+      return longWork(task);
+    },
+    acls,
+  );
   const register = async (subject: string, schemaType: SchemaType, schema: string) =>
     (await registry.register(subject, { content: { schemaType, schema, references: [] }, normalize: false })).id;
   return { registry, register, longTasks };
@@ -36,8 +42,8 @@ export async function elsewhere(task: SchemaTask): Promise<readonly string[]> {
 }
 
 /** Serves the routes of an in-memory registry. `ask` returns the response's JSON. */
-export function registryOverHttp() {
-  const { registry } = registryWith();
+export function registryOverHttp(acls: SubjectAcls | null = null) {
+  const { registry } = registryWith(elsewhere, acls);
   const respond = makeApplication({
     groups: [{ routes: registryRoutes(async () => registry), contentType: 'application/json' }],
     maxBodyBytes: 10_000,

@@ -27,7 +27,7 @@ export interface PlanOptions {
 }
 
 /** How long brokers may take to show what the controller has accepted. */
-const settling = { attempts: 40, pauseMs: 250 };
+export const settling = { attempts: 40, pauseMs: 250 };
 
 export function planContextOf(declared: DesiredState, sources: Sources, options: PlanOptions): PlanContext {
   const properties =

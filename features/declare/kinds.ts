@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { CommandError } from '../common/command-error.ts';
 import type { Kind } from './desired-state.ts';
 import { exportAcls, planAcls } from './kinds/acls.ts';
 import { exportBrokers, exportGroups, planBrokers, planGroups } from './kinds/configs.ts';
@@ -43,10 +44,25 @@ export async function makePlan(planning: PlanContext): Promise<Plan> {
   return { steps: all.filter((step) => !removes(step)), removals: all.filter(removes) };
 }
 
+/** Parses comma-separated lists of sections. Throws CommandError. */
+export function parseKinds(lists: readonly string[]): Set<Kind> {
+  const names = lists.flatMap((list) => list.split(',')).map((name) => name.trim());
+  const unknown = names.find((name) => !Object.hasOwn(kinds, name));
+  if (unknown === undefined) return new Set(names as Kind[]);
+  throw new CommandError(
+    `There is no section ${JSON.stringify(unknown)}. Choose from ${Object.keys(kinds).join(', ')}.`,
+  );
+}
+
 /** Exports the cluster state as a file. The output is deterministic. */
-export async function exportText(sources: Sources, isJson: boolean): Promise<string> {
+export async function exportText(sources: Sources, isJson: boolean, only?: ReadonlySet<Kind>): Promise<string> {
+  if (only?.has('schemas') && sources.registry === undefined) throw new CommandError('Schemas need --registry.');
   const file: Record<string, object | undefined> = {};
-  for (const [kind, calls] of Object.entries(kinds)) file[kind] = await calls.export(sources);
+  for (const [kind, calls] of Object.entries(kinds)) {
+    if (only !== undefined && !only.has(kind as Kind)) continue;
+    file[kind] = await calls.export(sources);
+  }
+  if (only?.has('acls') && file.acls === undefined) sources.note('the cluster has no authorizer, and so no ACLs');
   if (!isJson) return stringify(file, { lineWidth: 0, aliasDuplicateObjects: false });
   return `${JSON.stringify(file, (_key, value) => (value instanceof Map ? Object.fromEntries(value) : value), 2)}\n`;
 }

@@ -14,6 +14,9 @@ export interface Difference {
   readonly isIrreversible?: true;
 }
 
+/** The configs in effect on a broker. A value is null if it is unset or hidden. */
+export type BrokerDefaults = ReadonlyMap<string, string | null>;
+
 /** Changes that are made together. */
 export interface Step {
   readonly changes: readonly Difference[];
@@ -22,6 +25,8 @@ export interface Step {
   execute(): Promise<void>;
   /** The step reassigns replicas, so it needs the cluster's lease. `check` runs again under the lease. */
   readonly needsLease?: true;
+  /** How the changes weaken the cluster, or why their result is unusable. */
+  warnings?(defaults: BrokerDefaults): readonly string[] | Promise<readonly string[]>;
   /** A prompt that the user must confirm, even without `--prune`. */
   readonly question?: string;
 }
@@ -74,12 +79,17 @@ export interface StepKind<T> {
   /** Whether `send` supports `validateOnly`. */
   readonly validates?: true;
   readonly weightOf?: (thing: T) => number;
+  readonly warningsOf?: (thing: T, defaults: BrokerDefaults) => readonly string[];
 }
 
-export function stepsOf<T>(things: readonly T[], { changeOf, send, validates, weightOf }: StepKind<T>): Step[] {
+export function stepsOf<T>(
+  things: readonly T[],
+  { changeOf, send, validates, weightOf, warningsOf }: StepKind<T>,
+): Step[] {
   return splitIntoRequests(things, weightOf).map((list) => ({
     changes: list.map(changeOf),
     ...(validates ? { check: () => send(list, true) } : {}),
+    ...(warningsOf && { warnings: (defaults: BrokerDefaults) => list.flatMap((each) => warningsOf(each, defaults)) }),
     execute: () => send(list, false),
   }));
 }

@@ -14,7 +14,8 @@ import {
 } from '#features/declare/execute.ts';
 import { makePlan } from '#features/declare/kinds.ts';
 import { Registry } from '#features/declare/registry.ts';
-import type { Difference, Sources } from '#features/declare/steps.ts';
+import { brokerDefaults } from '#features/declare/risks.ts';
+import type { Difference, Sources, Step } from '#features/declare/steps.ts';
 import type { CommonOptions, Context } from '../context.ts';
 
 export interface ApplyOptions extends CommonOptions, PlanOptions {
@@ -58,6 +59,7 @@ export async function apply(
   if (steps.length === 0) return tell('The cluster is as declared.');
   // Validate every step before changing anything.
   for (const step of steps) await step.check?.();
+  await warnOfRisks(steps, planning, tell);
   if (options.dryRun) return tell(`${pluralize(changes.length, 'change')} to make; nothing was changed.`);
   const questions = steps.flatMap(({ question }) => question ?? []);
   if (options.prune && removalCount > 0) {
@@ -77,6 +79,14 @@ export async function apply(
   // A removal may have revoked the user's own permissions.
   if (steps.length === additions.length) await waitForConvergence({ ...planning, setsSecrets: false });
   tell(`${pluralize(changes.length, 'change')} made.`);
+}
+
+/** The warnings follow the list of changes, so that a long list does not hide them. */
+async function warnOfRisks(steps: readonly Step[], sources: Sources, tell: (line: string) => void): Promise<void> {
+  if (!steps.some(({ warnings }) => warnings)) return;
+  const defaults = await brokerDefaults(sources);
+  for (const step of steps)
+    for (const text of (await step.warnings?.(defaults)) ?? []) tell(`warning: ${printable(text)}`);
 }
 
 export function showChange({ action, kind, name, details }: Difference, context: Context): void {

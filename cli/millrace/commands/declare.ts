@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { clusterLease } from '#features/common/lease/cluster-lease.ts';
 import { thisProcess } from '#features/common/lease/holder.ts';
 import { linePrinter } from '#features/common/print-line.ts';
-import type { Context } from '../context.ts';
+import { type Context, collect } from '../context.ts';
 import type { ApplyOptions } from './apply.ts';
 
 export function addDeclare(program: Command, context: Context): void {
@@ -39,12 +39,20 @@ export function addDeclare(program: Command, context: Context): void {
   program
     .command('export')
     .description('print the current state of the cluster as a file for `apply`')
+    .option(
+      '--only <sections>',
+      'a comma-separated choice of brokers, topics, mirrors, groups, schemas, quotas, users and acls',
+      collect,
+    )
     .addOption(registry)
-    .action(async (own: { registry?: string }, command: Command) => {
+    .action(async (own: { registry?: string; only?: string[] }, command: Command) => {
       const { sourcesOf } = await import('./apply.ts');
-      const { exportText } = await import('#features/declare/kinds.ts');
+      const { exportText, parseKinds } = await import('#features/declare/kinds.ts');
+      const only = own.only && parseKinds(own.only);
       await context.withClient(command, async (client, { format }) => {
-        context.streams.stdout.write(await exportText(sourcesOf(client, own.registry, context), format === 'json'));
+        context.streams.stdout.write(
+          await exportText(sourcesOf(client, own.registry, context), format === 'json', only),
+        );
       });
     });
 }

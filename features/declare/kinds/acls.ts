@@ -1,10 +1,12 @@
 /** Access control lists. */
+
 import { createAcls, deleteAcls, describeAcls } from '#client/acls.ts';
 import { type AclContent, contentOf } from '#engine/metadata/acls.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, wildcard } from '#engine/security/acl-codes.ts';
 import { CommandError } from '../../common/command-error.ts';
 import type { DesiredState } from '../desired-state.ts';
 import { resourceKeys } from '../formats/own.ts';
+import { aclRisk } from '../risks.ts';
 import { byName, type Difference, type PlanContext, type Sources, type Step, stepsOf } from '../steps.ts';
 import { mirroredAcls } from './mirrored-names.ts';
 import { protectedFlag, protectionByAcls } from './protected-users.ts';
@@ -32,8 +34,19 @@ export async function planAcls(planning: PlanContext): Promise<Step[]> {
   if (mirrored.size > 0) planning.noteKept(`the ACLs of what a running mirror copies stay (${mirrored.size})`);
   const others = undeclared.filter((rule) => !mirrored.has(rule));
   return [
-    ...stepsOf(missing, { changeOf: (rule) => changeOf('add', rule), send: (some) => createAcls(client, some) }),
-    ...stepsOf(others, { changeOf: (rule) => changeOf('remove', rule), send: (some) => deleteAcls(client, some) }),
+    ...stepsOf(missing, {
+      changeOf: (rule) => changeOf('add', rule),
+      send: (some) => createAcls(client, some),
+      warningsOf: (rule) => {
+        const risk = aclRisk(rule);
+        return risk === undefined ? [] : [`${aclText(rule)}: ${risk}`];
+      },
+    }),
+    ...stepsOf(others, {
+      changeOf: (rule) => changeOf('remove', rule),
+      send: (some) => deleteAcls(client, some),
+      warningsOf: (rule) => (rule.permissionType === aclPermission.deny ? [`a denial ends: ${aclText(rule)}`] : []),
+    }),
   ];
 }
 
@@ -59,22 +72,25 @@ function noteLikelyMistakes(
   }
 }
 
-function operationName({ operation }: AclContent): string {
+export function operationName({ operation }: AclContent): string {
   return Object.entries(aclOperation).find(([, code]) => code === operation)?.[0] ?? String(operation);
 }
 
-function resourceKey({ resourceType }: AclContent): string {
+export function resourceKey({ resourceType }: AclContent): string {
   return (
     Object.entries(resourceKeys).find(([, type]) => aclResource[type] === resourceType)?.[0] ?? String(resourceType)
   );
 }
 
 function changeOf(action: Difference['action'], rule: AclContent): Difference {
+  return { action, kind: 'acl', name: aclText(rule), details: [] };
+}
+
+export function aclText(rule: AclContent): string {
   const verb = rule.permissionType === aclPermission.allow ? 'may' : 'must not';
   const prefix = rule.patternType === aclPattern.prefixed ? ' prefix' : '';
   const host = rule.host === wildcard ? '' : ` from ${rule.host}`;
-  const name = `${rule.principal} ${verb} ${operationName(rule)} ${resourceKey(rule)}${prefix} ${rule.resourceName}${host}`;
-  return { action, kind: 'acl', name, details: [] };
+  return `${rule.principal} ${verb} ${operationName(rule)} ${resourceKey(rule)}${prefix} ${rule.resourceName}${host}`;
 }
 
 export async function exportAcls({ client }: Sources): Promise<object | undefined> {

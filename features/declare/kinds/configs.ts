@@ -1,4 +1,5 @@
 /** The settings of topics, brokers and groups. */
+
 import type { Client } from '#client/client.ts';
 import {
   type ConfigResource,
@@ -23,6 +24,7 @@ import { namesText } from '../../common/text/names-text.ts';
 import { deadLetterKey } from '../../dead-letters/group-configs.ts';
 import { defaultDeadLetterTopics, workerKeys } from '../../dead-letters/prunes.ts';
 import type { GivenSettings } from '../desired-state.ts';
+import { configWarnings } from '../risks.ts';
 import {
   byName,
   type Difference,
@@ -197,6 +199,12 @@ export function configSteps(
         send: (some, validateOnly) => alter(planning, owner, some, validateOnly),
         validates: true,
         weightOf: ({ values }) => weightOf(owner) * values.size,
+        warningsOf: ({ name, values }, defaults) => {
+          // The declared values keep a secret out of the warning.
+          const declared = new Map(values.keys().map((key) => [key, wanted.get(name)?.get(key) ?? null]));
+          const resource = owner === 'broker' && name === defaultName ? 'all brokers' : `${owner} ${name}`;
+          return configWarnings(resource, declared, present.get(name)!, defaults);
+        },
       },
     ),
   );
@@ -258,7 +266,27 @@ export async function planGroups(planning: PlanContext): Promise<Step[]> {
   );
   if (mirrored.size > 0) planning.noteKept(`the configs of mirrored groups stay (${namesText([...mirrored])})`);
   const present = await allSettings(client, 'group', [...names.difference(mirrored)]);
-  return configSteps('group', declared.groups, present, planning, (name) => (ofWorkers.has(name) ? workerKeys : []));
+  const steps = configSteps('group', declared.groups, present, planning, (name) =>
+    ofWorkers.has(name) ? workerKeys : [],
+  );
+  return steps.map((step) => ({ ...step, warnings: () => deadLetterWarnings(step.changes, present, planning) }));
+}
+
+async function deadLetterWarnings(
+  changes: readonly Difference[],
+  present: SettingsByName,
+  { client, declared }: PlanContext,
+): Promise<string[]> {
+  const changed = changes.filter(({ details }) => details.some((each) => each.startsWith(`${deadLetterKey}:`)));
+  if (changed.length === 0) return [];
+  const topics = new Set((await client.admin.listTopics()).visible.map(({ name }) => name));
+  return changed.flatMap(({ name }) => {
+    const topic = declared.groups.get(name)?.get(deadLetterKey) ?? '';
+    const hadTopic = present.get(name)!.some((each) => each.name === deadLetterKey && each.value);
+    if (topic === '') return hadTopic ? `group ${name} loses its dead-letter topic, so it drops failed jobs` : [];
+    if (typeof topic !== 'string' || topics.has(topic) || declared.topics.has(topic)) return [];
+    return `the dead-letter topic ${topic} of group ${name} is missing or hidden, and is not declared`;
+  });
 }
 
 export function exportedSettings(own: readonly Setting[]): { configs?: Map<string, string> } {

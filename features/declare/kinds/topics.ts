@@ -11,6 +11,7 @@ import { enableKey } from '../../dead-letters/letters.ts';
 import { namedDeadLetterTopics } from '../../dead-letters/prunes.ts';
 import { topicSelection } from '../../mirror/sync/selection.ts';
 import type { DeclaredTopic } from '../desired-state.ts';
+import { newTopicWarnings } from '../risks.ts';
 import { byName, type PlanContext, type Sources, type Step, stepsOf } from '../steps.ts';
 import { isSecretKey, throwIfConfigError } from './config-texts.ts';
 import { allSettings, configSteps, exportedSettings, readOverrides, type SettingsByName } from './configs.ts';
@@ -133,6 +134,7 @@ function creationSteps(
     },
     validates: true,
     weightOf: ([, { partitions = 10, configs }]) => 1 + partitions + configs.size,
+    warningsOf: ([name, topic], defaults) => newTopicWarnings(name, topic, defaults),
   });
 }
 

@@ -1,10 +1,12 @@
 /** Users that authenticate with SCRAM. */
+
 import type { Client } from '#client/client.ts';
 import { alterCredentials, describeCredentials } from '#client/scram-credentials.ts';
 import { type ScramMechanism, scramIterations } from '#engine/security/sasl/mechanisms.ts';
 import { CommandError } from '../../common/command-error.ts';
 import type { DeclaredUser, DesiredState } from '../desired-state.ts';
-import { byName, type PlanContext, type Sources, type Step } from '../steps.ts';
+import { mechanismWarnings } from '../risks.ts';
+import { type BrokerDefaults, byName, type PlanContext, type Sources, type Step } from '../steps.ts';
 import { protectedFlag, protectionOfUsers, type UserProtection } from './protected-users.ts';
 
 /** A user's SCRAM iteration count, by mechanism. */
@@ -83,7 +85,19 @@ async function upsertSteps(
       await alterCredentials(planning.client, name, { set: [{ mechanism, password, iterations }] });
     }
   };
-  return [{ changes: [{ action: present ? 'change' : 'add', kind: 'user', name, details }], execute }];
+  const warnings = (defaults: BrokerDefaults): string[] => {
+    const mechanisms = [...new Set([...user.mechanisms, ...(present?.keys() ?? [])])].map((each) => each.name);
+    const isSuperUser = defaults
+      .get('super.users')
+      ?.split(';')
+      .some((each) => each.trim() === `User:${name}`);
+    const role = isSuperUser ? 'is a super user' : name === planning.ownUser ? 'runs this command' : undefined;
+    return [
+      ...mechanismWarnings(name, mechanisms, defaults),
+      ...(role ? [`user ${name} ${role}, and gets the declared password`] : []),
+    ];
+  };
+  return [{ changes: [{ action: present ? 'change' : 'add', kind: 'user', name, details }], execute, warnings }];
 }
 
 /** Passwords cannot be read back, so the declared one is checked by authenticating. */

@@ -112,7 +112,7 @@ test('the commands in docs/migrate.md work', async (t) => {
   assert.doesNotMatch(report, /^(unknown|blocker)/m);
   assert.deepEqual(await own.admin.topics(), []);
 
-  const status = await guide.type('kafka-configs', 'mirror create', 'mirror status');
+  const status = await guide.type('kafka-configs', 'export --only quotas', 'apply', 'mirror create', 'mirror status');
   assert.match(status, /^Mirror old from .*: MIRRORING, lag .* throttled to 50 MB\/s$/m);
   assert.doesNotMatch(report + status, /mirror-secret/);
   await target.read('orders', { count: 3 });

@@ -71,9 +71,13 @@ async function topicCommands(client: Client, name: string): Promise<string[]> {
 
 export async function instructionsFor(client: Client, group: string): Promise<string> {
   const topic = defaultTopicOf(group);
-  const quoted = /^[\w.-]+$/.test(group) ? group : `'${group.replaceAll("'", "'\\''")}'`;
-  const configure = `millrace config group ${quoted} --set ${deadLetterKey}=${topic} --set ${copyKey}=true`;
+  const configure = `millrace config group ${quoted(group)} --set ${deadLetterKey}=${topic} --set ${copyKey}=true`;
   return instructions([...(await topicCommands(client, topic)), configure]);
+}
+
+/** A group ID as a word of a shell command. */
+export function quoted(group: string): string {
+  return /^[\w.-]+$/.test(group) ? group : `'${group.replaceAll("'", "'\\''")}'`;
 }
 
 function instructions(commands: readonly string[]): string {

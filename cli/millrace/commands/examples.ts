@@ -83,8 +83,15 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace app add': [
     'millrace app add shop --produce orders --consume payments',
     "millrace app add billing --consume 'orders.*' --group 'billing-*' --out secrets/billing",
+    'millrace app add mailer --queue mails --enqueue mails',
+    'millrace app add totals --streams totals --consume orders --produce revenue',
   ],
-  'millrace export': ['millrace export --registry http://127.0.0.1:8081 > cluster.yaml'],
+  'millrace app list': ['millrace app list'],
+  'millrace app remove': ['millrace app remove shop --dry-run', 'millrace app remove shop'],
+  'millrace export': [
+    'millrace export --registry http://127.0.0.1:8081 > cluster.yaml',
+    'millrace export --only topics,quotas',
+  ],
   'millrace backup create': [
     'millrace backup create --to s3://backups/prod --every 15m --metrics 0.0.0.0:9405',
     "millrace backup create --to /mnt/backups --topics 'orders,billing.*' --throttle 50MB",

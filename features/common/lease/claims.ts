@@ -9,8 +9,8 @@ import { NoResponse, throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { decodeHolder, encodeHolder, type LeaseHolder } from './holder.ts';
 
-const prefix = 'millrace-lease-';
-const renewalPrefix = `client_id=${prefix}`;
+const clusterPrefix = 'millrace-lease-';
+const renewalPrefix = `client_id=${clusterPrefix}`;
 const requestTimeoutMs = 10_000;
 const operation = { set: 0, remove: 1 } as const;
 
@@ -36,11 +36,14 @@ export interface ClaimStore {
 
 export class ClusterClaims implements ClaimStore {
   private readonly client: Client;
+  private readonly prefix: string;
   /** Reads stay with one broker while it responds, because another one may lag behind it. */
   private node: number | undefined;
   private failureCount = 0;
 
-  constructor(client: Client) {
+  /** @param prefix names the lease. It must not begin with the prefix of another lease. */
+  constructor(client: Client, prefix = clusterPrefix) {
+    this.prefix = prefix;
     this.client = client;
   }
 
@@ -50,7 +53,7 @@ export class ClusterClaims implements ClaimStore {
       const listed = await this.client.call(apiKey.ListConfigResources, {}, { ...options, newestVersion: 0 });
       throwIfError(listed.errorCode, 'the lease');
       const resources = listed.configResources
-        .filter(({ resourceName }) => resourceName.startsWith(prefix))
+        .filter(({ resourceName }) => resourceName.startsWith(this.prefix))
         .map(({ resourceName }) => ({
           resourceType: resourceType.clientMetrics,
           resourceName,
@@ -63,7 +66,7 @@ export class ClusterClaims implements ClaimStore {
         const [metrics, match] = ['metrics', 'match'].map((key) => configs.find(({ name }) => name === key)?.value);
         if (!metrics && !match) return [];
         const renewal = Number.parseInt(match?.slice(renewalPrefix.length) ?? '', 10) || null;
-        return { id: resourceName.slice(prefix.length), holder: metrics ? decodeHolder(metrics) : null, renewal };
+        return { id: resourceName.slice(this.prefix.length), holder: metrics ? decodeHolder(metrics) : null, renewal };
       });
     });
   }
@@ -85,7 +88,7 @@ export class ClusterClaims implements ClaimStore {
         value: value || '',
         configOperation: value ? operation.set : operation.remove,
       }));
-    const resources = [{ resourceType: resourceType.clientMetrics, resourceName: prefix + id, configs }];
+    const resources = [{ resourceType: resourceType.clientMetrics, resourceName: this.prefix + id, configs }];
     return this.atBroker(async (options) => {
       const { responses } = await this.client.call(
         apiKey.IncrementalAlterConfigs,

@@ -14,9 +14,9 @@ export type WithLease = (work: (lease: Lease) => Promise<void>) => Promise<void>
 export class LeaseDenied extends KafkaError {}
 
 /** @param client should send no slow requests meanwhile, because renewals would queue behind them. */
-export function clusterLease(client: Client, request: LeaseRequest): WithLease {
+export function clusterLease(client: Client, request: LeaseRequest, prefix?: string): WithLease {
   const environment = {
-    store: new ClusterClaims(client),
+    store: new ClusterClaims(client, prefix),
     nowMs: () => performance.timeOrigin + performance.now(),
     sleep: pause,
     randomBelow: (bound: number) => randomInt(bound),

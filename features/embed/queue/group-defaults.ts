@@ -12,7 +12,7 @@ import { isRetriable, withRetries } from '#client/with-retries.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { backoffKey, deadLetterKey, resetKey } from '../../dead-letters/group-configs.ts';
 import { hasCode } from '../../dead-letters/topics.ts';
-import { checkDeadLetters, instructionsFor, setUpDeadLetters } from '../../dead-letters/worker-group.ts';
+import { checkDeadLetters, instructionsFor, quoted, setUpDeadLetters } from '../../dead-letters/worker-group.ts';
 import type { QueueSetup } from '../../dead-letters/worker-topic.ts';
 
 const defaultBackoffMs = '1000';
@@ -28,7 +28,7 @@ export interface GroupSetup extends QueueSetup {
  * known. Throws NoResponse or KafkaError.
  */
 export async function applyGroupDefaults(setup: GroupSetup): Promise<number | null> {
-  const { client, group, signal } = setup;
+  const { client, topic, group, signal } = setup;
   let reportAtMs = monotonicMs() + outageAfterMs;
   const report = (error: unknown): never => {
     if (isRetriable(error) && monotonicMs() > reportAtMs) {
@@ -39,19 +39,25 @@ export async function applyGroupDefaults(setup: GroupSetup): Promise<number | nu
   };
   const retries = { signal, timeoutMs: Number.POSITIVE_INFINITY };
   try {
-    return await withRetries(() => setMissing(setup).catch(report), retries);
+    return await withRetries(() => setMissingDefaults(setup).catch(report), retries);
   } catch (error) {
     if (!hasCode(error, errorCode.GROUP_AUTHORIZATION_FAILED)) throw error;
     const risk = `without ${resetKey}=earliest, jobs that were added before its first worker are skipped, and without a dead-letter topic, failed jobs are dropped`;
     const advice = await withRetries(() => instructionsFor(client, group), retries);
-    setup.warnOnce(
-      `the configs of group ${group} may not be checked or set by this user: ${risk}. ${advice} --set ${resetKey}=earliest`,
-    );
+    const lines = [
+      `the configs of group ${group} may not be checked or set by this user: ${risk}. ${advice} --set ${resetKey}=earliest --set ${backoffKey}=${defaultBackoffMs}`,
+      'This does the same, and also lets the worker check the configs:',
+      `  millrace app add USER --queue ${topic} --group ${quoted(group)}`,
+      'If jobs were skipped, stop the workers and deliver all jobs again:',
+      `  millrace group reset ${quoted(group)} --topic ${topic} --to earliest`,
+    ];
+    setup.warnOnce(lines.join('\n'));
     return null;
   }
 }
 
-async function setMissing(setup: GroupSetup): Promise<number | null> {
+/** Returns the group's delivery limit, if that is known. Throws NoResponse or KafkaError. */
+export async function setMissingDefaults(setup: Omit<GroupSetup, 'onOutage'>): Promise<number | null> {
   const { client, group, signal, warnOnce } = setup;
   const resource = { type: resourceType.group, name: group };
   const { own, deliveryLimit } = await describeGroup(client, group);
@@ -77,7 +83,7 @@ async function setMissing(setup: GroupSetup): Promise<number | null> {
   return deliveryLimit;
 }
 
-async function describeGroup(client: Client, group: string, node?: number) {
+export async function describeGroup(client: Client, group: string, node?: number) {
   const target = node === undefined ? {} : { node, timeoutMs: 2000 };
   const [configs = []] = await describeConfigs(client, [{ type: resourceType.group, name: group }], { target });
   const overrides = configs.filter((each) => each.configSource === configSource.group);

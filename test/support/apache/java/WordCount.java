@@ -24,7 +24,7 @@ public final class WordCount {
     properties.put("session.timeout.ms", 6000);
     properties.put("heartbeat.interval.ms", 500);
     for (String pair : Arrays.copyOfRange(arguments, 4, arguments.length)) {
-      properties.put(pair.split("=")[0], pair.split("=")[1]);
+      properties.put(pair.split("=")[0], pair.split("=", 2)[1]);
     }
     if ("streams".equals(properties.get("group.protocol"))) {
       // The broker decides these.

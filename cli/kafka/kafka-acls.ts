@@ -6,7 +6,6 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclAny } from '#engine/security/acl-codes.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { isConfirmed } from '#features/common/confirm.ts';
-import { connectTo } from '#features/common/connect.ts';
 import type { Streams } from '#features/common/streams.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
@@ -24,6 +23,7 @@ import {
   readResources,
   resourceText,
 } from './acls/options.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, streams) => {
   const options = parseOptionProgram(program, parameters);
@@ -32,7 +32,7 @@ export const run: Command = async (parameters, streams) => {
   const servers = serversOf(options);
   try {
     const entries = action === 'list' ? null : readEntries(options, action);
-    await using client = await connectTo(servers, options.value('command-config'), { stderr });
+    await using client = await connectTool(servers, options.value('command-config'), { stderr });
     if (entries === null) await list(client, options, stdout);
     else if (action === 'add') await add(client, entries, stdout);
     else await remove(client, entries, options.has('force'), streams);

@@ -8,12 +8,12 @@ import { SystemRandom } from '#engine/io/random.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
 import { CommandError, SettingsError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 const program: OptionProgram = {
   summary: 'Show and change which metrics clients are asked to send.',
@@ -52,7 +52,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const changes = readChanges(options);
   const resource: ConfigResource = { type: resourceType.clientMetrics, name: name ?? '' };
   try {
-    await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
+    await using client = await connectTool(serversOf(options), options.value('command-config'), { stderr });
     if (action === 'list') say((await subscriptions(client)).join('\n'));
     else if (action === 'describe') await describe(client, name, say);
     else if (action === 'alter') {

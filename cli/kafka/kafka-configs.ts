@@ -3,7 +3,6 @@
 import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
@@ -13,6 +12,7 @@ import { showCredentials } from './configs/credentials.ts';
 import { program, readTask, type Task } from './configs/options.ts';
 import { describeQuotas } from './configs/quotas.ts';
 import { describeResources, isResource } from './configs/resources.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
@@ -20,7 +20,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const changes = task.action === 'alter' ? readChanges(options) : null;
   const servers = serversOf(options);
   try {
-    await using client = await connectTo(servers, options.value('command-config'), { stderr });
+    await using client = await connectTool(servers, options.value('command-config'), { stderr });
     if (changes === null) await describe(client, task, options.has('all'), (text) => stdout.write(text));
     else {
       await alter(client, task, changes);

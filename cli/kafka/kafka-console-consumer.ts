@@ -3,7 +3,6 @@ import type { Client } from '#client/client.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
 import type { ReaderSettings } from '#client/reader.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import type { Streams } from '#features/common/streams.ts';
 import { ByteOutput } from '../kit/byte-output.ts';
@@ -15,6 +14,7 @@ import type { Formatter } from './console-consumer/default-formatter.ts';
 import { DeserializeError } from './console-consumer/deserializers.ts';
 import { formatterOf } from './console-consumer/formatters.ts';
 import { type ConsumerOptions, parseConsumerOptions } from './console-consumer/options.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, streams) => {
   const { stdout, stderr } = streams;
@@ -57,7 +57,7 @@ class ConsoleConsumer {
   /** Throws CommandError. */
   async run(): Promise<void> {
     const { bootstrap, connect } = this.options;
-    await using client = await connectTo({ bootstrap }, undefined, { ...connect, stderr: this.streams.stderr });
+    await using client = await connectTool({ bootstrap }, undefined, { ...connect, stderr: this.streams.stderr });
     try {
       await this.read(client);
     } catch (error) {

@@ -1,7 +1,6 @@
 /** `bin/kafka-console-producer.sh`: writes the lines of standard input to a topic. */
 import type { ProducerRecord } from '#client/producer.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import type { Streams } from '#features/common/streams.ts';
 import type { Command } from '../kit/command.ts';
@@ -10,13 +9,14 @@ import { LineSplitter } from '../kit/line-splitter.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { recordOf } from './console-producer/line-reader.ts';
 import { parseProducerOptions } from './console-producer/options.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, streams) => {
   const { stdout, stderr } = streams;
   const options = parseProducerOptions(parameters, linePrinter(stdout));
   const { topic, bootstrap, format, isSync } = options;
   using stop = new CommandSignals();
-  await using client = await connectTo({ bootstrap }, undefined, { ...options.connect, stderr });
+  await using client = await connectTool({ bootstrap }, undefined, { ...options.connect, stderr });
   await using producer = client.producer(options.producer);
   let lineNumber = 0;
   for await (const lines of linesOf(streams, stop.signal)) {

@@ -2,7 +2,6 @@
 import type { Client } from '#client/client.ts';
 import type { LockedRecord } from '#client/share/locked-records.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import type { Streams } from '#features/common/streams.ts';
 import { ByteOutput } from '../kit/byte-output.ts';
@@ -14,6 +13,7 @@ import type { Formatter } from './console-consumer/default-formatter.ts';
 import { DeserializeError } from './console-consumer/deserializers.ts';
 import { formatterOf } from './console-consumer/formatters.ts';
 import { parseShareConsumerOptions, type ShareConsumerOptions } from './console-consumer/share-options.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 interface Run {
   readonly options: ShareConsumerOptions;
@@ -33,7 +33,7 @@ export const run: Command = async (parameters, streams) => {
   using stop = new CommandSignals();
   const state: Run = { options, formatter, streams, signal: stop.signal, count: 0 };
   try {
-    await using client = await connectTo({ bootstrap: options.bootstrap }, undefined, { ...options.connect, stderr });
+    await using client = await connectTool({ bootstrap: options.bootstrap }, undefined, { ...options.connect, stderr });
     await consume(client, state);
   } catch (error) {
     if (error instanceof CommandError) throw error;

@@ -1,7 +1,6 @@
 /** `bin/kafka-consumer-groups.sh`: lists, describes and deletes consumer groups, and changes their offsets. */
 import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { type Output, outputTo } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
@@ -11,6 +10,7 @@ import { failureText, GroupCommandFailure } from './consumer-groups/failure.ts';
 import { consumerGroups, listGroups } from './consumer-groups/list.ts';
 import { type GroupsOptions, parseGroupsOptions } from './consumer-groups/options.ts';
 import { resetOffsets } from './consumer-groups/reset.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const output = outputTo({ stdout, stderr });
@@ -22,7 +22,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   }
   const callTimeoutMs = parsed.integer('timeout');
   const more = { stderr, ...(callTimeoutMs === undefined ? {} : { callTimeoutMs }) };
-  await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), more);
+  await using client = await connectTool(serversOf(parsed), parsed.value('command-config'), more);
   try {
     await runAction(client, options, output);
   } catch (error) {

@@ -1,20 +1,20 @@
 /** `bin/kafka-consumer-perf-test.sh`: measures how fast records can be read from topics. */
 import type { RecordReader } from '#client/reader.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { type ConsumerPerfOptions, parseConsumerPerfOptions } from './consumer-perf/options.ts';
 import { header, PerfReport } from './consumer-perf/progress.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const say = linePrinter(stdout);
   const options = parseConsumerPerfOptions(parameters, say);
   if (!options.hidesHeader) say(header(options.isDetailed));
   using stop = new CommandSignals();
-  await using client = await connectTo({ bootstrap: options.bootstrap }, undefined, { ...options.connect, stderr });
+  await using client = await connectTool({ bootstrap: options.bootstrap }, undefined, { ...options.connect, stderr });
   const progress = new PerfReport(options, say);
   await using reader = client.reader(options.reader);
   try {

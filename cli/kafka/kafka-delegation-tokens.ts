@@ -6,13 +6,13 @@ import { fromBase64, toBase64 } from '#engine/base/base64.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribedDelegationToken } from '#engine/protocol/generated/describe-delegation-token-response.js';
 import { CommandError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { linePrinter, type PrintLine } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { OptionError, type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 const program: OptionProgram = {
   summary:
@@ -78,7 +78,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   if (missing !== undefined) throw new OptionError(`Missing required argument "[${missing}]"`);
   rejectConflictingOptions(options, action, foreign[action]);
   try {
-    await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
+    await using client = await connectTool(serversOf(options), options.value('command-config'), { stderr });
     await perform[action](client, options, say);
     return 0;
   } catch (error) {

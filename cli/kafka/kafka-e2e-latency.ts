@@ -4,7 +4,6 @@ import type { Client } from '#client/client.ts';
 import type { ProducerRecord } from '#client/producer.ts';
 import type { RecordReader } from '#client/reader.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { clientSettings, connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import { producerSettings } from '../kit/client-settings.ts';
 import type { Command } from '../kit/command.ts';
@@ -12,6 +11,7 @@ import { doubleText } from '../kit/double-text.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { Latencies } from '../kit/latencies.ts';
 import { type LatencyOptions, parseLatencyOptions } from './e2e-latency/options.ts';
+import { connectTool, toolSettings } from '../kit/tool-connection.ts';
 
 const readTimeoutMs = 60_000;
 /** The number of records per printed latency. */
@@ -21,7 +21,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const say = linePrinter(stdout);
   const options = parseLatencyOptions(parameters, say);
   const { bootstrap, topic, properties, acks } = options;
-  await using client = await connectTo({ bootstrap }, undefined, { ...clientSettings(properties), stderr });
+  await using client = await connectTool({ bootstrap }, undefined, { ...toolSettings(properties), stderr });
   try {
     const partitions = await topicEnds(client, topic, say);
     await using producer = client.producer(producerSettings(new Map([...properties, ['acks', acks]])));

@@ -6,7 +6,6 @@ import { throwIfError } from '#client/errors.ts';
 import type { OffsetRequest, OffsetSpec } from '#client/list-offsets.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import type { Streams } from '#features/common/streams.ts';
 import type { Command } from '../kit/command.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
@@ -14,6 +13,7 @@ import { thrownText } from '../kit/exception-text.ts';
 import { OptionError, type ParsedOptions, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { type PartitionFilter, partitionFilter } from './get-offsets/partition-filter.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 /** The numbers are the special timestamps of ListOffsets. */
 const places: Readonly<Record<string, OffsetSpec>> = {
@@ -63,7 +63,7 @@ export const run: Command = async (parameters, streams) => {
 async function printOffsets(options: ParsedOptions, { stdout, stderr }: Streams): Promise<void> {
   const at = parseTime(options.value('time') ?? 'latest');
   const filter = partitionFilter(options);
-  await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
+  await using client = await connectTool(serversOf(options), options.value('command-config'), { stderr });
   const requests = await choosePartitions(client, filter, options.has('exclude-internal-topics'), at);
   if (requests.length === 0) throw new CommandError('Could not match any topic-partitions with the specified filters');
   const lines: string[] = [];

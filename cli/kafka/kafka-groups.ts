@@ -1,12 +1,12 @@
 /** `bin/kafka-groups.sh`: lists groups of all types. */
 import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 import { CommandError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import type { Command } from '../kit/command.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { columnWidth, tableRow } from './consumer-groups/table.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 const program: OptionProgram = {
   summary: 'List the groups of a cluster, of all types.',
@@ -33,7 +33,7 @@ interface Group {
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const parsed = parseOptionProgram(program, parameters);
   const isAsked = filterOf(parsed);
-  await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), { stderr });
+  await using client = await connectTool(serversOf(parsed), parsed.value('command-config'), { stderr });
   const groups = (await client.admin.listGroups()).visible.map(groupOf).filter(isAsked);
   const width = columnWidth(
     groups.map(({ id }) => id),

@@ -1,20 +1,20 @@
 /** `bin/kafka-producer-perf-test.sh`: measures how fast records can be written to a topic. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Producer } from '#client/producer.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { type PerfOptions, parsePerfOptions } from './producer-perf/options.ts';
 import { Report } from './producer-perf/report.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const say = linePrinter(stdout);
   const options = parsePerfOptions(parameters, say);
   const { bootstrap, warmupCount, intervalMs } = options;
   using stop = new CommandSignals();
-  await using client = await connectTo({ bootstrap }, undefined, { ...options.connect, stderr });
+  await using client = await connectTool({ bootstrap }, undefined, { ...options.connect, stderr });
   await using producer = client.producer(options.producer);
   if (warmupCount > 0) {
     say(`Warmup first ${warmupCount} records. Steady state results will print after the complete test summary.`);

@@ -3,7 +3,6 @@ import { partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { listReassignments } from '#client/reassignments.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
@@ -16,6 +15,7 @@ import { checkOptions, program, type ReassignmentAction } from './reassign-parti
 import { PlainError } from './reassign-partitions/plain-error.ts';
 import { parsePlan, parsePlanToExecute, parseTopics } from './reassign-partitions/plan.ts';
 import { cancel, verify } from './reassign-partitions/progress.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 type Write = (text: string) => void;
 
@@ -24,7 +24,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const action = checkOptions(options);
   try {
     const carryOut = prepare(action, options, (text) => stdout.write(text));
-    await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
+    await using client = await connectTool(serversOf(options), options.value('command-config'), { stderr });
     await carryOut(client);
     return 0;
   } catch (error) {

@@ -1,7 +1,6 @@
 /** `bin/kafka-share-consumer-perf-test.sh`: measures how fast a share group reads and accepts records. */
 import type { ShareConsumer } from '#client/share/consumer.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
@@ -9,6 +8,7 @@ import { CommandSignals } from '../kit/stop-signals.ts';
 import { dateText } from './consumer-perf/date-text.ts';
 import { decimal, megabyte, metricsTable } from './consumer-perf/progress.ts';
 import { parseSharePerfOptions, type SharePerfOptions } from './consumer-perf/share-options.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 /** The totals consumed up to a wall-clock time. */
 interface Tally {
@@ -37,7 +37,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const consumers: ShareConsumer[] = [];
   for (const clientId of options.clientIds) {
     const settings = { ...options.connect, clientId, stderr };
-    const client = open.use(await connectTo({ bootstrap: options.bootstrap }, undefined, settings));
+    const client = open.use(await connectTool({ bootstrap: options.bootstrap }, undefined, settings));
     consumers.push(client.shareConsumer(options.consumer));
   }
   const start: Tally = { count: 0, bytes: 0, ms: Date.now() };

@@ -1,7 +1,6 @@
 /** `bin/kafka-share-groups.sh`: lists, describes and deletes share groups, and changes their start offsets. */
 import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { type Output, outputTo } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
@@ -11,13 +10,14 @@ import { deleteShareGroups, deleteShareOffsets } from './share-groups/delete.ts'
 import { describeShareGroups, groupStates, listGroupsInStates } from './share-groups/describe.ts';
 import { parseShareGroupsOptions, type ShareGroupsOptions } from './share-groups/options.ts';
 import { resetShareOffsets } from './share-groups/reset.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const output = outputTo({ stdout, stderr });
   const options = parseShareGroupsOptions(parameters);
   const { parsed } = options;
   const more = { stderr, callTimeoutMs: parsed.integer('timeout') ?? 30_000 };
-  await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), more);
+  await using client = await connectTool(serversOf(parsed), parsed.value('command-config'), more);
   try {
     await runAction(client, options, output);
   } catch (error) {

@@ -1,7 +1,6 @@
 /** `bin/kafka-streams-groups.sh`: lists, describes and deletes streams groups, and changes their offsets. */
 import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { type Output, outputTo } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
@@ -12,6 +11,7 @@ import { deleteStreamsGroups } from './streams-groups/delete.ts';
 import { describeStreamsGroups } from './streams-groups/describe.ts';
 import { deleteStreamsOffsets, resetStreamsOffsets } from './streams-groups/offsets.ts';
 import { parseStreamsGroupsOptions, type StreamsGroupsOptions } from './streams-groups/options.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 const states = ['Stable', 'Dead', 'Empty', 'Assigning', 'Reconciling', 'NotReady'];
 
@@ -20,7 +20,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const output = outputTo({ stdout, stderr });
   const { parsed } = options;
   const more = { stderr, callTimeoutMs: parsed.integer('timeout') ?? 30_000 };
-  await using client = await connectTo(serversOf(parsed), parsed.value('command-config'), more);
+  await using client = await connectTool(serversOf(parsed), parsed.value('command-config'), more);
   try {
     return await runAction(client, options, output);
   } catch (error) {

@@ -1,7 +1,6 @@
 /** `bin/kafka-topics.sh`: creates, deletes, describes and lists topics. */
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { CommandError, SettingsError } from '#features/common/command-error.ts';
-import { connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
@@ -10,6 +9,7 @@ import { alterTopics, createTopic, deleteTopics } from './topics/change.ts';
 import { describe } from './topics/describe.ts';
 import { matchingTopics } from './topics/matching-topics.ts';
 import { checkOptions, program } from './topics/options.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
@@ -22,7 +22,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
     say('Only topic id will be used when both --topic and --topic-id are specified and topicId is not Uuid.ZERO_UUID');
   }
   try {
-    await using client = await connectTo(serversOf(options), options.value('command-config'), { stderr });
+    await using client = await connectTool(serversOf(options), options.value('command-config'), { stderr });
     if (action === 'list') say((await matchingTopics(client, options)).map(({ name }) => name).join('\n'));
     else if (action === 'describe') await describe(client, options, (text) => stdout.write(text));
     else if (action === 'create') await createTopic(client, options, say);

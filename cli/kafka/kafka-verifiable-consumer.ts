@@ -3,7 +3,6 @@ import { partitionName } from '#client/call-leaders.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
 import type { RecordReader } from '#client/reader.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { clientSettings, connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../kit/client-settings.ts';
@@ -13,6 +12,7 @@ import { CommandSignals } from '../kit/stop-signals.ts';
 import { waitForTopic } from '../kit/wait-for-topic.ts';
 import { parseVerifiable, type VerifiableArguments, type VerifiableProgram } from './verifiable/arguments.ts';
 import { eventWriter } from './verifiable/events.ts';
+import { connectTool, toolSettings } from '../kit/tool-connection.ts';
 
 const program: VerifiableProgram = {
   name: 'verifiable-consumer',
@@ -46,7 +46,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const properties = consumerProperties(given);
   using stop = new CommandSignals();
   const servers = { bootstrap: requireAddresses(given.text('bootstrap-server')) };
-  await using client = await connectTo(servers, undefined, { ...clientSettings(properties), stderr });
+  await using client = await connectTool(servers, undefined, { ...toolSettings(properties), stderr });
   tell('startup_complete');
   stop.signal.addEventListener('abort', () => tell('shutdown_requested'));
   const wait = { stderr, signal: stop.signal, endMs: Number.POSITIVE_INFINITY };

@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { KafkaError } from '#client/errors.ts';
 import type { Producer } from '#client/producer.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { clientSettings, connectTo } from '#features/common/connect.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import { requireAddresses } from '../kit/bootstrap-addresses.ts';
 import { producerSettings } from '../kit/client-settings.ts';
@@ -12,6 +11,7 @@ import { exceptionClass } from '../kit/exception-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
 import { parseVerifiable, type VerifiableArguments, type VerifiableProgram } from './verifiable/arguments.ts';
 import { eventWriter } from './verifiable/events.ts';
+import { connectTool, toolSettings } from '../kit/tool-connection.ts';
 
 const program: VerifiableProgram = {
   name: 'verifiable-producer',
@@ -36,7 +36,7 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const startMs = performance.now();
   using stop = new CommandSignals();
   const servers = { bootstrap: requireAddresses(given.text('bootstrap-server')) };
-  await using client = await connectTo(servers, undefined, { ...clientSettings(properties), stderr });
+  await using client = await connectTool(servers, undefined, { ...toolSettings(properties), stderr });
   tell('startup_complete');
   const producer = client.producer(producerSettings(properties));
   const counts = await produce(producer, given, tell, stop.signal);

@@ -3,6 +3,7 @@ import { KafkaError, NoResponse } from '#client/errors.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { type ConnectOptions, connectTo, type Servers } from '#features/common/connect.ts';
 import { thrownText } from './exception-text.ts';
+import { connectTool } from './tool-connection.ts';
 
 /**
  * Connects for the duration of `use`. Kafka and connection errors become a CommandError with the exception name that
@@ -15,7 +16,7 @@ export async function withClient<T>(
   use: (client: Client) => Promise<T>,
 ): Promise<T> {
   try {
-    await using client = await connectTo(servers, configFile, options);
+    await using client = await connectTool(servers, configFile, options);
     return await use(client);
   } catch (error) {
     if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;

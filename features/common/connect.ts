@@ -8,6 +8,7 @@ import { KeyStoreError } from '#engine/io/tls/store-error.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
 import { CommandError, SettingsError } from './command-error.ts';
 import { readPropertiesFile } from './properties-file.ts';
+import { addressText, parseAddresses } from '#client/addresses.ts';
 
 /** The servers that a command connects to. Exactly one field is set. */
 export interface Servers {
@@ -56,11 +57,34 @@ export async function connectTo(
     } catch (error) {
       if (error instanceof RangeError || error instanceof KeyStoreError) throw new SettingsError(error.message);
       if (!(error instanceof NoResponse)) throw error;
+      if (settings.tls === undefined) await refuseTlsServers(settings, error, isFirst);
       if (!isRetriableConnectError(error) || performance.now() + pauseMs > endMs) throw new CommandError(error.message);
       if (isFirst) stderr?.write(`${error.message}; waiting up to ${waitMs / 1000} s\n`);
       await sleep(pauseMs);
     }
   }
+}
+
+const probeTimeoutMs = 2000;
+
+/**
+ * A TLS listener closes a plaintext connection, but so does a proxy whose broker is still starting, which is worth
+ * waiting for. A handshake tells them apart. Throws SettingsError.
+ */
+async function refuseTlsServers(settings: ConnectSettings, { reason }: NoResponse, isFirst: boolean): Promise<void> {
+  const addresses = parseAddresses(settings.bootstrapControllers ?? settings.bootstrap ?? defaultSettings.bootstrap);
+  // The error is that of one server, which may be the only one that is down.
+  const mayHideOthers = isFirst && addresses.length > 1;
+  if (reason !== 'disconnected' && reason !== 'malformed' && !mayHideOthers) return;
+  const { probeTls } = await import('./probe-tls.ts');
+  const certificates = await Promise.all(addresses.map((address) => probeTls(address, probeTimeoutMs)));
+  const secured = addresses.find((_, at) => certificates[at] !== null);
+  if (secured === undefined) return;
+  throw new SettingsError(
+    `${addressText(secured)} expects TLS, but this command connects without it. Pass client properties with ` +
+      'security.protocol=SSL or SASL_SSL in --command-config. For a cluster from `millrace init`, run ' +
+      "`. cluster/admin/env.sh` on the machine that has that folder, and use the nodes' host names.",
+  );
 }
 
 /** The backoff between connection attempts. */

@@ -8,16 +8,20 @@ export class Registry {
   /** The URL without credentials. */
   private readonly address: string;
   private readonly headers: Record<string, string> = { 'content-type': 'application/vnd.schemaregistry.v1+json' };
+  private readonly fallbackLogin: string | undefined;
 
-  /** Throws CommandError. */
-  constructor(url: string) {
+  /** `fallbackLogin` is NAME:PASSWORD, for a registry that demands credentials which the URL lacks. Throws CommandError. */
+  constructor(url: string, fallbackLogin?: string) {
+    this.fallbackLogin = fallbackLogin;
     const parsed = URL.parse(url);
     if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
       throw new CommandError('--registry must be an address such as http://127.0.0.1:8081');
     }
     this.address = `${parsed.origin}${parsed.pathname.replace(/\/+$/, '')}`;
-    if (parsed.username === '') return;
-    const pair = `${decoded(parsed.username)}:${decoded(parsed.password)}`;
+    if (parsed.username !== '') this.useLogin(`${decoded(parsed.username)}:${decoded(parsed.password)}`);
+  }
+
+  private useLogin(pair: string): void {
     this.headers.authorization = `Basic ${Buffer.from(pair).toString('base64')}`;
   }
 
@@ -42,12 +46,18 @@ export class Registry {
 
   private async exchange(method: string, path: string, body?: object): Promise<{ status: number; response: Response }> {
     try {
+      const login = 'authorization' in this.headers ? undefined : this.fallbackLogin;
       const response = await fetch(`${this.address}${path}`, {
         method,
         headers: this.headers,
         body: body === undefined ? null : JSON.stringify(body),
         signal: AbortSignal.timeout(timeoutMs),
       });
+      if (response.status === 401 && login !== undefined) {
+        await response.body?.cancel();
+        this.useLogin(login);
+        return this.exchange(method, path, body);
+      }
       const isJson = response.headers.get('content-type')?.includes('json') === true;
       if (!isJson) throw new Error(`its response has status ${response.status} and is not JSON`);
       return { status: response.status, response: (await response.json()) as Response };

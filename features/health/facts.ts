@@ -8,10 +8,10 @@ import { disksOf } from './disks.ts';
 import { describeMaintenance } from './maintenance.ts';
 import { countPartitions } from './partitions.ts';
 import type { BrokerHealth, Unknown } from './parts.ts';
+import { denied } from './parts.ts';
 
 /** The overview is needed most when parts of the cluster do not respond, so it does not wait for all retries. */
 export const partTimeoutMs = 10_000;
-export const denied: Unknown = { unknown: 'This needs Describe on the cluster.' };
 
 interface KnownFacts {
   readonly members?: readonly QuorumMember[];

@@ -5,6 +5,8 @@ export interface Unknown {
   readonly unknown: string;
 }
 
+export const denied: Unknown = { unknown: 'This needs Describe on the cluster.' };
+
 export const isUnknown = (part: unknown): part is Unknown =>
   typeof part === 'object' && part !== null && 'unknown' in part;
 

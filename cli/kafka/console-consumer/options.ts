@@ -2,7 +2,6 @@
 import type { ReaderSettings } from '#client/reader.ts';
 import type { ConnectSettings } from '#client/settings.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { clientSettings } from '#features/common/connect.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../../kit/client-settings.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
@@ -12,6 +11,7 @@ import { type OptionProgram, parseOptionProgram } from '../../kit/option-program
 import { fileAndValues } from '../../kit/property-values.ts';
 import { type RenamedOption, rejectBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
 import { namedGroup, type PrintOptions, printOptions, printOptionsOf, renamedInBoth } from './common-options.ts';
+import { toolSettings } from '../../kit/tool-connection.ts';
 
 export interface ConsumerOptions extends PrintOptions {
   readonly bootstrap: string;
@@ -64,7 +64,7 @@ export function parseConsumerOptions(parameters: readonly string[], say: (line: 
   const topic = parsed.value('topic') ?? null;
   return {
     bootstrap: requireAddresses(parsed.value('bootstrap-server')),
-    connect: { clientId: 'console-consumer', ...clientSettings(properties) },
+    connect: { clientId: 'console-consumer', ...toolSettings(properties) },
     reader: { ...readerSettings(properties), ...sourceOf(parsed, topic), ...(group === undefined ? {} : { group }) },
     topic,
     ...printing,

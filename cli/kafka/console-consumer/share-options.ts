@@ -1,7 +1,6 @@
 /** The command line of `kafka-console-share-consumer.sh`. */
 import type { ConnectSettings } from '#client/settings.ts';
 import type { ShareConsumerSettings } from '#client/share/consumer.ts';
-import { clientSettings } from '#features/common/connect.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { shareSettings } from '../../kit/client-settings.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
@@ -10,6 +9,7 @@ import { type OptionProgram, parseOptionProgram } from '../../kit/option-program
 import { fileAndValues } from '../../kit/property-values.ts';
 import { rejectBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
 import { namedGroup, type PrintOptions, printOptions, printOptionsOf, renamedInBoth } from './common-options.ts';
+import { toolSettings } from '../../kit/tool-connection.ts';
 
 export interface ShareConsumerOptions extends PrintOptions {
   readonly bootstrap: string;
@@ -55,7 +55,7 @@ export function parseShareConsumerOptions(
   return {
     ...printOptionsOf(parsed, say),
     bootstrap: requireAddresses(parsed.value('bootstrap-server')),
-    connect: { clientId: defaultName, ...clientSettings(properties) },
+    connect: { clientId: defaultName, ...toolSettings(properties) },
     consumer: shareSettings(properties, group, parsed.value('topic')!),
     acknowledgement: (['reject', 'release'] as const).find((name) => parsed.has(name)) ?? 'accept',
     rejectsErrors: parsed.has('reject-message-on-error'),

@@ -2,7 +2,6 @@
 import type { ProducerSettings } from '#client/producer.ts';
 import { type ConnectSettings, defaultSettings } from '#client/settings.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { clientSettings } from '#features/common/connect.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { producerSettings } from '../../kit/client-settings.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
@@ -11,6 +10,7 @@ import { type OptionProgram, parseOptionProgram } from '../../kit/option-program
 import { fileAndValues, integerProperty } from '../../kit/property-values.ts';
 import { type RenamedOption, rejectBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
 import { type LineFormat, lineFormat } from './line-reader.ts';
+import { toolSettings } from '../../kit/tool-connection.ts';
 
 export interface ProducerOptions {
   readonly topic: string;
@@ -108,7 +108,7 @@ export function parseProducerOptions(parameters: readonly string[], say: (line: 
     bootstrap,
     connect: {
       clientId: 'console-producer',
-      ...clientSettings(properties),
+      ...toolSettings(properties),
       callTimeoutMs: integerProperty(properties, 'max.block.ms', 'LONG') ?? defaultSettings.callTimeoutMs,
     },
     producer: producerSettings(properties),

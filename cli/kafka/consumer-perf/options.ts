@@ -1,7 +1,6 @@
 /** The command line of `kafka-consumer-perf-test.sh`. */
 import type { ReaderSettings } from '#client/reader.ts';
 import type { ConnectSettings } from '#client/settings.ts';
-import { clientSettings } from '#features/common/connect.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { readerSettings } from '../../kit/client-settings.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
@@ -9,6 +8,7 @@ import { topicPattern } from '../../kit/name-pattern.ts';
 import { requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
 import { type MeasureOptions, measureOptions, measureOptionsOf, requireOneOf } from './measure.ts';
+import { toolSettings } from '../../kit/tool-connection.ts';
 
 export interface ConsumerPerfOptions extends MeasureOptions {
   readonly bootstrap: string;
@@ -48,7 +48,7 @@ export function parseConsumerPerfOptions(
   const topic = parsed.value('topic');
   return {
     bootstrap: requireAddresses(parsed.value('bootstrap-server')),
-    connect: { clientId: 'perf-consumer-client', ...clientSettings(properties) },
+    connect: { clientId: 'perf-consumer-client', ...toolSettings(properties) },
     reader: {
       ...readerSettings(properties),
       topics: topic === undefined ? topicPattern(parsed.value('include')!) : topic.split(','),

@@ -1,13 +1,13 @@
 /** The command line of `kafka-share-consumer-perf-test.sh`. */
 import type { ConnectSettings } from '#client/settings.ts';
 import type { ShareConsumerSettings } from '#client/share/consumer.ts';
-import { clientSettings } from '#features/common/connect.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { shareSettings } from '../../kit/client-settings.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { OptionError, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
 import { type MeasureOptions, measureOptions, measureOptionsOf, requireOneOf } from './measure.ts';
+import { toolSettings } from '../../kit/tool-connection.ts';
 
 export interface SharePerfOptions extends MeasureOptions {
   readonly bootstrap: string;
@@ -48,7 +48,7 @@ export function parseSharePerfOptions(parameters: readonly string[], say: (line:
   return {
     ...measure,
     bootstrap: requireAddresses(parsed.value('bootstrap-server')),
-    connect: clientSettings(properties),
+    connect: toolSettings(properties),
     consumer: shareSettings(properties, parsed.value('group') ?? 'perf-share-consumer', parsed.value('topic')!),
     clientIds: count === 1 ? [clientId] : Array.from({ length: count }, (_, index) => `${clientId}-${index + 1}`),
     showsConsumers: parsed.has('show-consumer-stats'),

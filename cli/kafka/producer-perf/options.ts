@@ -1,7 +1,6 @@
 /** The command line of `kafka-producer-perf-test.sh`. */
 import type { ProducerSettings } from '#client/producer.ts';
 import type { ConnectSettings } from '#client/settings.ts';
-import { clientSettings } from '#features/common/connect.ts';
 import { type Argument, type Arguments, parseArguments, type Subcommand } from '../../kit/argument-parser.ts';
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { producerSettings } from '../../kit/client-settings.ts';
@@ -15,6 +14,7 @@ import {
   randomNumbers,
   randomPayloads,
 } from './payloads.ts';
+import { toolSettings } from '../../kit/tool-connection.ts';
 
 export interface PerfOptions {
   readonly topic: string;
@@ -130,7 +130,7 @@ export function parsePerfOptions(parameters: readonly string[], say: (line: stri
   return {
     topic: given.value('topic')!,
     bootstrap: requireAddresses(settings.get('bootstrap.servers')),
-    connect: { clientId: 'perf-producer-client', ...clientSettings(settings) },
+    connect: { clientId: 'perf-producer-client', ...toolSettings(settings) },
     producer: { bufferBytes, ...producerSettings(settings) },
     recordCount,
     throughput: throughput < 0 ? Number.POSITIVE_INFINITY : throughput,

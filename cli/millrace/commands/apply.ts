@@ -17,6 +17,7 @@ import { Registry } from '#features/declare/registry.ts';
 import { brokerDefaults } from '#features/declare/risks.ts';
 import type { Difference, Sources, Step } from '#features/declare/steps.ts';
 import type { CommonOptions, Context } from '../context.ts';
+import { openRegistry } from '#features/declare/open-registry.ts';
 
 export interface ApplyOptions extends CommonOptions, PlanOptions {
   readonly dryRun?: true;
@@ -24,13 +25,13 @@ export interface ApplyOptions extends CommonOptions, PlanOptions {
   readonly registry?: string;
 }
 
-export function sourcesOf(client: Client, registry: string | undefined, context: Context): Sources {
+export function sourcesOf(client: Client, registry: Registry | undefined, context: Context): Sources {
   const told = new Set<string>();
   const note = (text: string): void => {
     if (!told.has(text)) context.streams.stderr.write(`note: ${printable(text)}\n`);
     told.add(text);
   };
-  return { client, registry: registry === undefined ? undefined : new Registry(registry), note };
+  return { client, registry, note };
 }
 
 export async function apply(
@@ -40,7 +41,7 @@ export async function apply(
   context: Context,
   withLease: WithLease,
 ): Promise<void> {
-  const planning = planContextOf(declared, sourcesOf(client, options.registry, context), options);
+  const planning = planContextOf(declared, sourcesOf(client, await openRegistry(client, options), context), options);
   for (const note of [...declared.notes, ...declared.doubts, ...declared.topicDeletionWarnings]) planning.note(note);
   const { steps: additions, removals } = await makePlan(planning);
   const steps = options.prune ? [...additions, ...removals] : additions;

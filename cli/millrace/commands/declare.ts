@@ -50,9 +50,9 @@ export function addDeclare(program: Command, context: Context): void {
       const { exportText, parseKinds } = await import('#features/declare/kinds.ts');
       const only = own.only && parseKinds(own.only);
       await context.withClient(command, async (client, { format }) => {
-        context.streams.stdout.write(
-          await exportText(sourcesOf(client, own.registry, context), format === 'json', only),
-        );
+        const { openRegistry } = await import('#features/declare/open-registry.ts');
+        const opened = await openRegistry(client, { ...command.optsWithGlobals<{ server: string }>(), ...own });
+        context.streams.stdout.write(await exportText(sourcesOf(client, opened, context), format === 'json', only));
       });
     });
 }

@@ -8,6 +8,7 @@ import type { ConnectionOptions } from '#client/connection.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import type { ConnectSettings } from '#client/settings.ts';
 import { TlsClient } from '#engine/io/net/tls-client.ts';
+import { probeTls } from '#features/common/probe-tls.ts';
 
 /** The timeout per check, which detects firewalls that drop packets. */
 export const probeTimeoutMs = 5000;
@@ -57,7 +58,9 @@ export async function probe(address: Address, { tls, authenticate }: SecuritySet
     if (isRefused || (error instanceof NoResponse && error.reason === 'insecure')) {
       return { kind: 'insecure', why: error.message };
     }
-    return (await probeTls(address)) ?? (await probeHttp(address)) ?? { kind: 'mute', why: error.message };
+    const certificate = await probeTls(address, probeTimeoutMs);
+ if (certificate !== null) return { kind: 'tls', certificate };
+ return (await probeHttp(address)) ?? { kind: 'mute', why: error.message };
   }
 }
 
@@ -68,26 +71,6 @@ function unreachable(address: Address, error: NoResponse): ProbeResult {
   if (code === undefined) return { kind: 'silent', why: `${where} did not respond in ${probeTimeoutMs / 1000} s` };
   return { kind: 'unreachable', why: error.message };
 }
-
-function probeTls({ host, port }: Address): Promise<ProbeResult | null> {
-  return new Promise((resolve) => {
-    // Nothing is sent over this connection, so it is safe to accept and report an untrusted certificate.
-    const socket = connectTls({ host, port, rejectUnauthorized: false, timeout: probeTimeoutMs });
-    const end = (result: ProbeResult | null): void => {
-      socket.destroy();
-      resolve(result);
-    };
-    socket.once('secureConnect', () => end({ kind: 'tls', certificate: socket.getPeerCertificate() }));
-    // Some servers require a client certificate, and send a TLS alert without one.
-    socket.once('error', ({ message }) =>
-      end(/alert/i.test(message) ? { kind: 'tls', certificate: noCertificate } : null),
-    );
-    socket.once('timeout', () => end(null));
-    socket.once('close', () => end(null));
-  });
-}
-
-const noCertificate = {} as PeerCertificate;
 
 function probeHttp(address: Address): Promise<ProbeResult | null> {
   return new Promise((resolve) => {

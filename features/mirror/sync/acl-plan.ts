@@ -140,7 +140,7 @@ function wantedAcls(source: readonly AclContent[], local: readonly AclContent[],
 
 /**
  * ACLs have no owner, so a local ACL is deleted only if the mirror created it or saw it at the source. Other extra ACLs
- * are only reported, because an operator may have added them.
+ * are this cluster's own.
  */
 export class AclPlanner {
   private readonly copied: MirrorTable<object>;
@@ -166,10 +166,11 @@ export class AclPlanner {
     const hasOriginal = (acl: AclContent) =>
       prefixOf(acl) === null && broad.get(ruleOf(acl))?.some((each) => acl.resourceName.startsWith(prefixOf(each)!));
     const remove = local.filter((acl) => {
+      if (!this.isCopied(acl)) return false;
       if (sourceKeys.has(aclKey(acl)) || hasOriginal(acl) || !concernsMirror(acl, scope)) return false;
       const isShared = acl.resourceType === aclResource.Topic && matchedBy(acl, scope.topics.outside).length > 0;
       const location = scope.locations?.of(acl) ?? 'source';
-      if (copied.get(aclKey(acl)) !== undefined && !isShared && location === 'source') return true;
+      if (!isShared && location === 'source') return true;
       const reason = location === 'moving' ? ' An application that has moved may need it.' : '';
       if (location !== 'here') findings.skip(`${aclText(acl)} exists here, but not at the source.${reason}`);
       return false;

@@ -10,6 +10,7 @@ import { apacheScripts } from '../../support/apache/apache-scripts.ts';
 import { until } from '../../support/nodes/until.ts';
 import { Load } from './load.ts';
 import { block, Site, serviceUser } from './site.ts';
+import { installation } from '#features/common/installation.ts';
 
 const hosts = [1, 2, 3];
 
@@ -21,6 +22,7 @@ test('five commands give a secured cluster, which survives a crash, a renewal an
   await site.run(block('getting-started/connect.md', 'app'));
   await t.test('only the service can read its files', () => ownsFiles(site));
   await t.test("the administrator's folder works with Apache Kafka's tools", () => usesApacheTools(site));
+  await t.test('env.sh is enough for our tools and the registry', () => usesEnvironment(site));
   await t.test('the settings connect Java, librdkafka and kafkajs', () => connectsClients(site));
   await t.test('every listener needs TLS and a password, and the ACLs apply', () => rejectsStrangers(site));
   const load = new Load(site);
@@ -43,6 +45,23 @@ async function usesApacheTools(site: Site): Promise<void> {
     'kafka-metadata-quorum.sh --bootstrap-controller host2:9093 --command-config cluster/admin/admin.properties describe --status',
   );
   assert.match(quorum, /CurrentVoters:.*host1:9093.*host2:9093.*host3:9093/);
+}
+
+async function usesEnvironment(site: Site): Promise<void> {
+  const [source, bin] = ['. cluster/admin/env.sh;', join(installation, 'bin')];
+  const list = `${bin}/kafka-topics.sh --bootstrap-server host2:9092 --list`;
+  assert.match(await site.run(`${source} ${list}`), /^orders$/m);
+  const quorum = `${bin}/kafka-metadata-quorum.sh --bootstrap-controller host3:9093 describe --status`;
+  assert.match(await site.run(`${source} ${quorum}`), /CurrentVoters/);
+  const produce = `${bin}/kafka-console-producer.sh --bootstrap-server host1:9092 --topic orders </dev/null`;
+  await site.run(`${source} ${produce}`);
+  assert.match(await site.run(`${source} millrace export --registry https://host1:8081`), /orders/);
+  const plaintext = `${source} ${produce} --command-property security.protocol=PLAINTEXT`;
+  for (const script of [list, plaintext, 'ssh root@host1 millrace status']) {
+    const output = await site.fails(script);
+    assert.match(output, /:9092 expects TLS/);
+    assert.doesNotMatch(output, /waiting up to/);
+  }
 }
 
 async function connectsClients(site: Site): Promise<void> {

@@ -281,7 +281,7 @@ inBrowser('a restricted user does the four tasks, and is told what is hidden', '
   await allowTo('limited', 'Describe', 'Topic', 'orders');
   await allowTo('limited', 'Describe', 'Group', 'analytics');
   await page.goto('');
-  await healthOf(page).getByText('The health of the cluster is unknown').waitFor();
+  await healthOf(page).getByText('You see the topics and groups that your ACLs allow').waitFor();
   await healthOf(page).getByText('This needs Describe on the cluster.').waitFor();
   await page.getByRole('link', { name: 'analytics' }).waitFor();
   assert.doesNotMatch(await page.locator('main').innerText(), /mail|all healthy/);

@@ -1,7 +1,7 @@
 /** The response of `/console/api/health`. The front end imports these types, so this file imports no broker code. */
 import type { BrokerHealth, Unknown } from '../../../health/parts.ts';
 
-export { type BrokerHealth, type DiskHealth, isUnknown, type Unknown } from '../../../health/parts.ts';
+export { type BrokerHealth, type DiskHealth, denied, isUnknown, type Unknown } from '../../../health/parts.ts';
 
 export interface HealthProblem {
   readonly severity: 'critical' | 'warning' | 'unknown';

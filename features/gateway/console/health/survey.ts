@@ -5,7 +5,7 @@ import { mayDescribeCluster } from '#client/permitted.ts';
 import { lostVoters, type QuorumMember } from '#client/quorum.ts';
 import { fullestTopics } from '../../../dead-letters/letters.ts';
 import { checksFor } from '../../../health/checks.ts';
-import { denied, healthFacts, orUnknown } from '../../../health/facts.ts';
+import { healthFacts, orUnknown } from '../../../health/facts.ts';
 import type { PartitionCensus } from '../../../health/partitions.ts';
 import { allGroups } from '../groups/all-groups.ts';
 import { lagOf, partitionsOf } from '../groups/progress.ts';
@@ -15,6 +15,7 @@ import { certificateHealth, readConditions } from './conditions.ts';
 import { findProblems } from './problems.ts';
 import type { ControllerHealth, GroupHealth, HealthReport, PartitionHealth } from './report.ts';
 import { isUnknown } from './report.ts';
+import { denied } from './report.ts';
 
 /** The groups and dead-letter topics that are listed by name. */
 const maxListed = 5;

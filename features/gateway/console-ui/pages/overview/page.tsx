@@ -1,5 +1,5 @@
-import { CircleCheck, CircleHelp, OctagonAlert, TriangleAlert } from 'lucide-preact';
-import { type HealthProblem, type HealthReport, isUnknown } from '../../../console/health/report.ts';
+import { CircleCheck, CircleHelp, Info, OctagonAlert, TriangleAlert } from 'lucide-preact';
+import { denied, type HealthProblem, type HealthReport, isUnknown } from '../../../console/health/report.ts';
 import { callApi } from '../../api.ts';
 import { useData } from '../../data.ts';
 import { useIsComplete } from '../../page-access.tsx';
@@ -38,10 +38,13 @@ const icons = { critical: OctagonAlert, warning: TriangleAlert, unknown: CircleH
 const maxProblems = 20;
 
 /** `isStale`: the latest request has failed, so the report may no longer be true. */
-function Health({ report: { problems, atMs }, isStale }: { readonly report: HealthReport; readonly isStale: boolean }) {
+function Health({ report, isStale }: { readonly report: HealthReport; readonly isStale: boolean }) {
   const isComplete = useIsComplete();
+  const { problems, atMs, controllers } = report;
   const known = problems.filter(({ severity }) => severity !== 'unknown');
   const level = problems.at(0)?.severity ?? (isComplete && !isStale ? 'good' : 'unknown');
+  const isRestricted = isUnknown(controllers) && controllers.unknown === denied.unknown;
+  if (isRestricted && known.length === 0 && !isStale) return <RestrictedHealth problems={problems} />;
   const Icon = icons[level];
   const verdict = level === 'good' ? 'The cluster is healthy' : 'The health of the cluster is unknown';
   return (
@@ -61,6 +64,26 @@ function Health({ report: { problems, atMs }, isStale }: { readonly report: Heal
         </ul>
       )}
       {problems.length > maxProblems && <p>{count(problems.length - maxProblems)} less severe ones are not listed.</p>}
+    </section>
+  );
+}
+
+/** An application's user is not meant to check the cluster, so the denied checks are no cause for alarm. */
+function RestrictedHealth({ problems }: Pick<HealthReport, 'problems'>) {
+  const others = problems.filter(({ text }) => !text.endsWith(denied.unknown));
+  return (
+    <section class="health" aria-label="Health">
+      <h3>
+        <Info /> You see the topics and groups that your ACLs allow
+      </h3>
+      <p>The health of the whole cluster is not checked for you. {denied.unknown}</p>
+      {others.length > 0 && (
+        <ul>
+          {others.map((each) => (
+            <Reason key={each.text} problem={each} />
+          ))}
+        </ul>
+      )}
     </section>
   );
 }
@@ -112,7 +135,7 @@ function Counts({ report: { brokers, controllers, partitions, groups } }: { read
                 ? `${atLeast(partitions.offline)} offline, ${atLeast(partitions.underReplicated)} under-replicated`
                 : isComplete
                   ? 'all healthy'
-                  : 'health unknown'
+                  : 'that you may see'
             }
           >
             {atLeast(partitions.partitions)}

@@ -52,9 +52,7 @@ test('ACLs that could lock out the brokers are neither created nor deleted', () 
   assert.match(first.skipped.join('\n'), /IdempotentWrite.*lock out.*\n.*DENY Write for User:\* on Topic \*.*brokers/);
   const local = [ofBrokers, acl('allow User:broker ClusterAction Cluster kafka-cluster')];
   assert.deepEqual(planner.plan([idempotent], local, scope, second), { create: [idempotent], remove: [] });
-  assert.deepEqual(second.skipped, [
-    'The ACL ALLOW All for User:broker on Topic * exists here, but not at the source.',
-  ]);
+  assert.deepEqual(second.skipped, [], "this cluster's own ACLs are not skipped ones");
 });
 
 test("across failed runs and coordinator changes, revoked ACLs are deleted and an operator's own are kept", () => {

@@ -54,6 +54,7 @@ import { ClientPatterns } from './patterns.ts';
 import { ScrubThread } from './scrub-thread.ts';
 import { ShardListeners } from './shard-listeners.ts';
 import { threadLink } from './thread-links.ts';
+import { eventLogOf } from '#engine/io/logger.ts';
 
 const idleCheckMs = 1000;
 
@@ -212,6 +213,7 @@ class ShardThread {
       random: new SystemRandom(),
       logger,
       clientLog,
+      events: eventLogOf(logger),
       logLevels: new LogLevels(task.logLevels),
       checksum,
       compression,

@@ -4,11 +4,13 @@ import { assert } from './assert.ts';
 const loggerNames = [
   'root',
   'kafka',
+  'kafka.authorizer.logger',
   'kafka.coordinator.transaction',
   'kafka.network',
   'kafka.server.KafkaApis',
   'kafka.server.ReplicaFetcherThread',
   'kafka.server.share',
+  'millrace.admin',
   'millrace.gateway',
   'org.apache.kafka',
   'org.apache.kafka.common.security',

@@ -35,6 +35,7 @@ import type { AuthenticationServices } from './sasl-authentication.ts';
 import type { ShareServices } from './share/share-services.ts';
 import type { TrafficSample } from './traffic-sample.ts';
 import type { MarkerItem, TransactionRequest, TransactionResponse } from './transaction-requests.ts';
+import { type EventLog } from '../security/event-log.ts';
 
 /** Loads the key stores and trust stores affected by a change to `keys`. Returns an error if they are unusable. */
 export type CheckStores = (wanted: EffectiveBrokerConfig, keys: readonly string[]) => Promise<string | null>;
@@ -51,6 +52,7 @@ export interface BrokerServices {
   readonly random: Random;
   readonly logger: Logger;
   readonly logLevels: LogLevels;
+  readonly events?: EventLog | undefined;
   readonly topics: TopicDirectory;
   readonly partitions: PartitionTable;
   readonly runtime: PartitionRuntime;

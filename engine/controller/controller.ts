@@ -33,6 +33,8 @@ import { PartitionChanger } from './partition-changer.ts';
 import { PeriodicTask } from './periodic-task.ts';
 import { recordsAfterLoss } from './skipped-producer-ids.ts';
 import { WaitingRequests } from './waiting-requests.ts';
+import { type EventLog } from '../security/event-log.ts';
+import { adminChangesOf } from './admin-changes.ts';
 
 export interface ControllerOptions extends Omit<AdmissionOptions, 'image'>, BrokerProbes {
   readonly log: ControllerLog;
@@ -50,6 +52,7 @@ export interface ControllerOptions extends Omit<AdmissionOptions, 'image'>, Brok
   readonly logger: Logger;
   /** For log lines that clients cause. */
   readonly clientLog: Logger;
+  readonly events?: EventLog;
   /** broker.session.timeout.ms */
   readonly sessionTimeoutMs: number;
   /** metadata.max.idle.interval.ms: a NoOp record is written after this time without records; 0 for never. */
@@ -261,6 +264,7 @@ export class Controller {
   ): void {
     const refuse = (code: number) => send(call.refuse(request, code, null, version));
     let response: object;
+    let changes: ReturnType<typeof adminChangesOf>;
     try {
       // This process holds the directory locks, so the node's previous broker process has exited, and its session can
       // end at once. A process elsewhere with the same ID is a duplicate.
@@ -280,6 +284,7 @@ export class Controller {
         return;
       }
       this.#appendDecision(decision, from.connection);
+      changes = adminChangesOf(call.apiKey, request, decision);
       if (decision.contact !== undefined) this.#sessions.recordSoftware(decision.contact.brokerId, from.softwareName);
       if (decision.duplicateOf !== undefined) this.#lost.claimed(decision.duplicateOf);
       if (decision.needsElections === true) this.#runNow(this.#elections);
@@ -300,6 +305,9 @@ export class Controller {
     const endOffset = log.endOffset();
     waiting.wait(endOffset - 1, timeoutMs, (end) => {
       assert(end !== 'reached' || log.highWatermark() >= endOffset, 'only committed changes may be acknowledged');
+      // After a timeout or a change of leader, the records may still be committed.
+      const doubt = end === 'reached' ? undefined : { unconfirmed: true };
+      if (changes) this.#options.events?.changed(from.isOwnBroker ? null : from.identity, changes, doubt);
       if (end === 'reached') send(response);
       else refuse(end === 'timed-out' ? errorCode.REQUEST_TIMED_OUT : errorCode.NOT_CONTROLLER);
     });

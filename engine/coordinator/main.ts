@@ -23,6 +23,7 @@ import { printStart } from './start-line.ts';
 import type { StopSignals } from './stop-signals.ts';
 import { unauthenticatedListeners, warnAboutAccess } from './supported.ts';
 import { millraceVersion } from './version.ts';
+import { keepRotating } from '../io/server-log.ts';
 
 export interface MainOptions {
   readonly settings: Settings;
@@ -50,6 +51,7 @@ export async function main(options: MainOptions): Promise<void> {
   const levels = levelsFrom(givenLogLevel());
   checkLogFormat();
   const logger = createLogger({ thread: 'coordinator', level: levels.buffer });
+  if (process.env.MILLRACE_LOG_FILE) keepRotating(process.env.MILLRACE_LOG_FILE, logger);
   const { properties, file } = options.settings;
   const { config, ports } = await addressesOf(options.settings.config);
   for (const warning of [...brokerConfigWarnings(config), ...protocolWarnings(config)]) logger.warn({}, warning);
@@ -103,6 +105,7 @@ export async function main(options: MainOptions): Promise<void> {
   // A script that waits for the readiness line may also use the HTTP ports at once.
   await node.httpSettled();
   const served = config.isBroker ? config.brokerListeners : config.controllerListeners;
+  logApacheStart(config, logger);
   logger.info({ nodeId: config.nodeId, startMs }, `serving on ${formatListeners(served)}`);
   if (options.settings.isJson) await printStart(node, config, logger);
   else printReady(logger, process.env.MILLRACE_READY_MESSAGE);
@@ -110,7 +113,20 @@ export async function main(options: MainOptions): Promise<void> {
   collectWhenIdle();
 }
 
+/** Start scripts wait for these words. The image prints them itself, once its initial topics exist. */
+function logApacheStart({ nodeId }: BrokerConfig, logger: Logger): void {
+  if (process.env.MILLRACE_READY_MESSAGE !== undefined) return;
+  logger.info({}, `[KafkaRaftServer nodeId=${nodeId}] Kafka Server started (kafka.server.KafkaRaftServer)`);
+}
+
+const ignoredVariables = {
+  KAFKA_LOG4J_OPTS: 'set MILLRACE_LOG_LEVEL, MILLRACE_LOG_FORMAT and LOG_DIR instead',
+  JMX_PORT: 'there is no JMX, so scrape millrace.metrics.listener instead',
+};
+
 async function warnAboutJavaOptions(logger: Logger): Promise<void> {
+  for (const [name, advice] of Object.entries(ignoredVariables))
+    if (process.env[name]) logger.warn({}, `${name} has no effect: ${advice}`);
   for (const warning of javaOptionWarnings(javaOptions())) logger.warn({}, warning);
   if (trustStoreOfJavaOptions(javaOptions()) === null) return;
   const { problem } = await (await import('../io/tls/default-trust.ts')).defaultClientTrust();
@@ -194,6 +210,8 @@ function stopOnce(node: Node, logger: Logger): (signal: NodeJS.Signals) => void 
       () => {
         const stopMs = Math.round(performance.now() - begunAtMs);
         const upSeconds = Math.round(performance.now() / 1000);
+        // Stop scripts wait for these words of Apache Kafka.
+        logger.info({}, 'shut down completed');
         logger.info({ stopMs, upSeconds, counters: node.counters() }, 'stopped');
         process.exit(exitStatus.ok);
       },

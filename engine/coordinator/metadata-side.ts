@@ -50,6 +50,8 @@ import { controllerSettings, tokenSettings } from './node-settings.ts';
 import { type ControllerTarget, QuorumMonitor } from './quorum-monitor.ts';
 import { UnusedAcls } from './unused-acls.ts';
 import { VoterMonitor } from './voter-monitor.ts';
+import { type EventLog } from '../security/event-log.ts';
+import { eventLogOf } from '../io/logger.ts';
 
 /** How long shutdown waits for the other voters to elect a new leader. */
 const handOverMs = 2000;
@@ -98,6 +100,7 @@ export class MetadataSide {
   /** This node's channels to the active controller, whichever node that is. */
   toController!: ControllerClient;
   private readonly options: MetadataSideOptions;
+  readonly events: EventLog;
   private sockets: ControllerSockets | undefined;
   private quorumMonitor: QuorumMonitor | undefined;
   private voterMonitor: VoterMonitor | undefined;
@@ -109,7 +112,8 @@ export class MetadataSide {
     this.options = options;
     const { config, logger } = options.node;
     const settings = authorizerSettings(config);
-    const audit = settings === null ? undefined : auditOf(config.values, jsonLogs(logger));
+    this.events = eventLogOf(logger);
+    const audit = settings === null ? undefined : auditOf(config.values, jsonLogs(logger), this.events);
     this.authorizer = settings === null ? undefined : new Authorizer(settings, audit);
     const failures = (counter: 'failedNodeRequests' | 'failedProviderRequests', log: Logger): PeerFailures =>
       new PeerFailures({ clock: systemClock, logger: log, count: () => options.metrics.add(counter, 1) });
@@ -218,6 +222,7 @@ export class MetadataSide {
       clientLog: loggerOf(this.options.clientLog, 'org.apache.kafka.controller'),
       sessionTimeoutMs: config.values.number('broker.session.timeout.ms'),
       maxIdleIntervalMs: config.values.number('metadata.max.idle.interval.ms'),
+      events: this.events,
       observer: this.options.observer,
       hasLostMetadata: () => this.raft.losses.hasLostMetadata,
       // Only a node that can lead must know which brokers it can reach.
@@ -339,6 +344,7 @@ export class MetadataSide {
       image,
       config,
       logger,
+      events: this.events,
       logLevels: this.options.node.logLevels,
       authorizer: this.authorizer,
       ...authentication({
@@ -359,6 +365,7 @@ export class MetadataSide {
   }
 
   async close(): Promise<void> {
+    this.events.close();
     this.quorumMonitor?.close();
     this.voterMonitor?.close();
     this.hosts?.close();

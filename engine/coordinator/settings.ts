@@ -15,6 +15,7 @@ import { mechanismNames } from '../security/sasl/mechanisms.ts';
 import { type CommandLine, readCommandLine, UsageError } from './command-line.ts';
 import { plannedShards } from './planned-shards.ts';
 import { unsupported } from './supported.ts';
+import { resolve } from 'node:path';
 
 /** The settings of a node, from its command line and its file. */
 export interface Settings {
@@ -45,6 +46,7 @@ export function configOf(properties: ReadonlyMap<string, string>): BrokerConfig 
 /** Call this before any thread starts, because threads read the log destination from the environment. */
 export function chooseLogOutput({ isJson }: Settings): void {
   if (isJson) process.env.MILLRACE_LOG_OUTPUT = 'stderr';
+  process.env.MILLRACE_LOG_FILE = process.env.LOG_DIR ? resolve(process.env.LOG_DIR, 'server.log') : '';
 }
 
 /** Options of Node that load modules before ours, which may use libuv's pool. */

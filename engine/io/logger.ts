@@ -3,6 +3,8 @@ import { pino } from 'pino';
 import { type LoggerName, LogLevels } from '../base/log-levels.ts';
 import type { Logger } from '../base/logger.ts';
 import { textLine } from './text-line.ts';
+import { EventLog } from '../security/event-log.ts';
+import { serverLogWriter } from './server-log.ts';
 
 export const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 export type LogLevel = (typeof logLevels)[number];
@@ -42,7 +44,15 @@ export function createLogger(options: LoggerOptions): Logger {
   const fd = options.fd ?? (process.env.MILLRACE_LOG_OUTPUT === 'stderr' ? 2 : 1);
   const destination = pino.destination({ fd, sync: true, maxLength: keptBytes });
   destination.on('error', () => {});
-  const lines = pino(
+  const path = process.env.MILLRACE_LOG_FILE;
+  const toFile = path ? serverLogWriter(path, (reason) => lines.warn({ reason }, 'server.log cannot be written')) : null;
+  const asText = isText(fd);
+  const write = (json: string): void => {
+    const line = asText ? textLine(json) : json;
+    destination.write(line);
+    toFile?.(line);
+  };
+  const lines: Logger = pino(
     {
       level: 'debug',
       base: { thread: options.thread },
@@ -52,7 +62,7 @@ export function createLogger(options: LoggerOptions): Logger {
       formatters: { level: (label) => ({ level: label }) },
       redact: { paths: [...(options.redact ?? [])], censor: '[hidden]' },
     },
-    isText(fd) ? { write: (line: string) => void destination.write(textLine(line)) } : destination,
+    { write },
   );
   const { level = 'info' } = options;
   return filtered(lines, typeof level === 'string' ? levelsFrom(level) : new LogLevels(level), 'root');
@@ -77,4 +87,8 @@ function filtered(lines: Logger, levels: LogLevels, name: LoggerName): Logger {
     error: writer('error'),
     named: (other) => filtered(lines, levels, other),
   };
+}
+
+export function eventLogOf(logger: Logger): EventLog {
+  return new EventLog(logger, (run) => void setTimeout(run, 60_000).unref());
 }

@@ -123,6 +123,8 @@ export class LogState {
   appendedBytes = 0;
   /** How often segments were removed or replaced while appends could continue. */
   removalCount = 0;
+  /** Why retention last deleted segments. */
+  deletionReason = '';
 
   /** The retention run that is queued or in progress. */
   retention: ActiveRetention | null = null;

@@ -22,7 +22,7 @@ import { makePartitionDirectory } from './partition-metadata.ts';
 import type { AppendOrigin, ProducerVerdict } from './producer-state.ts';
 import { LogReader, type ReadLocation, type ReadResult } from './reader.ts';
 import { beginEpoch } from './restored-producers.ts';
-import { advanceLogStart, applyRetention, retentionDueMs } from './retention.ts';
+import { advanceLogStart, applyRetention, retainedTimestampMs, retentionDueMs } from './retention.ts';
 import { retryIfSegmentGone } from './retry-if-segment-gone.ts';
 import { LogRepair } from './scrub/log-repair.ts';
 import { SealedSegments } from './sealed-segments.ts';
@@ -325,6 +325,14 @@ export class PartitionLog extends LogStatus {
    */
   get nextRetentionMs(): number {
     return retentionDueMs(this.state);
+  }
+
+  get retainedTimestampMs(): number {
+    return retainedTimestampMs(this.state);
+  }
+
+  get deletionReason(): string {
+    return this.state.deletionReason;
   }
 
   /** Expires producers that have been inactive for producer.id.expiration.ms. Returns how many. */

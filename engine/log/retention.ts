@@ -99,12 +99,22 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
   assert(state.segments[count].baseOffset <= state.highWatermark, 'retention must delete only committed records');
   const isSafe = state.segments[count].baseOffset <= Math.max(state.highestTieredOffset + 1, state.logStartOffset);
   assert(isSafe || !isUploadEnabled(state.config), 'local retention must not pass the highest tiered offset');
+  state.deletionReason = deletionReason(state, count - 1, nowMs);
   const deletable = state.segments.splice(0, count);
   state.removalCount += 1;
   // All are marked first, so that no lookup uses a position in a segment that is about to be renamed.
   for (const segment of deletable) segment.isGone = true;
   if (!isUploadEnabled(state.config)) advanceLogStart(state, state.segments[0].baseOffset);
   return recordLogStart(state, () => deleteSegments(state, deletable, (error) => done(error, count)));
+}
+
+/** Why a deletable segment is deleted. */
+function deletionReason(state: LogState, index: number, nowMs: number): string {
+  if (state.segments[index + 1].baseOffset <= state.logStartOffset) return 'they are below the log start offset';
+  const { retentionMs, retentionBytes } = localRetention(state);
+  const key = isUploadEnabled(state.config) ? 'local.retention' : 'retention';
+  const isExpired = retentionMs >= 0 && hasExpired(state, index, nowMs - retentionMs);
+  return isExpired ? `${key}.ms=${retentionMs}` : `${key}.bytes=${retentionBytes}`;
 }
 
 /**
@@ -188,6 +198,11 @@ export function retentionDueMs(state: LogState): number {
   const oldest = state.segments[0];
   if (retentionMs < 0 || oldest === undefined) return Number.MAX_SAFE_INTEGER;
   return Math.min(Number.MAX_SAFE_INTEGER, largestTimestampMs(oldest) + retentionMs);
+}
+
+/** The timestamp that time-based retention waits for; -1 without such retention. */
+export function retainedTimestampMs(state: LogState): number {
+  return localRetention(state).retentionMs < 0 ? -1 : (state.segments[0]?.maxTimestampMs ?? -1);
 }
 
 function countDeletable(state: LogState, nowMs: number): number {

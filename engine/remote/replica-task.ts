@@ -121,7 +121,13 @@ export class ReplicaTask {
     const start = Math.min(proven, firstReadableOffset(catalog, view));
     if (catalog === undefined || start > view.logStartOffset) return start;
     const throughOffset = tieredThrough(catalog, view);
-    return retainedFrom(catalog, view, { localOnlyBytes, throughOffset, nowMs: this.parts.clock.wallMs() });
+    const offset = retainedFrom(catalog, view, { localOnlyBytes, throughOffset, nowMs: this.parts.clock.wallMs() });
+    if (offset > view.logStartOffset) {
+      const { retentionMs, retentionBytes } = view.rules;
+      const fields = { partition: nameOf(this.partition), logStartOffset: offset, retentionMs, retentionBytes };
+      this.parts.logger.info(fields, 'tiered segments have exceeded their retention');
+    }
+    return offset;
   }
 
   private reportMissing(view: services.LogView): InclusiveRange[] {

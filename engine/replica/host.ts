@@ -130,6 +130,8 @@ export interface ReplicaHost {
   readonly logger: Logger;
   /** A rate-limited logger (a few lines a minute) for messages that clients can trigger. */
   readonly clientLog: Logger;
+  /** Logs that retention has deleted segments. */
+  segmentsDeleted?(partition: string, count: number, log: { deletionReason: string; logStartOffset: number }): void;
   readonly jobs: BatchJobs;
   readonly replication: ReplicationHost;
   readonly moves: MoveBounds;

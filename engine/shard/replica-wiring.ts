@@ -81,6 +81,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       recordWalk,
       logger: loggerOf(logger, 'state.change.logger'),
       clientLog,
+      segmentsDeleted: (...deletion) => environment.events?.segmentsDeleted(...deletion),
       jobs,
       deadLetters: parts.deadLetters,
       get tier() {

@@ -88,12 +88,13 @@ function coordinatorParts({ groups, transactions, shares, shareState }: Shard): 
   ];
 }
 
-function lastParts({ monitoring, replication, sasl, config }: Shard): ShardPart[] {
+function lastParts({ monitoring, replication, sasl, config, access }: Shard): ShardPart[] {
   const { fetchers } = replication;
   const prepareSasl = (): void => sasl?.prepare(config.effective.brokerListeners);
   return [
     { logsFound: prepareSasl, configChanged: prepareSasl },
     { close: () => monitoring.close() },
+    { close: () => access.events?.close() },
     {
       gauges: () => ({ replicaMaxLag: fetchers?.maxLag() ?? 0, stalledReplicas: replication.ownStalledReplicas() }),
       close: () => fetchers?.close(),

@@ -78,6 +78,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     random: environment.random,
     logger,
     logLevels,
+    events: environment.events,
     topics: metadata.topics,
     partitions: metadata.partitions,
     runtime: metadata.runtime,

@@ -34,6 +34,7 @@ import type { Connect } from './partitions/broker-connection.ts';
 import type { GetVolumeSpace } from './partitions/log-directory-views.ts';
 import type { ShardTier, ShardTierParts } from './remote/shard-tier.ts';
 import type { OverridesDecoder } from './shard-config.ts';
+import { type EventLog } from '../security/event-log.ts';
 
 /** A shard's startup parameters, as plain data and shared memory. */
 export interface ShardStart {
@@ -78,6 +79,7 @@ export interface ShardEnvironment {
   readonly logger: Logger;
   /** The logger for messages that clients can trigger. */
   readonly clientLog: Logger;
+  readonly events?: EventLog;
   readonly logLevels: LogLevels;
   readonly checksum: Checksum;
   readonly compression: Compression;

@@ -35,6 +35,8 @@ function environment(): NodeJS.ProcessEnv {
     MILLRACE_LOG_FORMAT: 'text',
     NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'),
     ...process.env,
+    // This is the application's directory, which may have a server.log of its own.
+    LOG_DIR: '',
   };
   for (const name of testRunnerVariables) delete env[name];
   return env;

@@ -33,6 +33,7 @@ export async function startDaemon([file, ...rest]: readonly string[]): Promise<v
   const sizeBefore = fstatSync(output).size;
   const child = spawn(process.execPath, [join(installation, 'bin/millrace.js'), resolve(file), ...rest], {
     detached: true,
+    env: { ...process.env, LOG_DIR: logDirectory },
     stdio: ['ignore', output, output],
   });
   closeSync(output);

@@ -52,7 +52,7 @@ export const handleAlterConfigs = forwarded<BrokerServices>((request, onResponse
     decide: async (resource, isRepeated, validateOnly) =>
       validationError(resource, isRepeated, isIncremental) ??
       authorizationError(resource, request.access) ??
-      (isIncremental ? decideLoggers(resource, services, validateOnly) : null) ??
+      (isIncremental ? decideLoggers(resource, request, services, validateOnly) : null) ??
       (await decideLocally(resource, services, isIncremental)),
     forward: (body) => new Promise((resolve) => services.forward(request, resolve, body)),
   }).then(onResponse, (error: unknown) => {
@@ -61,7 +61,7 @@ export const handleAlterConfigs = forwarded<BrokerServices>((request, onResponse
   });
 });
 
-type LoggerServices = Pick<BrokerServices, 'nodeId' | 'logLevels'>;
+type LoggerServices = Pick<BrokerServices, 'nodeId' | 'logLevels' | 'events'>;
 
 interface Deciders {
   /** Null if the active controller decides. */
@@ -82,7 +82,7 @@ export function alterOnController(
   const decide: Deciders['decide'] = async (resource, _isRepeated, validateOnly) => {
     if (resource.resourceType !== configResourceType.brokerLogger) return null;
     if (request.access.allows('ClusterAction', 'Cluster', clusterName))
-      return decideLoggers(resource, services, validateOnly);
+      return decideLoggers(resource, request, services, validateOnly);
     const code = errorCode.CLUSTER_AUTHORIZATION_FAILED;
     return resultFor(resource, code, errorMessage(code));
   };
@@ -173,13 +173,18 @@ async function decideLocally(
 /** Null for other resources. */
 function decideLoggers(
   resource: Resource,
-  { nodeId, logLevels }: LoggerServices,
+  { identity }: Request,
+  { nodeId, logLevels, events }: LoggerServices,
   validateOnly: boolean,
 ): Result | null {
   if (resource.resourceType !== configResourceType.brokerLogger) return null;
   const problem = nodeProblem(resource.resourceName, nodeId, true);
   if (problem !== null) return resultFor(resource, errorCode.INVALID_REQUEST, problem);
   const outcome = alterLoggers(logLevels, resource.configs, validateOnly);
+  if (outcome.errorCode === 0 && !validateOnly) {
+    const loggers = Object.fromEntries(resource.configs.map(({ name, value }) => [name, value]));
+    events?.changed(identity, [['log levels were changed', () => ({ loggers })]]);
+  }
   return resultFor(resource, outcome.errorCode, outcome.errorMessage);
 }
 

@@ -21,6 +21,7 @@ import {
 import { handleDescribeShareGroupOffsets } from './90-describe-share-group-offsets.ts';
 import { handleAlterShareGroupOffsets } from './91-alter-share-group-offsets.ts';
 import { handleDeleteShareGroupOffsets } from './92-delete-share-group-offsets.ts';
+import { logged } from '../admin-changes.ts';
 
 const brokersOnly = checkedBy(checkShareState, needs('ClusterAction', 'Cluster'));
 const describePermissions = [needs('Describe', 'Group'), needs('Describe', 'Topic')];
@@ -51,11 +52,11 @@ export const shareGroupApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.AlterShareGroupOffsets,
     authorize: checkedBy(checkAlterShareOffsets, needs('Read', 'Group'), needs('Read', 'Topic')),
-    handler: decoded(handleAlterShareGroupOffsets),
+    handler: decoded(logged('AlterShareGroupOffsets', handleAlterShareGroupOffsets)),
   },
   {
     key: apiKey.DeleteShareGroupOffsets,
     authorize: checkedBy(checkDeleteShareOffsets, needs('Delete', 'Group'), needs('Read', 'Topic')),
-    handler: decoded(handleDeleteShareGroupOffsets),
+    handler: decoded(logged('DeleteShareGroupOffsets', handleDeleteShareGroupOffsets)),
   },
 ];

@@ -108,6 +108,7 @@ import {
 import { shareGroupApis } from './share-group-rows.ts';
 import { withUnreadTimestamps } from './unread-timestamps.ts';
 import { withDirectories } from './with-directories.ts';
+import { logged } from '../admin-changes.ts';
 
 const readGroup = needs('Read', 'Group');
 const createInternalTopic = { ...needs('Create', 'Topic', 'if it creates the topic'), isInHandler: true } as const;
@@ -220,7 +221,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.DeleteRecords,
     authorize: checkedBy(checkDeleteRecords, needs('Delete', 'Topic')),
-    handler: decoded(handleDeleteRecords),
+    handler: decoded(logged('DeleteRecords', handleDeleteRecords)),
   },
   {
     key: apiKey.InitProducerId,
@@ -291,7 +292,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.AlterReplicaLogDirs,
     authorize: checkedBy(checkAlterReplicaLogDirs, needs('Alter', 'Cluster')),
-    handler: decoded(withDirectories(handleAlterReplicaLogDirs)),
+    handler: decoded(logged('AlterReplicaLogDirs', withDirectories(handleAlterReplicaLogDirs))),
   },
   {
     key: apiKey.DescribeLogDirs,
@@ -314,7 +315,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.DeleteGroups,
     authorize: checkedBy(checkDeleteGroups, needs('Delete', 'Group')),
-    handler: decoded(handleDeleteGroups),
+    handler: decoded(logged('DeleteGroups', handleDeleteGroups)),
   },
   { key: apiKey.ElectLeaders, authorize: 'atController', handler: toController },
   { key: apiKey.IncrementalAlterConfigs, authorize: 'atController', handler: handleAlterConfigs },
@@ -323,7 +324,7 @@ export const brokerApis: readonly Api<BrokerServices>[] = [
   {
     key: apiKey.OffsetDelete,
     authorize: checkedBy(checkOffsetDelete, needs('Delete', 'Group'), needs('Read', 'Topic')),
-    handler: decoded(handleOffsetDelete),
+    handler: decoded(logged('OffsetDelete', handleOffsetDelete)),
   },
   {
     key: apiKey.DescribeUserScramCredentials,

@@ -24,6 +24,7 @@ import { handleHoldCommits } from './hold-commits.ts';
 import { handleAlterMirroredLogs, handleDescribeMirrors, handlePreparePromotion } from './mirrors.ts';
 import { handleRestoreBatches } from './restore-batches.ts';
 import { handleFetchStray, handleScrub } from './scrub.ts';
+import { logged } from '../admin-changes.ts';
 
 type Row<Carrier extends keyof typeof apiKey> = PrivateApi<
   BrokerServices,
@@ -125,7 +126,7 @@ export const privateApis: readonly PrivateApi<BrokerServices>[] = [
     about: "Starts a scrub of the broker's logs, or discards corrupt records that no replica has.",
     matches: ({ alterScrub }) => alterScrub !== undefined,
     authorize: alterCluster,
-    handle: handleScrub,
+    handle: logged('DescribeLogDirs', handleScrub),
   }),
   carriedBy('DescribeLogDirs', {
     name: 'DescribeScrub',

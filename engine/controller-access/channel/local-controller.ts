@@ -7,6 +7,7 @@ import type { MetadataLog } from '../../quorum/metadata-log.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
 import type { LocalController } from './channel-requests.ts';
 import { quorumError } from './quorum-permission.ts';
+import { type Identity } from '../../security/identity.ts';
 
 export interface LocalControllerParts {
   readonly controller: Pick<Controller, 'isActive' | 'handle'>;
@@ -14,7 +15,7 @@ export interface LocalControllerParts {
   readonly logger: Logger;
   /** Absent if authorization is disabled. */
   readonly authorizer?: Authorizer | undefined;
-  readonly changeVoters?: (key: number, version: number, body: Uint8Array) => Promise<Uint8Array | null>;
+  readonly changeVoters?: (key: number, version: number, body: Uint8Array, by: Identity) => Promise<Uint8Array | null>;
 }
 
 /** Asks the controller and the quorum of this process directly, as its listener would. */
@@ -38,7 +39,7 @@ export function localController(parts: LocalControllerParts): LocalController {
       const error = isTrusted ? null : quorumError(authorizer.accessOf(context.identity), key, version);
       if (error !== null) respondWith(error, respond);
       else if (key === apiKey.DescribeQuorum) respondWith(describeQuorumApi(quorum, version, body), respond);
-      else respondWith(changeVoters!(key, version, body), respond);
+      else respondWith(changeVoters!(key, version, body, context.identity), respond);
     },
   };
 }

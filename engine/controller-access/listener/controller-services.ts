@@ -15,6 +15,7 @@ import type { MetadataLog } from '../../quorum/metadata-log.ts';
 import type { RaftServices } from '../../quorum/network/raft-server.ts';
 import type { VoterChangeServices } from '../../quorum/network/voter-changes.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
+import { type EventLog } from '../../security/event-log.ts';
 
 /** The services available to the controller listener's handlers. */
 export interface ControllerServices {
@@ -30,6 +31,7 @@ export interface ControllerServices {
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly logLevels: LogLevels;
+  readonly events?: EventLog | undefined;
   readonly logins: AuthenticationServices;
   readonly tokens: TokenServices;
 }

@@ -46,6 +46,7 @@ import { quorumError, quorumOperation } from '../channel/quorum-permission.ts';
 import { envelopeHandler } from './58-envelope.ts';
 import { type ControllerServices, clusterOf, committedConfigSources } from './controller-services.ts';
 import { rejectedNodeLogger } from './rejected-node-logger.ts';
+import { type Identity } from '../../security/identity.ts';
 
 /** For the APIs that the controller checks and decides. */
 const toController = forwarded<ControllerServices>((request, onResponse, { services, responses }) => {
@@ -76,21 +77,22 @@ type QuorumResponse = (
   key: number,
   version: number,
   body: Uint8Array,
+  identity: Identity,
 ) => Promise<Uint8Array | null>;
 
 /** An API that the quorum handles directly from the request's bytes. */
 function quorumApi(key: number, responseOf: QuorumResponse): Api<ControllerServices> {
   const handler = forwarded<ControllerServices>((request, onResponse, { services, responses }) => {
     const { version, access } = request;
-    const response = quorumError(access, key, version) ?? responseOf(services, key, version, bodyOf(request).slice());
+    const response = quorumError(access, key, version) ?? responseOf(services, key, version, bodyOf(request).slice(), request.identity);
     response.then(onResponse, (error: unknown) => responses.fail(request, error));
   });
   return { key, authorize: inHandler(needs(quorumOperation(key), 'Cluster')), handler };
 }
 
 /** Changes the voters of the metadata quorum. */
-const changeVoters: QuorumResponse = ({ quorum }, key, version, body) =>
-  changeVotersApi(quorum.voterChanges, key, version, body);
+const changeVoters: QuorumResponse = ({ quorum, events }, key, version, body, identity) =>
+  changeVotersApi(quorum.voterChanges, key, version, body, (change) => events?.changed(identity, [change]));
 
 /**
  * Every API of the controller listeners, in its stable versions. An API that is not listed here is neither served nor

@@ -85,7 +85,7 @@ function brokerEntry(
 }
 
 /** Finds a config's definition, with or without its listener prefix. */
-function findBrokerKey(name: string): ConfigKey | undefined {
+export function findBrokerKey(name: string): ConfigKey | undefined {
   for (const one of brokerSynonyms(name)) {
     const key = nodeKeys.get(one) ?? dynamicOnlyBrokerKeys.get(one);
     if (key !== undefined) return nodeKeys.get(name) ?? dynamicOnlyBrokerKeys.get(name) ?? key;

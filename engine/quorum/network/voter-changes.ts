@@ -31,6 +31,7 @@ interface Outcome {
   readonly code: number;
   /** Null selects the error code's default message. */
   readonly message: string | null;
+  readonly voterId?: number;
 }
 
 /** The timeout for requests that carry none. */
@@ -42,10 +43,12 @@ export async function changeVotersApi(
   key: number,
   version: number,
   body: Uint8Array,
+  onChange?: (change: readonly [message: string, fields: () => object]) => void,
 ): Promise<Uint8Array | null> {
   const isAddition = key === apiKey.AddRaftVoter;
   try {
     const outcome = isAddition ? await add(services, version, body) : await remove(services, version, body);
+    if (outcome.code === 0) onChange?.([`a voter was ${isAddition ? 'added' : 'removed'}`, () => ({ voter: outcome.voterId })]);
     const message = outcome.code === 0 ? null : (outcome.message ?? errorMessage(outcome.code) ?? null);
     return await encoded(isAddition, { errorCode: outcome.code, errorMessage: message }, version);
   } catch (error) {
@@ -108,9 +111,10 @@ async function add(services: VoterChangeServices, version: number, body: Uint8Ar
     maxKraftVersion: range.max,
   };
   const { timeoutMs, ackWhenCommitted } = request;
-  return submit(services, { kind: 'add-voter', voter, ackWhenCommitted, timeoutMs: Math.max(0, timeoutMs) }, (error) =>
+  const outcome = await submit(services, { kind: 'add-voter', voter, ackWhenCommitted, timeoutMs: Math.max(0, timeoutMs) }, (error) =>
     additionError(services, error, key),
   );
+  return { ...outcome, voterId: voter.id };
 }
 
 async function remove(services: VoterChangeServices, version: number, body: Uint8Array): Promise<Outcome> {
@@ -119,9 +123,10 @@ async function remove(services: VoterChangeServices, version: number, body: Uint
   const error = validateVoterChange(services, request, 'Remove');
   if (error !== null) return error;
   const voter: ReplicaKey = { id: request.voterId, directoryId: request.voterDirectoryId };
-  return submit(services, { kind: 'remove-voter', voter, timeoutMs: removalTimeoutMs }, (error) =>
+  const outcome = await submit(services, { kind: 'remove-voter', voter, timeoutMs: removalTimeoutMs }, (error) =>
     removalError(services, error, keyText(request)),
   );
+  return { ...outcome, voterId: voter.id };
 }
 
 function validateVoterChange(

@@ -10,6 +10,7 @@ import type { Partition } from '../../replica/partition.ts';
 import { usedByReplicasMs } from '../../replica/partition-usage.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { ShardConfig } from '../shard-config.ts';
+import { FutureTimestamps } from './future-timestamps.ts';
 
 /** Retention runs at least this often while a log directory is full. */
 const fullDiskRetentionMs = 10_000;
@@ -36,6 +37,7 @@ export class PartitionMaintenance {
   private flushCheckCount = 0;
   private nextIdleCheckMs: number;
   /** Retention is visiting the closed logs. The next round waits until it has finished. */
+  private readonly future = new FutureTimestamps();
   private isWalking = false;
   /** The configuration changed: the times planned for the next checks no longer hold. */
   private isPlanStale = false;
@@ -284,6 +286,7 @@ export class PartitionMaintenance {
     );
     const oneDone = countdown(this.replicas.directories.length, () => {
       this.isWalking = false;
+      this.future.report(this.logger, this.clock.monotonicMs());
     });
     visitLogs(
       this.replicas,
@@ -303,9 +306,10 @@ export class PartitionMaintenance {
         this.logger.warn({ err: error, partition: partition.name }, 'retention failed');
       } else {
         if (deleted > 0) {
-          this.logger.info({ partition: partition.name, segments: deleted }, 'segments were deleted by retention');
+          partition.host.segmentsDeleted?.(partition.name, deleted, partition.log);
           partition.logChanged('start');
         }
+        this.future.note(partition.name, partition.log.retainedTimestampMs - nowMs);
         partition.published.retention();
       }
       next();

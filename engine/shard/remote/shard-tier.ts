@@ -227,7 +227,7 @@ export class ShardTier {
     partition.log.applyRetention(clock.wallMs(), (error, segments) => {
       if (error !== null) logger.warn({ err: error, partition: partition.name }, 'retention failed');
       else if (segments > 0) {
-        logger.info({ partition: partition.name, segments }, 'segments were deleted by retention');
+        partition.host.segmentsDeleted?.(partition.name, segments, partition.log);
         partition.logChanged('start');
       }
     });

@@ -34,10 +34,11 @@ import type { TierReport } from '#engine/protocol/tier-report.ts';
 import { readReplicationRates } from '#engine/shard/partitions/replication-quotas.ts';
 import type { HttpReport } from '#engine/threads/http-report.ts';
 import { threadLink } from './thread-links.ts';
+import { type TrafficReport } from '#engine/protocol/traffic-report.ts';
 
 /**
  * The thread that serves /metrics and /healthz, and exports metrics over OTLP. It reads shared memory, and queries the
- * shards only for consumer lag and share group activity.
+ * shards only for consumer lag, share group activity and their clients.
  */
 class MetricsThread {
   private readonly task: MetricsTask;
@@ -54,7 +55,7 @@ class MetricsThread {
   private mirrorReports: readonly MirrorReport[] = [];
   private certificates: MetricsTask['certificates'];
   private quorumWarnings: MetricsTask['quorumWarnings'];
-  private server: HttpServer | undefined;
+  private readonly servers: HttpServer[] = [];
 
   constructor(task: MetricsTask, port: NonNullable<typeof parentPort>, clients: ClientMetrics | undefined) {
     this.task = task;
@@ -88,8 +89,7 @@ class MetricsThread {
     note();
     this.timer = setInterval(note, noteIntervalMs);
     port.on('message', (command: MetricsCommand) => this.handleCommand(command));
-    if (task.listener === null) this.report({ kind: 'listening', ports: [] });
-    else this.listen(task.listener);
+    void this.listen();
     // An export error terminates the thread, which is then restarted.
     if (task.otlp !== null) void this.export(task.otlp);
     collectWhenIdle();
@@ -106,26 +106,39 @@ class MetricsThread {
     });
   }
 
-  private listen({ host, port }: NonNullable<MetricsTask['listener']>): void {
-    serveHttp({
+  private async listen(): Promise<void> {
+    const { listener, exporter } = this.task;
+    const ports: number[] = [];
+    try {
+      if (listener !== null) ports.push(await this.serve(listener, (path) => path === '/metrics'));
+    } catch (error) {
+      this.report({ kind: 'refused', message: (error as Error).message });
+      return this.close();
+    }
+    try {
+      // The agent has served its metrics under any path.
+      if (exporter !== null) await this.serve(exporter, (path) => path !== '/healthz');
+    } catch (error) {
+      const message = "metrics are not served on the JMX exporter's address";
+      this.report({ kind: 'warning', message, reason: (error as Error).message });
+    }
+    this.report({ kind: 'listening', ports });
+  }
+
+  /** Resolves to the port. */
+  private async serve({ host, port }: NonNullable<MetricsTask['listener']>, isPage: (path: string) => boolean) {
+    const server = await serveHttp({
       host,
       port,
       allowedHosts: this.task.allowedHosts,
-      respond: (path, accept) => (path === '/metrics' ? this.page(formatFor(accept)) : this.health(path)),
+      respond: (path, accept) => (isPage(path) ? this.page(formatFor(accept)) : this.health(path)),
       failed: (error) =>
         this.report({ kind: 'failed', message: error instanceof Error ? String(error.stack) : String(error) }),
-    }).then(
-      (server) => {
-        this.server = server;
-        // The thread may have been closed while it was starting.
-        if (this.closing.signal.aborted) server.close();
-        this.report({ kind: 'listening', ports: [server.port] });
-      },
-      (error: Error) => {
-        this.report({ kind: 'refused', message: error.message });
-        this.close();
-      },
-    );
+    });
+    this.servers.push(server);
+    // The thread may have been closed while it was starting.
+    if (this.closing.signal.aborted) server.close();
+    return server.port;
   }
 
   private async export(settings: OtlpSettings): Promise<void> {
@@ -156,12 +169,26 @@ class MetricsThread {
     const { node } = this.source;
     const respondsTo = (shard: number): boolean =>
       node.getShardField(shard, 'isAlive') === 1 && node.getShardField(shard, 'lateMs') <= limits.lateShardMs;
-    if (this.task.measuresLag) await this.lag.refresh([...this.toShards.keys()].filter(respondsTo));
+    const shards = [...this.toShards.keys()].filter(respondsTo);
+    const [traffic] = await Promise.all([this.trafficOf(shards), this.task.measuresLag && this.lag.refresh(shards)]);
     // Drain pending messages first, because they may carry shared memory that rows already refer to.
     for (let next = receiveMessageOnPort(this.port); next !== undefined; next = receiveMessageOnPort(this.port)) {
       this.handleCommand(next.message as MetricsCommand);
     }
-    return renderMetrics(this.source, processStats(this.task.startedAtMs), now());
+    return renderMetrics({ ...this.source, traffic }, processStats(this.task.startedAtMs), now());
+  }
+
+  private async trafficOf(shards: readonly number[]): Promise<Map<number, TrafficReport>> {
+    const reports = new Map<number, TrafficReport>();
+    const ask = (shard: number) =>
+      new Promise<void>((resolve) => {
+        this.toShards[shard]!.ask(services.trafficService, null, (error, report) => {
+          if (error === null) reports.set(shard, report!);
+          resolve();
+        });
+      });
+    await Promise.all(shards.map(ask));
+    return reports;
   }
 
   private health(path: string): HttpResponse | undefined {
@@ -182,7 +209,7 @@ class MetricsThread {
     this.closing.abort();
     clearInterval(this.timer);
     for (const link of this.links) link[Symbol.dispose]();
-    this.server?.close();
+    for (const server of this.servers) server.close();
     this.port.close();
   }
 

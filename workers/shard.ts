@@ -33,7 +33,7 @@ import { tokenFetcher } from '#engine/io/oauth-token.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import { turnTimer } from '#engine/io/turn-timer.ts';
 import { decodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
-import { clientPushed, lagService, shareActivityService } from '#engine/metrics/metrics-services.ts';
+import { clientPushed, lagService, shareActivityService, trafficService } from '#engine/metrics/metrics-services.ts';
 import { usesTls } from '#engine/security/protocols.ts';
 import { journalService } from '#engine/shard/partitions/shard-journals.ts';
 import { Shard } from '#engine/shard/shard.ts';
@@ -55,6 +55,7 @@ import { ScrubThread } from './scrub-thread.ts';
 import { ShardListeners } from './shard-listeners.ts';
 import { threadLink } from './thread-links.ts';
 import { eventLogOf } from '#engine/io/logger.ts';
+import { trafficReportOf } from '#engine/shard/monitoring/traffic-report.ts';
 
 const idleCheckMs = 1000;
 
@@ -171,6 +172,7 @@ class ShardThread {
     toCoordinator.peerStarted();
     toMetrics.serve(shareActivityService, (_, reply) => reply(null, shard.shares.report()));
     toMetrics.serve(lagService, (_, reply) => shard.monitoring.lag.find((report) => reply(null, report)));
+    toMetrics.serve(trafficService, (_, reply) => reply(null, trafficReportOf(shard)));
     toMetrics.open();
     toMirror.open();
   }

@@ -27,6 +27,7 @@ import { isRevoked } from './revoked-sessions.ts';
 import { ServedConnection } from './served-connection.ts';
 import { UnreadResponses } from './unread-responses.ts';
 import { WaitingConnections } from './waiting-connections.ts';
+import { PhaseSampler } from './phase-sampler.ts';
 
 export interface ConnectionsOptions {
   readonly memory: IngressMemory;
@@ -89,6 +90,7 @@ export class Connections implements RequestHandler {
   private readonly holders = new MemoryHolders((connection) => connection.heldForPeer);
   private readonly unread: UnreadResponses;
   private readonly mover: ConnectionMover | undefined;
+  private readonly phases: PhaseSampler;
   private nextId = 0;
 
   constructor(options: ConnectionsOptions) {
@@ -97,12 +99,17 @@ export class Connections implements RequestHandler {
     this.mover = moves && new ConnectionMover({ moves, counts, clock, logger, left: (gone) => this.forget(gone) });
     this.waiting = new WaitingConnections({ counts, clock, random, admit: (connection) => this.admit(connection) });
     this.unread = new UnreadResponses(options.requestTurn);
+    this.phases = new PhaseSampler(clock, options.metrics);
     this.maxInFlight = options.requestsAtOnce * limits.requestWeight;
     this.nowTickMs = clock.monotonicMs();
   }
 
   get size(): number {
     return this.open.size;
+  }
+
+  get served(): Iterable<ServedConnection> {
+    return this.open;
   }
 
   get waitingCount(): number {
@@ -188,7 +195,9 @@ export class Connections implements RequestHandler {
 
   /** Time spent waiting for a slot does not count as idle. */
   private admit(connection: ServedConnection): void {
-    connection.lastActiveMs = this.options.clock.monotonicMs();
+    const nowMs = this.options.clock.monotonicMs();
+    this.options.metrics.connectionBlocked(connection.settings.listenerName, nowMs - connection.lastActiveMs);
+    connection.lastActiveMs = nowMs;
     this.serve(connection);
   }
 
@@ -202,6 +211,7 @@ export class Connections implements RequestHandler {
     if (waitMs > 0) {
       // The connection stays open and counted. The kernel buffers the client's data until the delay ends.
       connection.hold();
+      metrics.connectionBlocked(connection.settings.listenerName, waitMs);
       clock.schedule(Math.ceil(waitMs), () => connection.release());
     } else connection.release();
   }
@@ -227,6 +237,7 @@ export class Connections implements RequestHandler {
     exchange.weight = isFirst ? 0 : limits.requestWeight;
     this.inFlight += exchange.weight;
     pulse.doing(activity.request + key);
+    this.phases.starting(exchange);
     const started = dispatcher.start(exchange, exchange.connection as ServedConnection);
     pulse.doing(activity.waiting);
     if (!started) {
@@ -234,6 +245,7 @@ export class Connections implements RequestHandler {
       exchange.weight = 0;
       return false;
     }
+    this.phases.started(exchange);
     metrics.countRequest(exchange.privateMetricKey ?? key, version);
     if (key === apiKey.Fetch) metrics.countFetchOf(exchange.isFromReplica, version);
     return true;
@@ -333,7 +345,13 @@ export class Connections implements RequestHandler {
     this.mover?.quiet(connection as ServedConnection);
   }
 
-  sending({ apiKey: key, privateMetricKey, receivedAtMs, startedAtMs, isFromReplica }: Exchange): void {
+  sent(): void {
+    this.phases.sent();
+  }
+
+  sending(exchange: Exchange): void {
+    const { apiKey: key, privateMetricKey, receivedAtMs, startedAtMs, isFromReplica } = exchange;
+    this.phases.sending(exchange);
     const { metrics } = this.options;
     const totalMs = this.nowTickMs - receivedAtMs;
     metrics.countTimes(privateMetricKey ?? key, totalMs, startedAtMs - receivedAtMs);

@@ -8,4 +8,9 @@ export interface ControllerObserver {
   appended(endOffset: Offset): void;
   committed(highWatermark: Offset): void;
   resigned(): void;
+  /** A request has arrived. The returned function runs its processing, and times it. */
+  requestQueued(): (process: () => void) => void;
+  /** A request could not be decided or written, because of an unexpected error. */
+  failed(): void;
+  leaderChanged(hasLeader: boolean): void;
 }

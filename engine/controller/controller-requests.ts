@@ -58,8 +58,9 @@ export class ControllerRequests {
 
   handle(apiKey: number, version: number, body: Uint8Array, context: RequestContext, respond: RespondWithBody): void {
     const call = loadedCall(apiKey);
+    const timed = this.options.observer?.requestQueued() ?? ((process) => process());
     if (call !== undefined) {
-      this.run(call, version, body, context, respond);
+      timed(() => this.run(call, version, body, context, respond));
       return;
     }
     // The body may lie in memory that is reused before the codec is loaded.
@@ -69,7 +70,7 @@ export class ControllerRequests {
       (found) => {
         this.loadingCount--;
         if (found === null) respond(null);
-        else this.run(found, version, kept, context, respond);
+        else timed(() => this.run(found, version, kept, context, respond));
       },
       (error: unknown) => {
         this.loadingCount--;

@@ -192,8 +192,8 @@ export class Controller {
     this.#imageChanged(this.#options.image.endSnapshot(id.offset, id.epoch, lastTimestampMs));
   }
 
-  leaderChanged(_leaderId: NodeId, _epoch: LeaderEpoch): void {
-    // The leader is read from the log when it is needed.
+  leaderChanged(leaderId: NodeId, _epoch: LeaderEpoch): void {
+    this.#options.observer?.leaderChanged(leaderId >= 0);
   }
 
   becameLeader(epoch: LeaderEpoch): void {
@@ -295,6 +295,7 @@ export class Controller {
       const rejection = appendError(error);
       if (rejection === null) {
         this.#options.clientLog.error({ ...from, version, error }, 'the controller could not write metadata records');
+        this.#options.observer?.failed();
         send(null);
       } else refuse(errorCodes[rejection]);
       return;
@@ -320,6 +321,7 @@ export class Controller {
     } catch (error) {
       const { version } = context;
       this.#options.clientLog.error({ ...from, version, error }, 'a request to the controller could not be processed');
+      this.#options.observer?.failed();
       return null;
     }
   }

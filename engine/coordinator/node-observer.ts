@@ -24,6 +24,8 @@ import { HttpThread } from './http-thread.ts';
 import type { NodeDirectory } from './log-directories.ts';
 import type { ShardFailures } from './shard-failures.ts';
 import { millraceVersion } from './version.ts';
+import { exporterAddress } from './jmx-exporter.ts';
+import { javaOptions } from '../io/java-options.ts';
 
 export interface NodeObserverOptions {
   readonly config: BrokerConfig;
@@ -87,11 +89,26 @@ export class NodeObserver {
 
   /** The observer that records the controller's metrics. */
   get controllerObserver(): NonNullable<ConstructorParameters<typeof Controller>[0]['observer']> {
+    let leaderlessSinceMs: number | null = null;
     return {
       onResponse: (apiKey, response) => this.metrics.countErrorsIn(apiKey, response),
       appended: (endOffset) => this.commitTimes.appended(endOffset),
       committed: (highWatermark) => this.commitTimes.committed(highWatermark),
       resigned: () => this.commitTimes.resigned(),
+      failed: () => this.metrics.add('metadataErrors', 1),
+      requestQueued: () => {
+        const queuedMs = sharedMs();
+        return (process) => {
+          const startMs = sharedMs();
+          process();
+          this.metrics.countTime('controllerQueue', startMs - queuedMs);
+          this.metrics.countTime('controllerProcessing', sharedMs() - startMs);
+        };
+      },
+      leaderChanged: (hasLeader) => {
+        if (hasLeader && leaderlessSinceMs !== null) this.metrics.countTime('election', sharedMs() - leaderlessSinceMs);
+        leaderlessSinceMs = hasLeader ? null : (leaderlessSinceMs ?? sharedMs());
+      },
     };
   }
 
@@ -112,10 +129,12 @@ export class NodeObserver {
     const listener = config.metricsListener;
     const { values } = config;
     const otlp = otlpSettings(values);
+    const exporter = exporterAddress(javaOptions(), listener, logger);
     if ((listener === null && otlp === null) || metricsEntry === undefined) return;
     const takesClients = values.boolean('millrace.metrics.clients.enable');
     const common = {
       otlp,
+      exporter,
       allowedHosts: allowedHosts(config),
       nodeId: config.nodeId,
       clusterId,
@@ -140,17 +159,18 @@ export class NodeObserver {
       certificates: this.certificates,
       quorumWarnings: this.warnings,
     });
+    const withoutListener = otlp === null ? "metrics have only the JMX exporter's address" : 'metrics are exported over OTLP';
     this.service = new HttpThread({
       name: 'metrics',
       listeners: listener === null ? [] : [listener],
-      ...(otlp !== null && { whenNeeded: () => Promise.resolve() }),
+      ...((otlp ?? exporter) !== null && { whenNeeded: () => Promise.resolve() }),
       entry: metricsEntry,
       logger,
       task,
       // Pages with many metrics are large.
       heapMb: 256,
       served: ([address]) =>
-        address === undefined ? 'metrics are exported over OTLP' : `metrics on ${address}/metrics, health on /healthz`,
+        address === undefined ? withoutListener : `metrics on ${address}/metrics, health on /healthz`,
       notServed: 'metrics are not served',
       key: 'millrace.metrics.listener',
     });

@@ -28,6 +28,8 @@ kafka_server_brokertopicmetrics_failedproducerequests_total | counter | topic | 
 kafka_server_brokertopicmetrics_failedfetchrequests_total | counter | topic | Fetch requests that failed unexpectedly, counted once for each partition.
 kafka_server_brokertopicmetrics_replicationbytesin_total | counter | | Record bytes replicated from leaders.
 kafka_server_brokertopicmetrics_replicationbytesout_total | counter | | Record bytes sent to followers.
+kafka_server_brokertopicmetrics_producemessageconversionspersec | gauge | | Always 0, because produced records are never converted to another message format.
+kafka_server_brokertopicmetrics_fetchmessageconversionspersec | gauge | | Always 0, because fetched records are never converted to another message format.
 kafka_server_brokertopicmetrics_remotecopyrequests_total | counter | topic | Segment uploads started. Remote metrics exist only with tiered storage, and the sample without a topic is the total.
 kafka_server_brokertopicmetrics_remotecopybytes_total | counter | topic | Bytes uploaded to tiered storage.
 kafka_server_brokertopicmetrics_remotecopyerrors_total | counter | topic | Failed segment uploads.
@@ -57,6 +59,13 @@ kafka_network_requestmetrics_requests_total | counter | request, version | Reque
 kafka_network_requestmetrics_errors_total | counter | request, error | Error codes in responses, including NONE.
 kafka_network_requestmetrics_totaltimems | summary | request | Milliseconds from a request's last byte until its response is handed to the socket. Quantiles cover the last five minutes.
 kafka_network_requestmetrics_requestqueuetimems | summary | request | Milliseconds that a request waits for earlier requests on its connection, for memory or for a request slot.
+kafka_network_requestmetrics_localtimems | summary | request | Milliseconds in a request's handler. This and the next three phases are sampled: each shard times up to 50 Produce, Fetch and Metadata requests a second.
+kafka_network_requestmetrics_remotetimems | summary | request | Milliseconds from the end of the handler until the response is ready: the wait for the log, other shards, followers or new records.
+kafka_network_requestmetrics_responsequeuetimems | summary | request | Milliseconds that a ready response waits for earlier ones and for the end of the turn.
+kafka_network_requestmetrics_responsesendtimems | summary | request | Milliseconds to hand a response to the socket, without the wait for a slow reader.
+kafka_network_requestchannel_requestqueuesize | gauge | | The sum of millrace_requests_waiting.
+kafka_network_requestchannel_responsequeuesize | gauge | processor | A shard's connections with responses that the kernel has not accepted yet.
+kafka_network_acceptor_acceptorblockedpercent | gauge | listener | Nanoseconds that new connections have waited for connection limits since the node started. Despite the name, the JMX exporter also gives a total.
 millrace_request_duration_seconds | histogram | request | The total request time in seconds, as a histogram that can be aggregated across nodes.
 kafka_server_replicamanager_leadercount | gauge | | Partitions that this node leads.
 kafka_server_replicamanager_partitioncount | gauge | | Partitions with a replica on this node.
@@ -79,7 +88,8 @@ millrace_refused_truncations_total | counter | | Fetches in which a leader told 
 kafka_server_leaderreplication_byte_rate | gauge | | Bytes per second sent to throttled replicas, averaged over the replication quota window.
 kafka_server_followerreplication_byte_rate | gauge | | Bytes per second fetched by throttled replicas, averaged over the replication quota window.
 millrace_stalled_replicas | gauge | | Replicas on this node whose fetches from their leaders have failed for 10 seconds, even if they are still in the ISR.
-kafka_server_replicafetchermanager_maxlag | gauge | | The maximum replica lag on this node, in committed records, as of the last fetch.
+kafka_server_replicafetchermanager_maxlag | gauge | clientid | The maximum replica lag on this node, in committed records, as of the last fetch. It is served with and without the label.
+kafka_server_replicafetchermanager_minfetchrate | gauge | clientid | Fetches per second of the slowest replica fetcher; 0 if no partition is being fetched.
 kafka_server_replicamanager_offlinereplicacount | gauge | | Replicas of this node whose log directory is offline, or whose log is damaged or could not be opened.
 kafka_server_kafkaserver_brokerstate | gauge | | 1 starting, 3 running, 6 pending controlled shutdown, 7 shutting down.
 kafka_server_kafkaserver_linux_disk_read_bytes | gauge | | Bytes that the process has read from disk. The linux_disk metrics come from /proc/self/io (KIP-1291).
@@ -92,6 +102,7 @@ kafka_server_kafkaserver_linux_disk_syscw | gauge | | Write system calls.
 kafka_server_broker_metadata_metrics_last_applied_record_offset | gauge | | Offset of the newest metadata record that all shards have applied.
 kafka_server_delayedoperationpurgatory_purgatorysize | gauge | delayedOperation | Delayed requests waiting in purgatory.
 kafka_server_fetchsessioncache_numincrementalfetchsessions | gauge | | Cached incremental fetch sessions.
+kafka_server_fetchsessioncache_incrementalfetchsessionevictionspersec | gauge | | Fetch sessions that were evicted since the shards started.
 kafka_server_sharegroupmetrics_recordacknowledgements_total | counter | ackType | Records that members of share groups have acknowledged.
 kafka_server_sharesessioncache_sharesessionscount | gauge | | Open share sessions.
 kafka_server_sharesessioncache_sharepartitionscount | gauge | | Partitions in all share sessions.
@@ -114,6 +125,19 @@ millrace_share_partitions_omitted | gauge | | Share partitions without metrics o
 kafka_server_socket_server_metrics_connection_count | gauge | listener, networkProcessor | Open connections, by listener and thread.
 kafka_server_socket_server_metrics_connection_creation_total | counter | listener, networkProcessor | Connections accepted.
 kafka_server_socket_server_metrics_connection_close_total | counter | listener, networkProcessor | Connections closed.
+kafka_server_socketservermetrics_connection_creation_rate | gauge | listener | Connections accepted per second in the last five minutes.
+kafka_server_socketservermetrics_connection_close_rate | gauge | listener | Connections closed per second in the last five minutes.
+kafka_server_socketservermetrics_connections | gauge | client_software_name, client_software_version, listener, network_processor | Open connections to the broker, by client software. Beyond 100 series on a shard, the name is other.
+kafka_server_produce_byte_rate | gauge | user, client_id | Bytes per second that count towards a producer quota, over the last 15 to 30 seconds. A label is empty if the quota does not depend on it.
+kafka_server_produce_throttle_time | gauge | user, client_id | The average throttle time that a producer quota has caused, in milliseconds per request.
+kafka_server_fetch_byte_rate | gauge | user, client_id | Bytes per second that count towards a consumer quota.
+kafka_server_fetch_throttle_time | gauge | user, client_id | The average throttle time that a consumer quota has caused, in milliseconds per request.
+kafka_server_request_request_time | gauge | user, client_id | The percentage of one thread's time that counts towards a request quota.
+kafka_server_request_throttle_time | gauge | user, client_id | The average throttle time that a request quota has caused, in milliseconds per request.
+millrace_quota_entities_omitted | gauge | | Users and client IDs without quota metrics, because only the 500 most throttled and busiest are listed for each kind of quota.
+millrace_quota_untracked_requests_total | counter | shard | Uses of a quota that the metrics lack, because the shard tracks too many clients, or because their names are too long.
+kafka_server_transaction_coordinator_metrics_partition_load_time_avg | gauge | | The average time in milliseconds to load a partition of __transaction_state in the last five minutes; NaN if none was loaded.
+kafka_server_transaction_coordinator_metrics_partition_load_time_max | gauge | | The longest time in milliseconds to load such a partition in the last five minutes.
 kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent | gauge | | The fraction of time (0 to 1) that the shards were idle in the last five minutes.
 kafka_network_socketserver_networkprocessoravgidle_percent | gauge | | The shards' idle fraction, because shards are both network threads and request handlers.
 kafka_coordinator_group_groupmetadatamanager_numgroups | gauge | | Classic groups that this node coordinates.
@@ -152,7 +176,7 @@ kafka_topic_partition_leader_is_preferred | gauge | topic, partition | 1 if this
 kafka_topic_partition_under_replicated_partition | gauge | topic, partition | 1 if a partition that this node leads has replicas outside the ISR.
 kafka_cluster_partition_replicascount | gauge | topic, partition | The same as kafka_topic_partition_replicas.
 kafka_cluster_partition_atminisr | gauge | topic, partition | 1 if the ISR of a partition that this node leads has just the minimum size.
-kafka_cluster_partition_underminisr | gauge | topic, partition | 1 if the ISR of a partition that this node leads is below the minimum size.
+kafka_cluster_partition_underminisr | gauge | topic, partition | 1 if the ISR of a partition that this node leads is below the minimum size. Without millrace.metrics.strimzi.enable, one sample without labels has the sum.
 kafka_sharegroup_lag | gauge | sharegroup, topic, partition | Offsets below the high watermark that the share group has not finished.
 kafka_sharegroup_lag_sum | gauge | sharegroup, topic | Share group lag, summed over the partitions whose state this node coordinates.
 kafka_sharegroup_lag_seconds | gauge | sharegroup, topic, partition | The age of the first record that the share group has not finished; 0 if there is none.
@@ -175,6 +199,9 @@ kafka_controller_kafkacontroller_lastappliedrecordoffset | gauge | | Offset of t
 kafka_controller_kafkacontroller_lastappliedrecordtimestamp | gauge | | When the newest metadata record in the image was written, in milliseconds since 1970.
 kafka_controller_kafkacontroller_lastappliedrecordlagms | gauge | | Milliseconds since the newest metadata record in the image was written; 0 on the active controller.
 kafka_controller_kafkacontroller_lastcommittedrecordoffset | gauge | | Offset of the newest metadata record that is committed.
+kafka_controller_kafkacontroller_metadataerrorcount | gauge | | Requests that the controller could not decide or write because of an unexpected error, since the node started.
+kafka_controller_controllereventmanager_eventqueuetimems | summary | | Milliseconds that a request waits inside the controller. It has no queue, so only the first request of an API waits, while its code is loaded.
+kafka_controller_controllereventmanager_eventqueueprocessingtimems | summary | | Milliseconds that the controller takes to decide a request, without the wait for its commit.
 kafka_log_logmanager_offlinelogdirectorycount | gauge | | Log directories that are offline.
 kafka_log_logmanager_logdirectoryoffline | gauge | logDirectory | 1 if the log directory is offline.
 kafka_log_log_size | gauge | topic, partition | Bytes of the partition's log on this node.
@@ -194,6 +221,10 @@ kafka_server_raft_metrics_number_of_voters | gauge | | Voters of the metadata qu
 kafka_server_raft_metrics_number_of_observers | gauge | | Observers of the metadata quorum; only its leader has this metric.
 kafka_server_raft_metrics_commit_latency_avg | gauge | | Average time in milliseconds from writing a metadata record to its commit, over the last five minutes.
 kafka_server_raft_metrics_commit_latency_max | gauge | | The longest time in milliseconds from writing a metadata record to its commit, over the last five minutes.
+kafka_server_raft_metrics_election_latency_avg | gauge | | The average time in milliseconds for which this node knew no leader, over the elections of the last five minutes; NaN without one.
+kafka_server_raft_metrics_election_latency_max | gauge | | The longest time in milliseconds for which this node knew no leader, over the same elections.
+kafka_server_raft_metrics_append_records_rate | gauge | | The same as kafka_server_raftmetrics_append_records_rate.
+kafka_server_raft_metrics_fetch_records_rate | gauge | | The same as kafka_server_raftmetrics_fetch_records_rate.
 kafka_server_raftmetrics_current_state | gauge | current_state | Always 1. The names with raftmetrics and raftchannelmetrics are those of Strimzi's dashboards.
 kafka_server_raftmetrics_current_leader | gauge | | The same as kafka_server_raft_metrics_current_leader.
 kafka_server_raftmetrics_current_vote | gauge | | The candidate that this node has voted for during an election, its own ID on the leader, and otherwise -1.
@@ -279,7 +310,24 @@ export const deprecatedMetricNames: ReadonlyMap<string, string> = new Map([
   ['millrace_unresponsive_voters', 'millrace_silent_voters'],
 ]);
 
-export const currentMetricDefinitions: readonly MetricDefinition[] = table.trim().split('\n').map(readLine);
+/** The names that the rules of confluentinc/jmx-monitoring-stacks give the same MBeans. Their `persec` are totals. */
+export const confluentNames: ReadonlyMap<string, string> = new Map([
+  ...[
+    'kafka_controller_controllerstats_uncleanleaderelections',
+    'kafka_network_requestmetrics_errors',
+    'kafka_network_requestmetrics_requests',
+    'kafka_server_brokertopicmetrics_bytesin',
+    'kafka_server_brokertopicmetrics_bytesout',
+    'kafka_server_brokertopicmetrics_messagesin',
+    'kafka_server_replicamanager_isrexpands',
+    'kafka_server_replicamanager_isrshrinks',
+  ].map((name) => [`${name}_total`, `${name}persec`] as const),
+  ['kafka_network_socketserver_networkprocessoravgidle_percent', 'kafka_network_socketserver_networkprocessoravgidlepercent'],
+  ['kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent', 'kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent_oneminuterate'],
+  ['kafka_server_socket_server_metrics_connection_count', 'kafka_server_socketservermetrics_connection_count'],
+]);
+
+export const currentMetricDefinitions: readonly MetricDefinition[] = table.trim().split('\n').map(readLine).flatMap(withConfluentName);
 
 /** The current definitions and their deprecated aliases. */
 export const metricDefinitions: readonly MetricDefinition[] = withDeprecatedNames(currentMetricDefinitions);
@@ -300,6 +348,14 @@ export function withDeprecatedNames<T extends { readonly name: string; readonly 
     const name = deprecatedMetricNames.get(metric.name);
     return name === undefined ? [metric] : [metric, { ...metric, name, help: `Deprecated alias of ${metric.name}.` }];
   });
+}
+
+/** The copy is a gauge, because OpenMetrics requires the name of a counter to end in `_total`. */
+function withConfluentName(metric: MetricDefinition): MetricDefinition[] {
+  const name = confluentNames.get(metric.name);
+  if (name === undefined) return [metric];
+  const labels = metric.labels.map((label) => label.replace('networkProcessor', 'network_processor'));
+  return [metric, { name, type: 'gauge', labels, help: `The same as ${metric.name}, for Confluent's dashboards.` }];
 }
 
 function readLine(line: string): MetricDefinition {

@@ -62,6 +62,7 @@ export const counterNames = [
   'shareStateWrites',
   'expiredOffsets',
   'deletedOffsets',
+  'metadataErrors',
 ] as const;
 
 /** Gauges for group counts and the log cleaner. */
@@ -105,6 +106,7 @@ export const gaugeNames = [
   'heapBytes',
   'openPartitions',
   'fetchSessions',
+  'evictedFetchSessions',
   'shareSessions',
   'shareSessionPartitions',
   'shareFetches',
@@ -150,7 +152,7 @@ export const lowestErrorCode = -1;
 export const countedErrorCodes = 160;
 /** Listeners in the order of `listeners`. */
 export const countedListeners = 16;
-export const listenerCells = { accepted: 0, closed: 1, each: 2 } as const;
+export const listenerCells = { accepted: 0, closed: 1, blockedMs: 2, each: 3 } as const;
 
 /**
  * The cells of a histogram: its buckets, then the sum of all times in milliseconds, rounded up to whole cache lines.
@@ -170,6 +172,20 @@ export const topicCell = {
   each: 8,
 } as const;
 
+/** The APIs whose requests are timed in phases, and those phases. */
+export const phasedApis = ['Produce', 'Fetch', 'FetchConsumer', 'FetchFollower', 'Metadata'] as const;
+export const requestPhases = ['local', 'remote', 'responsequeue', 'responsesend'] as const;
+
+/** The histograms that are written too rarely to need a fixed position. */
+export const timerNames = [
+  'election',
+  'controllerQueue',
+  'controllerProcessing',
+  'transactionLoad',
+  ...phasedApis.flatMap((api) => requestPhases.map((phase) => `${api} ${phase}` as const)),
+] as const;
+export type TimerName = (typeof timerNames)[number];
+
 const requestsAt = Math.ceil(scalars.length / 8) * 8;
 const errorsAt = requestsAt + countedApis * countedVersions;
 const listenersAt = errorsAt + countedApis * countedErrorCodes;
@@ -179,7 +195,8 @@ const flushTimesAt = queueTimesAt + countedApis * histogramCell.each;
 const commitTimesAt = flushTimesAt + histogramCell.each;
 const turnTimesAt = commitTimesAt + histogramCell.each;
 const journalTimesAt = turnTimesAt + histogramCell.each;
-const topicsAt = journalTimesAt + histogramCell.each;
+const timersAt = journalTimesAt + histogramCell.each;
+const topicsAt = timersAt + timerNames.length * histogramCell.each;
 
 /** The first cell of each part. */
 export const cellStart = {
@@ -192,6 +209,7 @@ export const cellStart = {
   commitTimes: commitTimesAt,
   turnTimes: turnTimesAt,
   journalTimes: journalTimesAt,
+  timers: timersAt,
   topics: topicsAt,
 } as const;
 

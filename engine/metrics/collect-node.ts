@@ -32,6 +32,7 @@ export function collectNode(out: Exposition, source: MetricsSource, sums: Sums, 
   );
   out.single(`${controller}lastcommittedrecordoffset`, node.get('raftHighWatermark') - 1);
   out.single('millrace_controller_without_vote', Math.max(node.get('lacksVote'), node.get('hasMetadataLoss')));
+  out.single(`${controller}metadataerrorcount`, sumScalar(source, 'metadataErrors'));
   out.single('millrace_metadata_lost', node.get('hasLostMetadata'));
   out.single('millrace_broker_without_controller', node.get('lacksController'));
   out.begin('millrace_peer_failures_total');
@@ -55,8 +56,8 @@ function collectRaft(out: Exposition, { node, recent }: MetricsSource, sums: Sum
   both('high_watermark', node.get('raftHighWatermark'));
   both('log_end_offset', node.get('raftEndOffset'));
   out.single(`${strimziRaft}current_vote`, node.get('raftVote'));
-  out.single(`${strimziRaft}append_records_rate`, node.get('raftAppendRate'));
-  out.single(`${strimziRaft}fetch_records_rate`, node.get('raftFetchRate'));
+  both('append_records_rate', node.get('raftAppendRate'));
+  both('fetch_records_rate', node.get('raftFetchRate'));
   out.single(`${strimziChannel}request_total`, node.get('raftRequests'));
   out.single(`${strimziChannel}response_total`, node.get('raftResponses'));
   out.single(`${strimziChannel}outgoing_byte_total`, node.get('raftSentBytes'));
@@ -74,7 +75,7 @@ function collectRaft(out: Exposition, { node, recent }: MetricsSource, sums: Sum
 }
 
 /** The upper bound of the highest non-empty bucket. */
-function longestMs(times: Float64Array): number {
+export function longestMs(times: Float64Array): number {
   for (let bucket = bucketCount - 1; bucket >= 0; bucket--) {
     if (times[bucket]! > 0) return lowerBoundUs(bucket + 1) / 1000;
   }

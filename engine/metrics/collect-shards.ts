@@ -52,6 +52,8 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   out.begin('kafka_server_delayedoperationpurgatory_purgatorysize').sample(waitingFetches, 'Fetch');
   out.sample(sumGauge(source, 'shareFetches'), 'ShareFetch');
   out.single('kafka_server_fetchsessioncache_numincrementalfetchsessions', sumGauge(source, 'fetchSessions'));
+  out.single('kafka_server_fetchsessioncache_incrementalfetchsessionevictionspersec', sumGauge(source, 'evictedFetchSessions'));
+  out.single('kafka_network_requestchannel_requestqueuesize', sumGauge(source, 'waiting'));
   collectReplication(out, source);
   collectJournals(out, source);
   const loop = source.recent.since(sumKey.loop, sums.get(sumKey.loop)!);
@@ -92,7 +94,8 @@ function collectReplication(out: Exposition, source: MetricsSource): void {
   out.single('kafka_server_leaderreplication_byte_rate', source.throttled.leader());
   out.single('kafka_server_followerreplication_byte_rate', source.throttled.follower());
   out.single('millrace_stalled_replicas', sumGauge(source, 'stalledReplicas'));
-  out.single('kafka_server_replicafetchermanager_maxlag', maxOfGauge(source, 'replicaMaxLag'));
+  const maxLag = maxOfGauge(source, 'replicaMaxLag');
+  out.single('kafka_server_replicafetchermanager_maxlag', maxLag).sample(maxLag, 'Replica');
 }
 
 export function collectCleaner(out: Exposition, source: MetricsSource): void {

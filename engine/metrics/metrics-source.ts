@@ -10,6 +10,7 @@ import type { MetadataReader } from './metadata-reader.ts';
 import type { NodeCells } from './node-cells.ts';
 import type { RecentSums } from './recent-sums.ts';
 import type { ShareMetrics } from './share-activity.ts';
+import { type TrafficReport } from '../protocol/traffic-report.ts';
 
 /** The inputs of all metrics: shared memory, and earlier readings of it. */
 export interface MetricsSource {
@@ -37,6 +38,8 @@ export interface MetricsSource {
   lag(sharedMs: number): LagReport;
   /** Absent if the shards are not queried. */
   shares?(sharedMs: number): ShareMetrics;
+  /** By shard. One that did not respond has no report. */
+  readonly traffic?: ReadonlyMap<number, TrafficReport>;
   /** Absent unless client telemetry is enabled. */
   readonly clients: ClientMetrics | undefined;
   /** The latest report of the remote thread; there is none unless tiered storage is on. */

@@ -8,6 +8,8 @@ import type { ReplicationRates } from '../threads/shared-rate.ts';
 export interface MetricsTask {
   /** Null: metrics are only exported. */
   readonly listener: { readonly host: string; readonly port: number } | null;
+  /** The address of the JMX exporter's agent, on which metrics are served too. */
+  readonly exporter: MetricsTask['listener'];
   readonly otlp: OtlpSettings | null;
   /** Additional host names that the listener accepts. */
   readonly allowedHosts: readonly string[];

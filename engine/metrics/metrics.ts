@@ -14,6 +14,8 @@ import {
   listenerCells,
   lowestErrorCode,
   scalarCell,
+  type TimerName,
+  timerNames,
   topicCell,
 } from './cell-layout.ts';
 import { eachErrorCode } from './error-codes.ts';
@@ -124,6 +126,10 @@ export class Metrics {
     this.time(cellStart.commitTimes, ms);
   }
 
+  countTime(timer: TimerName, ms: number): void {
+    this.time(cellStart.timers + timerNames.indexOf(timer) * histogramCell.each, ms);
+  }
+
   // --- topics
 
   /** A batch is about to be written to the log. */
@@ -174,6 +180,11 @@ export class Metrics {
     this.countListener(listener, listenerCells.accepted);
   }
 
+  /** A new connection has waited for a connection limit. */
+  connectionBlocked(listener: string, ms: number): void {
+    this.countListener(listener, listenerCells.blockedMs, ms);
+  }
+
   connectionClosed(listener: string): void {
     this.add('closedConnections', 1);
     this.add('openConnections', -1);
@@ -199,10 +210,10 @@ export class Metrics {
     ) as Record<CounterName, number>;
   }
 
-  private countListener(listener: string, cell: number): void {
+  private countListener(listener: string, cell: number, amount = 1): void {
     const index = this.listeners.indexOf(listener);
     if (index < 0 || index >= countedListeners) return;
-    this.cells[cellStart.listeners + index * listenerCells.each + cell]! += 1;
+    this.cells[cellStart.listeners + index * listenerCells.each + cell]! += amount;
   }
 
   private time(start: number, ms: number): void {

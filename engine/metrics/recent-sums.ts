@@ -16,6 +16,11 @@ export class RecentSums {
     this.samples.push({ atMs, sums });
   }
 
+  /** The length of the window, but at least a second. */
+  seconds(nowMs: number): number {
+    return Math.max(1, (nowMs - (this.samples[0]?.atMs ?? nowMs)) / 1000);
+  }
+
   /** The increase of one sum within the window. */
   since(key: number, now: Float64Array): Float64Array {
     const before = this.samples[0]?.sums.get(key);

@@ -13,6 +13,9 @@ import { collectRequests, collectTopics } from './collect-traffic.ts';
 import { Exposition, type MetricFamily } from './exposition.ts';
 import type { MetricsMoment, MetricsSource } from './metrics-source.ts';
 import { sumThreads } from './thread-sums.ts';
+import { collectTimers } from './collect-timers.ts';
+import { collectAliases } from './collect-aliases.ts';
+import { collectListenerRates, collectTrafficReports } from './collect-clients.ts';
 
 /** All metrics, from shared memory as it is now and from what shards and clients have reported. */
 export function renderMetrics(source: MetricsSource, facts: ProcessStats, moment: MetricsMoment): MetricFamily[] {
@@ -37,5 +40,9 @@ export function renderMetrics(source: MetricsSource, facts: ProcessStats, moment
   collectShards(out, source, sums);
   collectProcess(out, facts);
   collectTelemetry(out, source);
+  collectTimers(out, source, sums);
+  collectListenerRates(out, source, sums, moment.sharedMs);
+  if (source.traffic !== undefined) collectTrafficReports(out, source.traffic);
+  collectAliases(out, source);
   return [...withDeprecatedNames(out.families), ...(source.clients?.families(moment.sharedMs) ?? [])];
 }

@@ -1,4 +1,4 @@
-import { cellStart, countedApis, histogramCell, scalarCell } from './cell-layout.ts';
+import { cellStart, countedApis, histogramCell, scalarCell, type TimerName, timerNames } from './cell-layout.ts';
 import type { Sums } from './recent-sums.ts';
 
 /** The keys of the cross-thread sums in `RecentSums`: the per-API histograms, followed by the global sums. */
@@ -9,16 +9,19 @@ export const sumKey = {
   commitTimes: 2 * countedApis + 1,
   /** Busy and idle milliseconds of the shards. */
   loop: 2 * countedApis + 2,
+  /** The cells of all listeners. */
+  listeners: 2 * countedApis + 3,
+  timer: (name: TimerName): number => 2 * countedApis + 4 + timerNames.indexOf(name),
 } as const;
 
 /** Adds up the threads' histograms. Empty ones are left out. */
 export function sumThreads(threads: readonly Float64Array[]): Sums {
   const sums = new Map<number, Float64Array>();
-  const add = (key: number, start: number): void => {
-    const sum = new Float64Array(histogramCell.each);
+  const add = (key: number, start: number, length: number = histogramCell.each): void => {
+    const sum = new Float64Array(length);
     let counted = false;
     for (const cells of threads) {
-      for (let cell = 0; cell < histogramCell.each; cell++) {
+      for (let cell = 0; cell < length; cell++) {
         const value = cells[start + cell]!;
         if (value === 0) continue;
         sum[cell]! += value;
@@ -33,6 +36,8 @@ export function sumThreads(threads: readonly Float64Array[]): Sums {
   }
   add(sumKey.flushTimes, cellStart.flushTimes);
   add(sumKey.commitTimes, cellStart.commitTimes);
+  add(sumKey.listeners, cellStart.listeners, cellStart.totalTimes - cellStart.listeners);
+  for (const [at, name] of timerNames.entries()) add(sumKey.timer(name), cellStart.timers + at * histogramCell.each);
   const loop = new Float64Array(2);
   for (const cells of threads) {
     loop[0]! += cells[scalarCell.busyMs]!;

@@ -25,6 +25,8 @@ export interface RequestHandler {
   replyReady(connection: Connection): void;
   /** The response to the exchange is being written to the socket. */
   sending(exchange: Exchange): void;
+  /** The responses that `sending` announced have been handed to the socket. */
+  sent?(): void;
   /** The total weight of in-flight requests has decreased by this amount. */
   onWeightReduced(by: number): void;
   /** Reports a positive or negative change in the heap used by unread responses. */
@@ -246,6 +248,7 @@ export class Connection implements TransportEvents {
       this.send(exchange);
     }
     this.transport.uncork();
+    handler.sent?.();
     this.countUnread();
     this.lastActiveMs = this.handler.nowMs();
     this.proceed();

@@ -23,6 +23,8 @@ export class Exchange {
   apiKey = -1;
   apiVersion = -1;
   startedAtMs = 0;
+  /** Set for the few requests whose phases are timed. */
+  phases: { nowMs(): number; startedMs: number; handledMs: number; respondedMs: number } | undefined = undefined;
   /** Set if the request belongs to a private API: metrics count it under this key. */
   privateMetricKey: number | undefined = undefined;
   /** Whether this is a follower's Fetch rather than a consumer's. */
@@ -109,6 +111,7 @@ export class Exchange {
 
   private finish(): void {
     this.responded = true;
+    if (this.phases !== undefined) this.phases.respondedMs = this.phases.nowMs();
     if (this.weight > 0) this.setWeight(0);
     this.releaseRequest();
   }

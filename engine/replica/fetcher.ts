@@ -24,6 +24,7 @@ import type { ReplicationOutcome } from './follower.ts';
 import type { ReplicationQuota } from './host.ts';
 import { type LeaderOffset, leaderOffsetsRequest } from './leader-offsets.ts';
 import { onTierOffset, requestTierStart } from './tier-start.ts';
+import { RecentRate } from '../base/recent-rate.ts';
 
 /** The connection to the leader's broker. */
 export interface LeaderConnection extends RequestSender {
@@ -87,6 +88,7 @@ export function failureDelayMs(earlierFailures: number, backoffMs: number): numb
  * connection (KIP-227, KIP-595). Records are in the logs before the next request reports them to the leader.
  */
 export class Fetcher {
+  readonly responses: RecentRate;
   private readonly options: FetcherOptions;
   private readonly partitions = new FetcherPartitions();
   private readonly session: FetcherSession;
@@ -109,6 +111,7 @@ export class Fetcher {
 
   constructor(options: FetcherOptions) {
     this.options = options;
+    this.responses = new RecentRate(options.clock.monotonicMs());
     this.session = new FetcherSession(options.nodeId, this.partitions);
     this.lines = new PartitionLogBatcher(options.logger, options.clock);
     this.writes = new FetcherWrites(options.clock, this.partitions, {
@@ -296,6 +299,7 @@ export class Fetcher {
   }
 
   private fetched(): void {
+    this.responses.add(this.options.clock.monotonicMs(), 1);
     const { errorCode: code, sessionId } = view;
     if (code !== 0) {
       const isOfSession = this.session.refused(code);

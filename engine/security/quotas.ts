@@ -4,12 +4,14 @@ import type { ClientQuota, QuotaChange } from '../metadata/client-quotas.ts';
 import type { QuotaCells } from './quota-cells.ts';
 import type { QuotaKey } from './quota-keys.ts';
 import { type QuotaClient, type QuotaLimit, QuotaTable } from './quota-table.ts';
+import { QuotaUsage } from './quota-usage.ts';
 
 /** A client without unused quota may still take this share of a burst, so that it is throttled instead of polling. */
 const minShareOfBurst = 0.1;
 
 /** The quotas of a cluster, and their use by the clients of this node. Nothing is counted if there are no quotas. */
 export class Quotas {
+  readonly usage = new QuotaUsage();
   private readonly table: QuotaTable;
   private readonly cells: QuotaCells;
   /** Caches resolved limits until the quotas change. */
@@ -47,7 +49,11 @@ export class Quotas {
   /** Records a client's usage, and returns its throttle time in milliseconds. */
   use(key: QuotaKey, client: QuotaClient, amount: number): number {
     const limit = this.table.has(key) ? this.limitOf(key, client) : null;
-    return limit === null ? 0 : this.cells.use(limit.sharedBy, amount, limit.perSecond);
+    if (limit === null) return 0;
+    const waitMs = this.cells.use(limit.sharedBy, amount, limit.perSecond);
+    const throttleMs = key === 'request_percentage' ? Math.min(waitMs, quotaLimits.longestRequestWaitMs) : waitMs;
+    this.usage.record(limit.sharedBy, amount, throttleMs, this.nowMs());
+    return waitMs;
   }
 
   /** A client's remaining throttle time from earlier usage. */

@@ -42,6 +42,7 @@ export function createTransactions(parts: CoordinatorParts): ShardTransactions {
     machines: {
       ...machinesOptions(parts, 'kafka.coordinator.transaction'),
       clock: environment.expiryClock ?? environment.clock,
+      onLoaded: (ms) => parts.metrics.countTime('transactionLoad', ms),
     },
     start,
     environment,

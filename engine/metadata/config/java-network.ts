@@ -43,10 +43,19 @@ function matchesHost(pattern: string, host: string): boolean {
   return pattern.endsWith('*') ? host.startsWith(text) : host === text;
 }
 
+const exporterAgent =
+  /(?:^|\s)["']?-javaagent:[^\s=]*(?:prometheus|jmx[^\s=]*exporter)[^\s=]*=(?:\[([^\]\s]+)\]:|([\w.-]+):)?(\d{1,5}):([^\s"']+)/i;
+
+/** The argument of the Prometheus JMX exporter's agent, which is `[HOST:]PORT:FILE`. */
+export function exporterAgentOf(options: string): { host: string; port: number; file: string } | null {
+  const [, address, name, port, file] = exporterAgent.exec(options) ?? [];
+  return file === undefined ? null : { host: address ?? name ?? '0.0.0.0', port: Number(port), file };
+}
+
 /** Names the options that concern the network and have no effect. Their values may be secret. */
 export function javaOptionWarnings(options: string): string[] {
   const names = [...systemProperties(options).keys()].filter((name) => ofNetwork.test(name) && !honoured.test(name));
   const warnings = names.length === 0 ? [] : [`These Java options have no effect: ${names.join(', ')}`];
-  if (!/(^|\s)-javaagent:/.test(options)) return warnings;
+  if (!/(^|\s)-javaagent:/.test(options.replace(exporterAgent, ''))) return warnings;
   return [...warnings, 'Java agents are not loaded. Instead of the JMX exporter, set millrace.metrics.listener'];
 }

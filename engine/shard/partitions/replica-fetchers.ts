@@ -80,6 +80,13 @@ export class ReplicaFetchers implements Followers {
     return max;
   }
 
+  /** The fetches per second of the slowest fetcher that has partitions. */
+  minFetchRate(): number {
+    const nowMs = this.options.clock.monotonicMs();
+    const busy = this.fetchers.values().filter(({ size }) => size > 0);
+    return Math.min(...busy.map(({ responses }) => responses.perSecond(nowMs)));
+  }
+
   /** How many partitions are not being replicated, because their fetches fail. */
   stalledCount(): number {
     const beforeMs = this.options.clock.monotonicMs() - stalledAfterMs;

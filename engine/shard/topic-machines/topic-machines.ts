@@ -23,6 +23,8 @@ export interface TopicMachinesOptions {
   readonly logger: Logger;
   readonly checksum: Checksum;
   readonly compression: Compression;
+  /** Gets the time that the log of a partition took to load. */
+  readonly onLoaded?: (ms: number) => void;
 }
 
 interface HostedMachine<Call, Reply, Rec, Message, Machine extends TopicMachine<Call, Reply, Rec, Message>> {
@@ -242,6 +244,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
         if (machine.tailLength >= 0) served.awaitTail(partition, loader.endOffset);
         const size = kind.sizeOf(machine);
         const fields = { [kind.subject]: size, ms: Math.round(clock.monotonicMs() - startedMs) };
+        this.options.onLoaded?.(clock.monotonicMs() - startedMs);
         if (size > 0) logger.info({ partition: partition.name, ...fields }, `${kind.subject} are loaded`);
         kept?.ended();
       } else {

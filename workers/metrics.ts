@@ -31,10 +31,10 @@ import { ShareTotals } from '#engine/metrics/share-activity.ts';
 import { sumThreads } from '#engine/metrics/thread-sums.ts';
 import type { MirrorReport } from '#engine/protocol/mirror-report.ts';
 import type { TierReport } from '#engine/protocol/tier-report.ts';
+import type { TrafficReport } from '#engine/protocol/traffic-report.ts';
 import { readReplicationRates } from '#engine/shard/partitions/replication-quotas.ts';
 import type { HttpReport } from '#engine/threads/http-report.ts';
 import { threadLink } from './thread-links.ts';
-import { type TrafficReport } from '#engine/protocol/traffic-report.ts';
 
 /**
  * The thread that serves /metrics and /healthz, and exports metrics over OTLP. It reads shared memory, and queries the

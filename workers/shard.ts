@@ -22,7 +22,7 @@ import { volumeSpace } from '#engine/io/disk/volume-space.ts';
 import { jsonLogs } from '#engine/io/json-log.ts';
 import { tokenChecker } from '#engine/io/jwt.ts';
 import { kerberos } from '#engine/io/kerberos.ts';
-import { createLogger } from '#engine/io/logger.ts';
+import { createLogger, eventLogOf } from '#engine/io/logger.ts';
 import { connect } from '#engine/io/net/connect.ts';
 import { closeOfferedConnection } from '#engine/io/net/hand-over.ts';
 import { addressOfHost } from '#engine/io/net/host-lookup.ts';
@@ -35,6 +35,7 @@ import { turnTimer } from '#engine/io/turn-timer.ts';
 import { decodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { clientPushed, lagService, shareActivityService, trafficService } from '#engine/metrics/metrics-services.ts';
 import { usesTls } from '#engine/security/protocols.ts';
+import { trafficReportOf } from '#engine/shard/monitoring/traffic-report.ts';
 import { journalService } from '#engine/shard/partitions/shard-journals.ts';
 import { Shard } from '#engine/shard/shard.ts';
 import type { LoopTimes, ShardEnvironment, WakeUps } from '#engine/shard/shard-start.ts';
@@ -54,8 +55,6 @@ import { ClientPatterns } from './patterns.ts';
 import { ScrubThread } from './scrub-thread.ts';
 import { ShardListeners } from './shard-listeners.ts';
 import { threadLink } from './thread-links.ts';
-import { eventLogOf } from '#engine/io/logger.ts';
-import { trafficReportOf } from '#engine/shard/monitoring/traffic-report.ts';
 
 const idleCheckMs = 1000;
 

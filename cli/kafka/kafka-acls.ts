@@ -12,6 +12,7 @@ import { serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
 import { parseOptionProgram } from '../kit/option-program.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import {
   type AclEntry,
   entryText,
@@ -23,7 +24,6 @@ import {
   readResources,
   resourceText,
 } from './acls/options.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, streams) => {
   const options = parseOptionProgram(program, parameters);

@@ -7,12 +7,12 @@ import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { parseOptionProgram } from '../kit/option-program.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { alter, readChanges } from './configs/alter.ts';
 import { showCredentials } from './configs/credentials.ts';
 import { program, readTask, type Task } from './configs/options.ts';
 import { describeQuotas } from './configs/quotas.ts';
 import { describeResources, isResource } from './configs/resources.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);

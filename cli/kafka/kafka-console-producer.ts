@@ -7,9 +7,9 @@ import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { LineSplitter } from '../kit/line-splitter.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { recordOf } from './console-producer/line-reader.ts';
 import { parseProducerOptions } from './console-producer/options.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, streams) => {
   const { stdout, stderr } = streams;

@@ -8,12 +8,12 @@ import { ByteOutput } from '../kit/byte-output.ts';
 import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { waitForTopic } from '../kit/wait-for-topic.ts';
 import type { Formatter } from './console-consumer/default-formatter.ts';
 import { DeserializeError } from './console-consumer/deserializers.ts';
 import { formatterOf } from './console-consumer/formatters.ts';
 import { parseShareConsumerOptions, type ShareConsumerOptions } from './console-consumer/share-options.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 interface Run {
   readonly options: ShareConsumerOptions;

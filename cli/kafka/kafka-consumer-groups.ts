@@ -4,13 +4,13 @@ import { KafkaError, NoResponse } from '#client/errors.ts';
 import { type Output, outputTo } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { deleteGroups, deleteOffsets } from './consumer-groups/delete.ts';
 import { describeGroups } from './consumer-groups/describe.ts';
 import { failureText, GroupCommandFailure } from './consumer-groups/failure.ts';
 import { consumerGroups, listGroups } from './consumer-groups/list.ts';
 import { type GroupsOptions, parseGroupsOptions } from './consumer-groups/options.ts';
 import { resetOffsets } from './consumer-groups/reset.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const output = outputTo({ stdout, stderr });

@@ -5,9 +5,9 @@ import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { type ConsumerPerfOptions, parseConsumerPerfOptions } from './consumer-perf/options.ts';
 import { header, PerfReport } from './consumer-perf/progress.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const say = linePrinter(stdout);

@@ -10,8 +10,8 @@ import type { Command } from '../kit/command.ts';
 import { doubleText } from '../kit/double-text.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { Latencies } from '../kit/latencies.ts';
-import { type LatencyOptions, parseLatencyOptions } from './e2e-latency/options.ts';
 import { connectTool, toolSettings } from '../kit/tool-connection.ts';
+import { type LatencyOptions, parseLatencyOptions } from './e2e-latency/options.ts';
 
 const readTimeoutMs = 60_000;
 /** The number of records per printed latency. */

@@ -12,8 +12,8 @@ import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connec
 import { thrownText } from '../kit/exception-text.ts';
 import { OptionError, type ParsedOptions, requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
-import { type PartitionFilter, partitionFilter } from './get-offsets/partition-filter.ts';
 import { connectTool } from '../kit/tool-connection.ts';
+import { type PartitionFilter, partitionFilter } from './get-offsets/partition-filter.ts';
 
 /** The numbers are the special timestamps of ListOffsets. */
 const places: Readonly<Record<string, OffsetSpec>> = {

@@ -5,8 +5,8 @@ import type { Command } from '../kit/command.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { OptionError, type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
-import { columnWidth, tableRow } from './consumer-groups/table.ts';
 import { connectTool } from '../kit/tool-connection.ts';
+import { columnWidth, tableRow } from './consumer-groups/table.ts';
 
 const program: OptionProgram = {
   summary: 'List the groups of a cluster, of all types.',

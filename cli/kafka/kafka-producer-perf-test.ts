@@ -5,9 +5,9 @@ import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { type PerfOptions, parsePerfOptions } from './producer-perf/options.ts';
 import { Report } from './producer-perf/report.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const say = linePrinter(stdout);

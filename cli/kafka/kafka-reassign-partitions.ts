@@ -9,13 +9,13 @@ import { thrownText } from '../kit/exception-text.ts';
 import { readTextFile } from '../kit/json-fields.ts';
 import type { ParsedOptions } from '../kit/option-parser.ts';
 import { parseOptionProgram } from '../kit/option-program.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { defaultTimeoutMs, execute } from './reassign-partitions/execute.ts';
 import { generate } from './reassign-partitions/generate.ts';
 import { checkOptions, program, type ReassignmentAction } from './reassign-partitions/options.ts';
 import { PlainError } from './reassign-partitions/plain-error.ts';
 import { parsePlan, parsePlanToExecute, parseTopics } from './reassign-partitions/plan.ts';
 import { cancel, verify } from './reassign-partitions/progress.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 type Write = (text: string) => void;
 

@@ -5,10 +5,10 @@ import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { dateText } from './consumer-perf/date-text.ts';
 import { decimal, megabyte, metricsTable } from './consumer-perf/progress.ts';
 import { parseSharePerfOptions, type SharePerfOptions } from './consumer-perf/share-options.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 /** The totals consumed up to a wall-clock time. */
 interface Tally {

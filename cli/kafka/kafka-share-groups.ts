@@ -5,12 +5,12 @@ import { type Output, outputTo } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { GroupCommandFailure } from './consumer-groups/failure.ts';
 import { deleteShareGroups, deleteShareOffsets } from './share-groups/delete.ts';
 import { describeShareGroups, groupStates, listGroupsInStates } from './share-groups/describe.ts';
 import { parseShareGroupsOptions, type ShareGroupsOptions } from './share-groups/options.ts';
 import { resetShareOffsets } from './share-groups/reset.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const output = outputTo({ stdout, stderr });

@@ -5,13 +5,13 @@ import { type Output, outputTo } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { thrownText } from '../kit/exception-text.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { GroupCommandFailure } from './consumer-groups/failure.ts';
 import { groupStates, listGroupsInStates } from './share-groups/describe.ts';
 import { deleteStreamsGroups } from './streams-groups/delete.ts';
 import { describeStreamsGroups } from './streams-groups/describe.ts';
 import { deleteStreamsOffsets, resetStreamsOffsets } from './streams-groups/offsets.ts';
 import { parseStreamsGroupsOptions, type StreamsGroupsOptions } from './streams-groups/options.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 const states = ['Stable', 'Dead', 'Empty', 'Assigning', 'Reconciling', 'NotReady'];
 

@@ -5,11 +5,11 @@ import { linePrinter } from '#features/common/print-line.ts';
 import type { Command } from '../kit/command.ts';
 import { serversOf } from '../kit/connection-options.ts';
 import { parseOptionProgram } from '../kit/option-program.ts';
+import { connectTool } from '../kit/tool-connection.ts';
 import { alterTopics, createTopic, deleteTopics } from './topics/change.ts';
 import { describe } from './topics/describe.ts';
 import { matchingTopics } from './topics/matching-topics.ts';
 import { checkOptions, program } from './topics/options.ts';
-import { connectTool } from '../kit/tool-connection.ts';
 
 export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);

@@ -9,10 +9,10 @@ import { readerSettings } from '../kit/client-settings.ts';
 import type { Command } from '../kit/command.ts';
 import { thrownText } from '../kit/exception-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
+import { connectTool, toolSettings } from '../kit/tool-connection.ts';
 import { waitForTopic } from '../kit/wait-for-topic.ts';
 import { parseVerifiable, type VerifiableArguments, type VerifiableProgram } from './verifiable/arguments.ts';
 import { eventWriter } from './verifiable/events.ts';
-import { connectTool, toolSettings } from '../kit/tool-connection.ts';
 
 const program: VerifiableProgram = {
   name: 'verifiable-consumer',

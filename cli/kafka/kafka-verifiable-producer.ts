@@ -9,9 +9,9 @@ import { producerSettings } from '../kit/client-settings.ts';
 import type { Command } from '../kit/command.ts';
 import { exceptionClass } from '../kit/exception-text.ts';
 import { CommandSignals } from '../kit/stop-signals.ts';
+import { connectTool, toolSettings } from '../kit/tool-connection.ts';
 import { parseVerifiable, type VerifiableArguments, type VerifiableProgram } from './verifiable/arguments.ts';
 import { eventWriter } from './verifiable/events.ts';
-import { connectTool, toolSettings } from '../kit/tool-connection.ts';
 
 const program: VerifiableProgram = {
   name: 'verifiable-producer',

@@ -1,7 +1,7 @@
 import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { CommandError } from '#features/common/command-error.ts';
-import { type ConnectOptions, connectTo, type Servers } from '#features/common/connect.ts';
+import type { ConnectOptions, Servers } from '#features/common/connect.ts';
 import { thrownText } from './exception-text.ts';
 import { connectTool } from './tool-connection.ts';
 

@@ -19,7 +19,8 @@ const describers: { readonly [Name in keyof typeof apiKey]?: Describe<Name> } = 
       const starts = partitions
         .filter((each) => succeeded(each) || each.errorCode === errorCode.REQUEST_TIMED_OUT)
         .map((each) => [each.partitionIndex, succeeded(each) ? Number(each.lowWatermark) : 'unconfirmed']);
-      if (starts.length > 0) yield ['records were deleted', () => ({ topic, logStartOffsets: Object.fromEntries(starts) })];
+      if (starts.length > 0)
+        yield ['records were deleted', () => ({ topic, logStartOffsets: Object.fromEntries(starts) })];
     }
   },
   *DeleteGroups({ results = [] }) {

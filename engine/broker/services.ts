@@ -20,6 +20,7 @@ import type { ShareStateService } from '../protocol/share-state.ts';
 import type { Init } from '../protocol/types.ts';
 import type { Writer } from '../protocol/writer.ts';
 import type { Authorizer } from '../security/authorizer.ts';
+import type { EventLog } from '../security/event-log.ts';
 import type { Quotas } from '../security/quotas.ts';
 import type { TokenServices } from './authentication.ts';
 import type { FetchSessionCache } from './fetch-sessions.ts';
@@ -35,7 +36,6 @@ import type { AuthenticationServices } from './sasl-authentication.ts';
 import type { ShareServices } from './share/share-services.ts';
 import type { TrafficSample } from './traffic-sample.ts';
 import type { MarkerItem, TransactionRequest, TransactionResponse } from './transaction-requests.ts';
-import { type EventLog } from '../security/event-log.ts';
 
 /** Loads the key stores and trust stores affected by a change to `keys`. Returns an error if they are unusable. */
 export type CheckStores = (wanted: EffectiveBrokerConfig, keys: readonly string[]) => Promise<string | null>;

@@ -1,5 +1,5 @@
 /** Describes the controller's administrative decisions for the log. Fields are picked by name, so that none is secret. */
-import { leaseClaimPrefix, configResourceType } from '../metadata/config/codes.ts';
+import { configResourceType, leaseClaimPrefix } from '../metadata/config/codes.ts';
 import { clientMetricsKeys, groupKeys, topicKeys } from '../metadata/config/definitions.ts';
 import { findBrokerKey } from '../metadata/config/describe.ts';
 import { type ConfigKey, isSensitive } from '../metadata/config/types.ts';
@@ -7,7 +7,6 @@ import { apiKey } from '../protocol/api-table.ts';
 import type { ApiMessages } from '../protocol/generated/api-messages.d.ts';
 import type { ClientQuotaRecord } from '../protocol/generated/client-quota-record.js';
 import type { ConfigRecord } from '../protocol/generated/config-record.js';
-import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { recordKey } from '../protocol/record-keys.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '../security/acl-codes.ts';
 import type { AclContent } from '../security/acl-filter.ts';
@@ -29,7 +28,13 @@ const describers: Describers = {
     for (const { name, topicId, numPartitions: partitions, replicationFactor } of response.topics.filter(succeeded)) {
       const fields = () => {
         const { configs } = request.topics.find((each) => each.name === name)!;
-        return { topic: name, topicId, partitions, replicationFactor, configs: shown(configResourceType.topic, configs) };
+        return {
+          topic: name,
+          topicId,
+          partitions,
+          replicationFactor,
+          configs: shown(configResourceType.topic, configs),
+        };
       };
       yield ['a topic was created', fields];
     }
@@ -89,7 +94,11 @@ const describersByKey = new Map<number, (decision: never, request: never) => Ite
 );
 
 /** Undefined if the API is not administrative, or if the request has changed nothing. */
-export function adminChangesOf(key: number, request: never, decision: Decision<object>): Iterable<AdminChange> | undefined {
+export function adminChangesOf(
+  key: number,
+  request: never,
+  decision: Decision<object>,
+): Iterable<AdminChange> | undefined {
   if (decision.records.length === 0 && decision.kraftVersion === undefined) return undefined;
   return describersByKey.get(key)?.(decision as never, request);
 }
@@ -137,7 +146,10 @@ function definitionOf(type: number, name: string): ConfigKey | undefined {
 /** As in DescribeConfigs, the value of an unknown key counts as secret. A deleted config is null. */
 function shown(type: number, configs: readonly { readonly name: string; readonly value: string | null }[]): object {
   return Object.fromEntries(
-    configs.map(({ name, value }) => [name, value !== null && isSensitive(definitionOf(type, name)?.type) ? '[hidden]' : value]),
+    configs.map(({ name, value }) => [
+      name,
+      value !== null && isSensitive(definitionOf(type, name)?.type) ? '[hidden]' : value,
+    ]),
   );
 }
 

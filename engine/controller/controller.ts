@@ -13,8 +13,10 @@ import { metadataVersionFeature } from '../protocol/features.ts';
 import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-request.js';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { recordKey } from '../protocol/record-keys.ts';
+import type { EventLog } from '../security/event-log.ts';
 import { anonymous } from '../security/principal.ts';
 import { abortRecords, bootstrapRecords } from './activation.ts';
+import { adminChangesOf } from './admin-changes.ts';
 import { Admission, type AdmissionOptions } from './admission.ts';
 import type { ApiCall } from './api-calls.ts';
 import { BrokerFencing } from './broker-fencing.ts';
@@ -33,8 +35,6 @@ import { PartitionChanger } from './partition-changer.ts';
 import { PeriodicTask } from './periodic-task.ts';
 import { recordsAfterLoss } from './skipped-producer-ids.ts';
 import { WaitingRequests } from './waiting-requests.ts';
-import { type EventLog } from '../security/event-log.ts';
-import { adminChangesOf } from './admin-changes.ts';
 
 export interface ControllerOptions extends Omit<AdmissionOptions, 'image'>, BrokerProbes {
   readonly log: ControllerLog;

@@ -89,7 +89,8 @@ export class HostMonitor {
     if (state === 'silent') logger.warn({ brokerId, epoch }, 'the host of a broker is unreachable');
     else if (state === 'reachable' && (before === 'silent' || !this.seen.has(brokerId))) {
       this.seen.add(brokerId);
-      logger.info({ brokerId, epoch }, 'the host of a broker is reachable, and is being monitored');
+      const level = before === 'silent' ? 'info' : 'debug';
+      logger[level]({ brokerId, epoch }, 'the host of a broker is reachable, and is being monitored');
     }
     this.report();
   }

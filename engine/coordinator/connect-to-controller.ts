@@ -32,7 +32,8 @@ export function connectToController(node: NodeOptions, metadata: MetadataSide, l
       quorum: raft,
       logger,
       authorizer: metadata.authorizer,
-      changeVoters: (key, version, body, by) => changeVotersApi(metadata.voterChanges, key, version, body, (change) => metadata.events.changed(by, [change])),
+      changeVoters: (key, version, body, by) =>
+        changeVotersApi(metadata.voterChanges, key, version, body, (change) => metadata.events.changed(by, [change])),
     }),
     leaderId: () => raft.leaderId(),
     nodeOf: (id) => controllerNode(node, metadata, id),

@@ -5,6 +5,7 @@ import { buildCommit } from '../io/build-commit.ts';
 import { collectWhenIdle } from '../io/collect-when-idle.ts';
 import { javaOptions } from '../io/java-options.ts';
 import { createLogger, type LogLevel, levelsFrom, logFormats, logLevels, namedLogFormat } from '../io/logger.ts';
+import { keepRotating } from '../io/server-log.ts';
 import { type BrokerConfig, brokerConfigWarnings } from '../metadata/config/broker-config.ts';
 import { javaOptionWarnings } from '../metadata/config/java-network.ts';
 import { trustStoreOfJavaOptions } from '../metadata/config/java-options.ts';
@@ -23,7 +24,6 @@ import { printStart } from './start-line.ts';
 import type { StopSignals } from './stop-signals.ts';
 import { unauthenticatedListeners, warnAboutAccess } from './supported.ts';
 import { millraceVersion } from './version.ts';
-import { keepRotating } from '../io/server-log.ts';
 
 export interface MainOptions {
   readonly settings: Settings;

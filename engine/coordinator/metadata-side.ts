@@ -16,6 +16,7 @@ import { digests } from '../io/digests.ts';
 import { jsonLogs } from '../io/json-log.ts';
 import { tokenChecker } from '../io/jwt.ts';
 import { kerberos } from '../io/kerberos.ts';
+import { eventLogOf } from '../io/logger.ts';
 import { openLine } from '../io/net/host-line.ts';
 import { type NodeNetwork, systemNetwork } from '../io/net/node-network.ts';
 import { handshakeFailed, ThreadTls } from '../io/net/thread-tls.ts';
@@ -35,6 +36,7 @@ import type { VoterEndpoint } from '../raft/types.ts';
 import { auditOf } from '../security/audit.ts';
 import { Authorizer } from '../security/authorizer.ts';
 import { authorizerSettings } from '../security/authorizer-settings.ts';
+import type { EventLog } from '../security/event-log.ts';
 import { QuotaCells } from '../security/quota-cells.ts';
 import { Quotas } from '../security/quotas.ts';
 import { ImageCredentials } from '../security/sasl/credential-table.ts';
@@ -50,8 +52,6 @@ import { controllerSettings, tokenSettings } from './node-settings.ts';
 import { type ControllerTarget, QuorumMonitor } from './quorum-monitor.ts';
 import { UnusedAcls } from './unused-acls.ts';
 import { VoterMonitor } from './voter-monitor.ts';
-import { type EventLog } from '../security/event-log.ts';
-import { eventLogOf } from '../io/logger.ts';
 
 /** How long shutdown waits for the other voters to elect a new leader. */
 const handOverMs = 2000;

@@ -3,6 +3,7 @@ import type { Logger } from '../base/logger.ts';
 import type { CertificateExpiry } from '../base/tls.ts';
 import type { Controller } from '../controller/controller.ts';
 import { sharedMs } from '../io/clock.ts';
+import { javaOptions } from '../io/java-options.ts';
 import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import type { MetadataDescription, SegmentMessage } from '../metadata/columns/shared-metadata.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
@@ -21,11 +22,10 @@ import { silentVoters } from '../quorum/quorum-description.ts';
 import type { RaftDriver } from '../quorum/raft-driver.ts';
 import { allowedHosts } from './gateway-thread.ts';
 import { HttpThread } from './http-thread.ts';
+import { exporterAddress } from './jmx-exporter.ts';
 import type { NodeDirectory } from './log-directories.ts';
 import type { ShardFailures } from './shard-failures.ts';
 import { millraceVersion } from './version.ts';
-import { exporterAddress } from './jmx-exporter.ts';
-import { javaOptions } from '../io/java-options.ts';
 
 export interface NodeObserverOptions {
   readonly config: BrokerConfig;
@@ -159,7 +159,8 @@ export class NodeObserver {
       certificates: this.certificates,
       quorumWarnings: this.warnings,
     });
-    const withoutListener = otlp === null ? "metrics have only the JMX exporter's address" : 'metrics are exported over OTLP';
+    const withoutListener =
+      otlp === null ? "metrics have only the JMX exporter's address" : 'metrics are exported over OTLP';
     this.service = new HttpThread({
       name: 'metrics',
       listeners: listener === null ? [] : [listener],

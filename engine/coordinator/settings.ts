@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { diskLimits } from '../base/io-limits.ts';
 import { cleanerLimits } from '../base/partition-limits.ts';
 import { withProvidedValues } from '../io/config-providers.ts';
@@ -15,7 +16,6 @@ import { mechanismNames } from '../security/sasl/mechanisms.ts';
 import { type CommandLine, readCommandLine, UsageError } from './command-line.ts';
 import { plannedShards } from './planned-shards.ts';
 import { unsupported } from './supported.ts';
-import { resolve } from 'node:path';
 
 /** The settings of a node, from its command line and its file. */
 export interface Settings {

@@ -2,9 +2,9 @@ import { isatty } from 'node:tty';
 import { pino } from 'pino';
 import { type LoggerName, LogLevels } from '../base/log-levels.ts';
 import type { Logger } from '../base/logger.ts';
-import { textLine } from './text-line.ts';
 import { EventLog } from '../security/event-log.ts';
 import { serverLogWriter } from './server-log.ts';
+import { textLine } from './text-line.ts';
 
 export const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 export type LogLevel = (typeof logLevels)[number];
@@ -45,14 +45,16 @@ export function createLogger(options: LoggerOptions): Logger {
   const destination = pino.destination({ fd, sync: true, maxLength: keptBytes });
   destination.on('error', () => {});
   const path = process.env.MILLRACE_LOG_FILE;
-  const toFile = path ? serverLogWriter(path, (reason) => lines.warn({ reason }, 'server.log cannot be written')) : null;
+  const toFile = path
+    ? serverLogWriter(path, (reason) => lines.warn({ reason }, 'server.log cannot be written'))
+    : null;
   const asText = isText(fd);
   const write = (json: string): void => {
     const line = asText ? textLine(json) : json;
     destination.write(line);
     toFile?.(line);
   };
-  const lines: Logger = pino(
+  const lines: Logger = pino<never>(
     {
       level: 'debug',
       base: { thread: options.thread },

@@ -322,12 +322,22 @@ export const confluentNames: ReadonlyMap<string, string> = new Map([
     'kafka_server_replicamanager_isrexpands',
     'kafka_server_replicamanager_isrshrinks',
   ].map((name) => [`${name}_total`, `${name}persec`] as const),
-  ['kafka_network_socketserver_networkprocessoravgidle_percent', 'kafka_network_socketserver_networkprocessoravgidlepercent'],
-  ['kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent', 'kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent_oneminuterate'],
+  [
+    'kafka_network_socketserver_networkprocessoravgidle_percent',
+    'kafka_network_socketserver_networkprocessoravgidlepercent',
+  ],
+  [
+    'kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent',
+    'kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent_oneminuterate',
+  ],
   ['kafka_server_socket_server_metrics_connection_count', 'kafka_server_socketservermetrics_connection_count'],
 ]);
 
-export const currentMetricDefinitions: readonly MetricDefinition[] = table.trim().split('\n').map(readLine).flatMap(withConfluentName);
+export const currentMetricDefinitions: readonly MetricDefinition[] = table
+  .trim()
+  .split('\n')
+  .map(readLine)
+  .flatMap(withConfluentName);
 
 /** The current definitions and their deprecated aliases. */
 export const metricDefinitions: readonly MetricDefinition[] = withDeprecatedNames(currentMetricDefinitions);

@@ -19,7 +19,10 @@ const sockets = 'kafka_server_socketservermetrics_';
 export function collectTrafficReports(out: Exposition, traffic: ReadonlyMap<number, TrafficReport>): void {
   if (traffic.size === 0) return;
   const reports = [...traffic.values()];
-  collectQuotas(out, reports.flatMap(({ quotas }) => quotas));
+  collectQuotas(
+    out,
+    reports.flatMap(({ quotas }) => quotas),
+  );
   out.begin('millrace_quota_untracked_requests_total');
   for (const [shard, { untrackedRequests }] of traffic) out.sample(untrackedRequests, shard);
   out.begin(`${sockets}connections`);
@@ -49,7 +52,12 @@ function collectQuotas(out: Exposition, uses: readonly QuotaUse[]): void {
   out.single('millrace_quota_entities_omitted', omitted);
 }
 
-export function collectListenerRates(out: Exposition, { listeners, recent }: MetricsSource, sums: Sums, nowMs: number): void {
+export function collectListenerRates(
+  out: Exposition,
+  { listeners, recent }: MetricsSource,
+  sums: Sums,
+  nowMs: number,
+): void {
   const totals = sums.get(sumKey.listeners);
   if (totals === undefined) return;
   const write = (name: string, cells: Float64Array, cell: number, factor: number): void => {

@@ -52,7 +52,10 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   out.begin('kafka_server_delayedoperationpurgatory_purgatorysize').sample(waitingFetches, 'Fetch');
   out.sample(sumGauge(source, 'shareFetches'), 'ShareFetch');
   out.single('kafka_server_fetchsessioncache_numincrementalfetchsessions', sumGauge(source, 'fetchSessions'));
-  out.single('kafka_server_fetchsessioncache_incrementalfetchsessionevictionspersec', sumGauge(source, 'evictedFetchSessions'));
+  out.single(
+    'kafka_server_fetchsessioncache_incrementalfetchsessionevictionspersec',
+    sumGauge(source, 'evictedFetchSessions'),
+  );
   out.single('kafka_network_requestchannel_requestqueuesize', sumGauge(source, 'waiting'));
   collectReplication(out, source);
   collectJournals(out, source);

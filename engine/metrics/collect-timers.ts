@@ -27,5 +27,6 @@ export function collectTimers(out: Exposition, source: MetricsSource, sums: Sums
     out.single(`${name}_max`, longestMs(lately));
   };
   extremes('election', 'kafka_server_raft_metrics_election_latency');
-  if (source.shards > 0) extremes('transactionLoad', 'kafka_server_transaction_coordinator_metrics_partition_load_time');
+  if (source.shards > 0)
+    extremes('transactionLoad', 'kafka_server_transaction_coordinator_metrics_partition_load_time');
 }

@@ -4,13 +4,13 @@ import type { CertificateExpiry } from '../base/tls.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { MirrorReport } from '../protocol/mirror-report.ts';
 import type { TierReport } from '../protocol/tier-report.ts';
+import type { TrafficReport } from '../protocol/traffic-report.ts';
 import type { ClientMetrics } from './client-metrics.ts';
 import type { LagReport } from './lag.ts';
 import type { MetadataReader } from './metadata-reader.ts';
 import type { NodeCells } from './node-cells.ts';
 import type { RecentSums } from './recent-sums.ts';
 import type { ShareMetrics } from './share-activity.ts';
-import { type TrafficReport } from '../protocol/traffic-report.ts';
 
 /** The inputs of all metrics: shared memory, and earlier readings of it. */
 export interface MetricsSource {

@@ -1,5 +1,7 @@
 import type { ProcessStats } from '../base/process-stats.ts';
 import { withDeprecatedNames } from './catalog.ts';
+import { collectAliases } from './collect-aliases.ts';
+import { collectListenerRates, collectTrafficReports } from './collect-clients.ts';
 import { collectGroups } from './collect-groups.ts';
 import { collectLag } from './collect-lag.ts';
 import { collectMirrors } from './collect-mirrors.ts';
@@ -9,13 +11,11 @@ import { collectCleaner, collectShards } from './collect-shards.ts';
 import { collectShareGroups, collectShares } from './collect-shares.ts';
 import { collectStrimzi } from './collect-strimzi.ts';
 import { collectTier } from './collect-tier.ts';
+import { collectTimers } from './collect-timers.ts';
 import { collectRequests, collectTopics } from './collect-traffic.ts';
 import { Exposition, type MetricFamily } from './exposition.ts';
 import type { MetricsMoment, MetricsSource } from './metrics-source.ts';
 import { sumThreads } from './thread-sums.ts';
-import { collectTimers } from './collect-timers.ts';
-import { collectAliases } from './collect-aliases.ts';
-import { collectListenerRates, collectTrafficReports } from './collect-clients.ts';
 
 /** All metrics, from shared memory as it is now and from what shards and clients have reported. */
 export function renderMetrics(source: MetricsSource, facts: ProcessStats, moment: MetricsMoment): MetricFamily[] {

@@ -5,6 +5,7 @@ import { fetcherWriteLimits } from '../base/io-limits.ts';
 import type { Logger } from '../base/logger.ts';
 import { sleepLimits } from '../base/partition-limits.ts';
 import { PartitionLogBatcher } from '../base/partition-log-batcher.ts';
+import { RecentRate } from '../base/recent-rate.ts';
 import type { RequestSender } from '../base/request-sender.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
@@ -24,7 +25,6 @@ import type { ReplicationOutcome } from './follower.ts';
 import type { ReplicationQuota } from './host.ts';
 import { type LeaderOffset, leaderOffsetsRequest } from './leader-offsets.ts';
 import { onTierOffset, requestTierStart } from './tier-start.ts';
-import { RecentRate } from '../base/recent-rate.ts';
 
 /** The connection to the leader's broker. */
 export interface LeaderConnection extends RequestSender {

@@ -1,6 +1,6 @@
 import type { ConfigValues } from '../metadata/config/values.ts';
 import type { AuditedDecision } from './authorizer.ts';
-import { type EventLog } from './event-log.ts';
+import type { EventLog } from './event-log.ts';
 
 /** Opens a log of JSON lines. */
 export type OpenLog = (path: string) => (facts: object) => void;

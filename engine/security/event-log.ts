@@ -65,6 +65,7 @@ export class EventLog {
 
 function repeats({ principal, host, operation, resource }: AuditedDecision, earlier: AuditedDecision[]): boolean {
   return earlier.some(
-    (one) => one.principal === principal && one.operation === operation && one.resource === resource && one.host === host,
+    (one) =>
+      one.principal === principal && one.operation === operation && one.resource === resource && one.host === host,
   );
 }

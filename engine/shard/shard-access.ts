@@ -19,7 +19,8 @@ export class ShardAccess {
   constructor(start: ShardStart, { sharedMs, openLog, events, lookUp }: ShardEnvironment, config: ShardConfig) {
     this.events = events;
     const settings = authorizerSettings(config.fixed);
-    this.authorizer = settings === null ? undefined : new Authorizer(settings, auditOf(config.fixed.values, openLog, events));
+    this.authorizer =
+      settings === null ? undefined : new Authorizer(settings, auditOf(config.fixed.values, openLog, events));
     const burstMs = (config.number('quota.window.num') - 1) * config.number('quota.window.size.seconds') * 1000;
     this.rateDelayMs = connectionDelays(config, start.connectionRate, sharedMs, burstMs);
     this.quotas = new Quotas(new QuotaCells(start.quotaCells, sharedMs, burstMs), lookUp);

@@ -23,7 +23,11 @@ function requestParts(shard: Shard, clock: Clock): ShardPart[] {
     },
     {
       tick: () => fetchSessions.suspendUnused(clock.monotonicMs() - Math.min(replicas.idleMs, limits.unusedWatchMs)),
-      gauges: () => ({ fetchCalls: fetch.counts().calls, fetchSessions: fetchSessions.size, evictedFetchSessions: fetchSessions.evictions }),
+      gauges: () => ({
+        fetchCalls: fetch.counts().calls,
+        fetchSessions: fetchSessions.size,
+        evictedFetchSessions: fetchSessions.evictions,
+      }),
     },
   ];
 }

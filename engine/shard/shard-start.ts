@@ -24,6 +24,7 @@ import type { MirrorThreadCalls } from '../protocol/mirror-report.ts';
 import type { BatchJobs, CheckpointFiles } from '../replica/host.ts';
 import type { LogDirectory } from '../replica/log-directory.ts';
 import type { OpenLog } from '../security/audit.ts';
+import type { EventLog } from '../security/event-log.ts';
 import type { NodeClientsOptions } from '../security/sasl/node-clients.ts';
 import type { TokenChecker } from '../security/sasl/oauth-server.ts';
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
@@ -34,7 +35,6 @@ import type { Connect } from './partitions/broker-connection.ts';
 import type { GetVolumeSpace } from './partitions/log-directory-views.ts';
 import type { ShardTier, ShardTierParts } from './remote/shard-tier.ts';
 import type { OverridesDecoder } from './shard-config.ts';
-import { type EventLog } from '../security/event-log.ts';
 
 /** A shard's startup parameters, as plain data and shared memory. */
 export interface ShardStart {

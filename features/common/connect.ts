@@ -1,5 +1,6 @@
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { addressText, parseAddresses } from '#client/addresses.ts';
 import { type Client, connect } from '#client/client.ts';
 import { connectSettings, jaasOf } from '#client/client-properties.ts';
 import { NoResponse } from '#client/errors.ts';
@@ -8,7 +9,6 @@ import { KeyStoreError } from '#engine/io/tls/store-error.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
 import { CommandError, SettingsError } from './command-error.ts';
 import { readPropertiesFile } from './properties-file.ts';
-import { addressText, parseAddresses } from '#client/addresses.ts';
 
 /** The servers that a command connects to. Exactly one field is set. */
 export interface Servers {
@@ -72,7 +72,8 @@ const probeTimeoutMs = 2000;
  * waiting for. A handshake tells them apart. Throws SettingsError.
  */
 async function refuseTlsServers(settings: ConnectSettings, { reason }: NoResponse, isFirst: boolean): Promise<void> {
-  const addresses = parseAddresses(settings.bootstrapControllers ?? settings.bootstrap ?? defaultSettings.bootstrap);
+  const servers = settings.bootstrapControllers ?? settings.bootstrap;
+  const addresses = servers === undefined ? [] : parseAddresses(servers);
   // The error is that of one server, which may be the only one that is down.
   const mayHideOthers = isFirst && addresses.length > 1;
   if (reason !== 'disconnected' && reason !== 'malformed' && !mayHideOthers) return;

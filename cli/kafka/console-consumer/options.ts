@@ -10,8 +10,8 @@ import { OptionError, type ParsedOptions, requireOptions } from '../../kit/optio
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
 import { type RenamedOption, rejectBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
-import { namedGroup, type PrintOptions, printOptions, printOptionsOf, renamedInBoth } from './common-options.ts';
 import { toolSettings } from '../../kit/tool-connection.ts';
+import { namedGroup, type PrintOptions, printOptions, printOptionsOf, renamedInBoth } from './common-options.ts';
 
 export interface ConsumerOptions extends PrintOptions {
   readonly bootstrap: string;

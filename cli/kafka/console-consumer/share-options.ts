@@ -8,8 +8,8 @@ import { OptionError, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
 import { rejectBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
-import { namedGroup, type PrintOptions, printOptions, printOptionsOf, renamedInBoth } from './common-options.ts';
 import { toolSettings } from '../../kit/tool-connection.ts';
+import { namedGroup, type PrintOptions, printOptions, printOptionsOf, renamedInBoth } from './common-options.ts';
 
 export interface ShareConsumerOptions extends PrintOptions {
   readonly bootstrap: string;

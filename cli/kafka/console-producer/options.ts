@@ -9,8 +9,8 @@ import { type ParsedOptions, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
 import { fileAndValues, integerProperty } from '../../kit/property-values.ts';
 import { type RenamedOption, rejectBothNames, valuesOf, warnOfOldNames } from '../../kit/renamed-options.ts';
-import { type LineFormat, lineFormat } from './line-reader.ts';
 import { toolSettings } from '../../kit/tool-connection.ts';
+import { type LineFormat, lineFormat } from './line-reader.ts';
 
 export interface ProducerOptions {
   readonly topic: string;

@@ -7,8 +7,8 @@ import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { topicPattern } from '../../kit/name-pattern.ts';
 import { requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
-import { type MeasureOptions, measureOptions, measureOptionsOf, requireOneOf } from './measure.ts';
 import { toolSettings } from '../../kit/tool-connection.ts';
+import { type MeasureOptions, measureOptions, measureOptionsOf, requireOneOf } from './measure.ts';
 
 export interface ConsumerPerfOptions extends MeasureOptions {
   readonly bootstrap: string;

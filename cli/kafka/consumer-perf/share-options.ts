@@ -6,8 +6,8 @@ import { shareSettings } from '../../kit/client-settings.ts';
 import { requiredBootstrapServer } from '../../kit/connection-options.ts';
 import { OptionError, requireOptions } from '../../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../../kit/option-program.ts';
-import { type MeasureOptions, measureOptions, measureOptionsOf, requireOneOf } from './measure.ts';
 import { toolSettings } from '../../kit/tool-connection.ts';
+import { type MeasureOptions, measureOptions, measureOptionsOf, requireOneOf } from './measure.ts';
 
 export interface SharePerfOptions extends MeasureOptions {
   readonly bootstrap: string;

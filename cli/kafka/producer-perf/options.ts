@@ -5,6 +5,7 @@ import { type Argument, type Arguments, parseArguments, type Subcommand } from '
 import { requireAddresses } from '../../kit/bootstrap-addresses.ts';
 import { producerSettings } from '../../kit/client-settings.ts';
 import { fileAndValues } from '../../kit/property-values.ts';
+import { toolSettings } from '../../kit/tool-connection.ts';
 import { UsageError } from '../../kit/usage-error.ts';
 import {
   type BytesGenerator,
@@ -14,7 +15,6 @@ import {
   randomNumbers,
   randomPayloads,
 } from './payloads.ts';
-import { toolSettings } from '../../kit/tool-connection.ts';
 
 export interface PerfOptions {
   readonly topic: string;

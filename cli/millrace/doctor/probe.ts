@@ -1,7 +1,7 @@
 /** Probes an address by running each step of a Kafka client's connection separately. */
 import { lookup } from 'node:dns/promises';
 import { connect as connectPlain } from 'node:net';
-import { connect as connectTls, type PeerCertificate } from 'node:tls';
+import type { PeerCertificate } from 'node:tls';
 import { type Address, addressText } from '#client/addresses.ts';
 import { KnownBroker } from '#client/broker.ts';
 import type { ConnectionOptions } from '#client/connection.ts';
@@ -59,8 +59,8 @@ export async function probe(address: Address, { tls, authenticate }: SecuritySet
       return { kind: 'insecure', why: error.message };
     }
     const certificate = await probeTls(address, probeTimeoutMs);
- if (certificate !== null) return { kind: 'tls', certificate };
- return (await probeHttp(address)) ?? { kind: 'mute', why: error.message };
+    if (certificate !== null) return { kind: 'tls', certificate };
+    return (await probeHttp(address)) ?? { kind: 'mute', why: error.message };
   }
 }
 

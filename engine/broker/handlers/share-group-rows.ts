@@ -7,6 +7,7 @@ import {
   checkDescribeShareOffsets,
   checkShareState,
 } from '../../security/checks/share-groups.ts';
+import { logged } from '../admin-changes.ts';
 import { type Api, decoded } from '../api.ts';
 import type { BrokerServices } from '../services.ts';
 import { handleShareGroupHeartbeat } from './76-share-group-heartbeat.ts';
@@ -21,7 +22,6 @@ import {
 import { handleDescribeShareGroupOffsets } from './90-describe-share-group-offsets.ts';
 import { handleAlterShareGroupOffsets } from './91-alter-share-group-offsets.ts';
 import { handleDeleteShareGroupOffsets } from './92-delete-share-group-offsets.ts';
-import { logged } from '../admin-changes.ts';
 
 const brokersOnly = checkedBy(checkShareState, needs('ClusterAction', 'Cluster'));
 const describePermissions = [needs('Describe', 'Group'), needs('Describe', 'Topic')];

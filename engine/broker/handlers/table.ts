@@ -41,6 +41,7 @@ import {
   checkTxnOffsetCommit,
   checkWriteTxnMarkers,
 } from '../../security/checks/transactions.ts';
+import { logged } from '../admin-changes.ts';
 import { type Api, type ApiHandler, decoded, forwarded, handlersOf, withServices } from '../api.ts';
 import { maxElementsOf } from '../max-elements.ts';
 import { privateApis } from '../private-apis/table.ts';
@@ -108,7 +109,6 @@ import {
 import { shareGroupApis } from './share-group-rows.ts';
 import { withUnreadTimestamps } from './unread-timestamps.ts';
 import { withDirectories } from './with-directories.ts';
-import { logged } from '../admin-changes.ts';
 
 const readGroup = needs('Read', 'Group');
 const createInternalTopic = { ...needs('Create', 'Topic', 'if it creates the topic'), isInHandler: true } as const;

@@ -13,6 +13,7 @@ import {
   checkHoldCommits,
   checkRestoreBatches,
 } from '../../security/checks/private-apis.ts';
+import { logged } from '../admin-changes.ts';
 import type { PrivateApi } from '../api.ts';
 import type { MessagesOf } from '../handler.ts';
 import type { BrokerServices } from '../services.ts';
@@ -24,7 +25,6 @@ import { handleHoldCommits } from './hold-commits.ts';
 import { handleAlterMirroredLogs, handleDescribeMirrors, handlePreparePromotion } from './mirrors.ts';
 import { handleRestoreBatches } from './restore-batches.ts';
 import { handleFetchStray, handleScrub } from './scrub.ts';
-import { logged } from '../admin-changes.ts';
 
 type Row<Carrier extends keyof typeof apiKey> = PrivateApi<
   BrokerServices,

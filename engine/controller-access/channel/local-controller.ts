@@ -5,9 +5,9 @@ import { apiKey } from '../../protocol/generated/api-rows.js';
 import { describeQuorumApi } from '../../quorum/describe-quorum.ts';
 import type { MetadataLog } from '../../quorum/metadata-log.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
+import type { Identity } from '../../security/identity.ts';
 import type { LocalController } from './channel-requests.ts';
 import { quorumError } from './quorum-permission.ts';
-import { type Identity } from '../../security/identity.ts';
 
 export interface LocalControllerParts {
   readonly controller: Pick<Controller, 'isActive' | 'handle'>;

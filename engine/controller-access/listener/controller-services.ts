@@ -15,7 +15,7 @@ import type { MetadataLog } from '../../quorum/metadata-log.ts';
 import type { RaftServices } from '../../quorum/network/raft-server.ts';
 import type { VoterChangeServices } from '../../quorum/network/voter-changes.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
-import { type EventLog } from '../../security/event-log.ts';
+import type { EventLog } from '../../security/event-log.ts';
 
 /** The services available to the controller listener's handlers. */
 export interface ControllerServices {

@@ -42,11 +42,11 @@ import { changeVotersApi } from '../../quorum/network/voter-changes.ts';
 import { inHandler, needs, nothing } from '../../security/checks/authorization.ts';
 import { alterCluster, clusterAction, mayDescribeAcls } from '../../security/checks/cluster.ts';
 import { mayDescribeTokens } from '../../security/checks/tokens.ts';
+import type { Identity } from '../../security/identity.ts';
 import { quorumError, quorumOperation } from '../channel/quorum-permission.ts';
 import { envelopeHandler } from './58-envelope.ts';
 import { type ControllerServices, clusterOf, committedConfigSources } from './controller-services.ts';
 import { rejectedNodeLogger } from './rejected-node-logger.ts';
-import { type Identity } from '../../security/identity.ts';
 
 /** For the APIs that the controller checks and decides. */
 const toController = forwarded<ControllerServices>((request, onResponse, { services, responses }) => {
@@ -84,7 +84,9 @@ type QuorumResponse = (
 function quorumApi(key: number, responseOf: QuorumResponse): Api<ControllerServices> {
   const handler = forwarded<ControllerServices>((request, onResponse, { services, responses }) => {
     const { version, access } = request;
-    const response = quorumError(access, key, version) ?? responseOf(services, key, version, bodyOf(request).slice(), request.identity);
+    const response =
+      quorumError(access, key, version) ??
+      responseOf(services, key, version, bodyOf(request).slice(), request.identity);
     response.then(onResponse, (error: unknown) => responses.fail(request, error));
   });
   return { key, authorize: inHandler(needs(quorumOperation(key), 'Cluster')), handler };

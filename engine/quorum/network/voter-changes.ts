@@ -48,7 +48,8 @@ export async function changeVotersApi(
   const isAddition = key === apiKey.AddRaftVoter;
   try {
     const outcome = isAddition ? await add(services, version, body) : await remove(services, version, body);
-    if (outcome.code === 0) onChange?.([`a voter was ${isAddition ? 'added' : 'removed'}`, () => ({ voter: outcome.voterId })]);
+    if (outcome.code === 0)
+      onChange?.([`a voter was ${isAddition ? 'added' : 'removed'}`, () => ({ voter: outcome.voterId })]);
     const message = outcome.code === 0 ? null : (outcome.message ?? errorMessage(outcome.code) ?? null);
     return await encoded(isAddition, { errorCode: outcome.code, errorMessage: message }, version);
   } catch (error) {
@@ -111,8 +112,10 @@ async function add(services: VoterChangeServices, version: number, body: Uint8Ar
     maxKraftVersion: range.max,
   };
   const { timeoutMs, ackWhenCommitted } = request;
-  const outcome = await submit(services, { kind: 'add-voter', voter, ackWhenCommitted, timeoutMs: Math.max(0, timeoutMs) }, (error) =>
-    additionError(services, error, key),
+  const outcome = await submit(
+    services,
+    { kind: 'add-voter', voter, ackWhenCommitted, timeoutMs: Math.max(0, timeoutMs) },
+    (error) => additionError(services, error, key),
   );
   return { ...outcome, voterId: voter.id };
 }

@@ -11,7 +11,8 @@ export function trafficReportOf({ connections, access: { quotas }, replication }
   for (const { peer, transport, needsFlush } of connections.served) {
     if (needsFlush || transport.unsentBytes() > 0) sendingConnections += 1;
     const own = [peer.clientSoftwareName, peer.clientSoftwareVersion, peer.identity.listenerName] as const;
-    const fits = own[0].length + own[1].length <= maxNameLength && (software.size < maxSoftwareCount || software.has(own.join()));
+    const fits =
+      own[0].length + own[1].length <= maxNameLength && (software.size < maxSoftwareCount || software.has(own.join()));
     const labels = fits ? own : (['other', 'other', own[2]] as const);
     const entry = software.get(labels.join()) ?? { labels, count: 0 };
     if (entry.count++ === 0) software.set(labels.join(), entry);

@@ -4,13 +4,13 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { installation } from '#features/common/installation.ts';
 import { requireSandbox } from '../../packaging/shipped/sandbox.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { apacheScripts } from '../../support/apache/apache-scripts.ts';
 import { until } from '../../support/nodes/until.ts';
 import { Load } from './load.ts';
 import { block, Site, serviceUser } from './site.ts';
-import { installation } from '#features/common/installation.ts';
 
 const hosts = [1, 2, 3];
 

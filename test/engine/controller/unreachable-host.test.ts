@@ -31,7 +31,11 @@ function nodeOn(network: PrivateNetwork, id: number): ClusterNode {
     'socket.listen.backlog.size': '1',
     'auto.leader.rebalance.enable': 'false',
   };
-  return new ClusterNode({ id, port, controllerPort }, [], { properties, behind: network.on(id) });
+  return new ClusterNode({ id, port, controllerPort }, [], {
+    properties,
+    env: { MILLRACE_LOG_LEVEL: 'debug' },
+    behind: network.on(id),
+  });
 }
 
 function timesLogged({ running }: ClusterNode, message: string, brokerId: number): number {

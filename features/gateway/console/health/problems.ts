@@ -5,8 +5,7 @@ import { type HealthCheck, withFacts } from '../../../health/checks.ts';
 import { type HealthFacts, partTimeoutMs } from '../../../health/facts.ts';
 import type { HealthFinding } from '../../../health/finding.ts';
 import { runCheck } from '../../../health/run-checks.ts';
-import { type HealthProblem, isUnknown, type Unknown } from './report.ts';
-import { denied } from './report.ts';
+import { denied, type HealthProblem, isUnknown, type Unknown } from './report.ts';
 
 const severities = ['critical', 'warning', 'unknown'];
 const settingsLink = (node: number) => ({ page: `brokers/${node}`, label: `Settings of broker ${node}` });

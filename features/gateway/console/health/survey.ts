@@ -14,8 +14,7 @@ import { rangesOf } from '../ranges.ts';
 import { certificateHealth, readConditions } from './conditions.ts';
 import { findProblems } from './problems.ts';
 import type { ControllerHealth, GroupHealth, HealthReport, PartitionHealth } from './report.ts';
-import { isUnknown } from './report.ts';
-import { denied } from './report.ts';
+import { denied, isUnknown } from './report.ts';
 
 /** The groups and dead-letter topics that are listed by name. */
 const maxListed = 5;

@@ -139,7 +139,9 @@ const dayMs = 86_400_000;
 export function Certificates({ certificates, atMs }: Pick<HealthReport, 'certificates' | 'atMs'>) {
   const list = ({ earliest, count: all, unsupportedBrokers }: CertificateHealth): Listed => ({
     rows: earliest.map(({ subject, notAfterMs, isDue, brokers }) => [
-      <span class="certificate" title={`${subject}, on broker ${brokers.join(', ')}`}>{subject}</span>,
+      <span class="certificate" title={`${subject}, on broker ${brokers.join(', ')}`}>
+        {subject}
+      </span>,
       <Tag
         kind={notAfterMs <= atMs ? 'bad' : isDue ? 'warn' : 'plain'}
         title={`Valid until ${time(notAfterMs).slice(0, 16)}`}

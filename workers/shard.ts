@@ -215,6 +215,7 @@ class ShardThread {
       logger,
       clientLog,
       events: eventLogOf(logger),
+      logSummaryMs: 2000,
       logLevels: new LogLevels(task.logLevels),
       checksum,
       compression,

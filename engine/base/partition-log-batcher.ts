@@ -19,10 +19,13 @@ interface Line {
 export class PartitionLogBatcher {
   readonly #logger: Logger;
   readonly #clock: Clock;
+  readonly #delayMs: number;
   readonly #lines = new Map<string, Line>();
   #recent: readonly Line[] = [];
 
-  constructor(logger: Logger, clock: Clock) {
+  /** Messages within `delayMs` of the first count as simultaneous. */
+  constructor(logger: Logger, clock: Clock, delayMs = 0) {
+    this.#delayMs = delayMs;
     this.#logger = logger;
     this.#clock = clock;
   }
@@ -40,7 +43,7 @@ export class PartitionLogBatcher {
   }
 
   #lineOf(fields: object, message: string): Line {
-    if (this.#lines.size === 0) this.#clock.schedule(0, () => this.#write());
+    if (this.#lines.size === 0) this.#clock.schedule(this.#delayMs, () => this.#write());
     const key = JSON.stringify([message, fields]);
     const line = this.#lines.get(key) ?? { fields, message, partitions: [], count: 0 };
     this.#lines.set(key, line);

@@ -192,7 +192,8 @@ export class Controller {
     this.#imageChanged(this.#options.image.endSnapshot(id.offset, id.epoch, lastTimestampMs));
   }
 
-  leaderChanged(leaderId: NodeId, _epoch: LeaderEpoch): void {
+  leaderChanged(leaderId: NodeId, epoch: LeaderEpoch): void {
+    if (leaderId >= 0) this.#options.logger.info({ node: leaderId, epoch }, 'the active controller has changed');
     this.#options.observer?.leaderChanged(leaderId >= 0);
   }
 

@@ -44,7 +44,10 @@ function onResponse(
   if (result.errorCode === 0) {
     if (!leadership.altered(asked, result)) return;
     replication.countIsrChange(result.isr.length < before.length ? 'shrinks' : 'expands');
-    replication.lines.info(name, { from: before, to: result.isr }, 'the ISR has changed');
+    const lines = (result.isr.length > before.length && replication.expansionLines) || replication.lines;
+    // Partitions whose ISRs differ only in their order share a line.
+    const [from, to] = [before, result.isr].map((isr) => isr.toSorted((a, b) => a - b));
+    lines.info(name, { from, to }, 'the ISR has changed');
     changed();
     return;
   }

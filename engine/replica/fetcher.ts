@@ -71,6 +71,9 @@ const partitionsPerInterruptingChange = 64;
 
 /** The backoff of a rejected partition doubles from this up to `replica.fetch.backoff.ms`. */
 const firstRejectionMs = 100;
+/** Every change of leader causes these errors, so they are logged only if they persist. */
+const leaderChangeErrors: readonly number[] = [errorCode.NOT_LEADER_OR_FOLLOWER, errorCode.FENCED_LEADER_EPOCH, errorCode.UNKNOWN_LEADER_EPOCH];
+const quietRejections = 4;
 
 /** A replica counts as stalled when its fetches have failed for this long, which a change of leader does not cause. */
 export const stalledAfterMs = 10_000;
@@ -376,7 +379,7 @@ export class Fetcher {
     }
     // A new leader whose metadata lags may reject thousands of partitions at once, but usually not for long.
     this.delay(entry, backoffDelayMs(firstRejectionMs, this.options.settings().backoffMs, entry.rejectionCount++));
-    this.logRejection(entry, code);
+    if (entry.rejectionCount > quietRejections || !leaderChangeErrors.includes(code)) this.logRejection(entry, code);
   }
 
   private logRejection(entry: FollowedEntry, code: number): void {

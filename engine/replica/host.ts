@@ -101,6 +101,8 @@ export interface ReplicationHost {
   countLoss(what: 'damagedLogs' | 'refusedTruncations' | 'corruptReplicaFetches'): void;
   /** A logger for messages that thousands of partitions may emit at once. */
   readonly lines: PartitionLogBatcher;
+  /** For ISR expansions, which a restarted broker causes one after the other. Defaults to `lines`. */
+  readonly expansionLines?: PartitionLogBatcher;
 }
 
 export type CheckpointFiles = 'all' | 'log-starts';

@@ -80,6 +80,8 @@ export interface ShardEnvironment {
   /** The logger for messages that clients can trigger. */
   readonly clientLog: Logger;
   readonly events?: EventLog;
+  /** How long routine events are collected for one log line. */
+  readonly logSummaryMs?: number;
   readonly logLevels: LogLevels;
   readonly checksum: Checksum;
   readonly compression: Compression;

@@ -122,6 +122,7 @@ export class ShardReplication {
       countIsrChange: (what) => metrics.add(isrCounter[what], 1),
       countLoss: (what) => metrics.add(what, 1),
       lines: new PartitionLogBatcher(loggerOf(logger, 'state.change.logger'), clock),
+      expansionLines: new PartitionLogBatcher(loggerOf(logger, 'state.change.logger'), clock, environment.logSummaryMs),
     };
     if (connect === undefined) return;
     // None of these properties is dynamic.

@@ -33,8 +33,8 @@ function nodeOn(network: PrivateNetwork, id: number): ClusterNode {
   };
   return new ClusterNode({ id, port, controllerPort }, [], {
     properties,
-    env: { MILLRACE_LOG_LEVEL: 'debug' },
-    behind: network.on(id),
+    
+    behind: [...network.on(id), 'env', 'MILLRACE_LOG_LEVEL=debug'],
   });
 }
 

@@ -14,6 +14,7 @@ import { Scrape } from '../../../support/nodes/read-metrics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { type MetricsFixture, metricsSource } from '../../../support/worlds/metrics-source.ts';
 import { partitionState } from '../../../support/worlds/partition-state.ts';
+import { timerNames } from '#engine/metrics/cell-layout.ts';
 
 const moment = { sharedMs: 5000, wallMs: 100_000 };
 const io = new Map(
@@ -61,6 +62,7 @@ function load(fixture: MetricsFixture): void {
     thread.countRequest(0, 9);
     thread.countError(0, 0);
     thread.countTimes(0, 3, 1);
+    for (const timer of timerNames) thread.countTime(timer, 2);
     thread.countFlush(2);
     thread.countCommit(4);
     thread.countAppended(row, generation, 100, 2);
@@ -90,8 +92,12 @@ test('every metric of the catalog is written, and nothing twice, in both formats
   const lag = { lagRecords: 1, lagSeconds: 1, copiedBytes: 1 };
   const mirrored = { topic: 'a', aligning: 0, mirroring: 1, failed: 0, ...lag, failures: [], error: null };
   const synced = { task: 'topics', succeededAtMs: 1, count: 1, error: null, skipped: [] } as const;
+  const use = { user: 'a', clientId: '', perSecond: 1, requests: 1, throttleMs: 1 };
+  const quotas = ['producer_byte_rate', 'consumer_byte_rate', 'request_percentage'].map((key) => ({ ...use, key }));
+  const software = [{ labels: ['kcat', '1', 'PLAINTEXT'] as const, count: 1 }];
   const source = {
     ...fixture.source,
+    traffic: new Map([[0, { quotas, software, untrackedRequests: 0, sendingConnections: 0, minFetchRate: 2 }]]),
     shares: () => shares.all(0),
     lagNames: ['kafka_exporter', 'burrow'],
     servesStrimzi: true,

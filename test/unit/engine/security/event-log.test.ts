@@ -30,7 +30,7 @@ test("one user's flood hides no other user's denial, and a flood of users is bou
   for (let count = 0; count < 1000; count++) deny('User:a', `topic-${count}`);
   deny('User:b', 'x'.repeat(30_000));
   assert.match(lines[100].message, /^Principal = User:b is Denied.{1,500}$/);
-  for (let count = 0; count < 1000; count++) deny(`User:${count}`, 'orders');
+  for (let count = 0; count < 1000; count++) deny(`User:${count >> 1}`, `topic-${count}`);
   assert.equal(lines.length, 300);
   events.close();
   assert.equal(omitted(), 2001 - 300);

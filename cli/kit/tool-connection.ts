@@ -1,7 +1,7 @@
 /** How the `kafka-*.sh` tools connect. They take TLS and SASL from `env.sh`, but only for the cluster that it names. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { addressText, parseAddresses } from '#client/addresses.ts';
+import { type Address, addressText, parseAddresses } from '#client/addresses.ts';
 import type { Client } from '#client/client.ts';
 import type { ConnectSettings } from '#client/settings.ts';
 import { type ConnectOptions, clientSettings, connectTo, type Servers } from '#features/common/connect.ts';
@@ -51,7 +51,11 @@ function normalized(addresses: string): string[] {
 
 interface PlannedHosts {
   readonly port: number;
-  readonly nodes: readonly { readonly host: string; readonly names?: readonly string[] }[];
+  readonly nodes: readonly {
+    readonly host: string;
+    readonly names?: readonly string[];
+    readonly external?: Address | null;
+  }[];
 }
 
 /** The listeners for clients and of controllers, on every node that `millrace init` has recorded in this folder. */
@@ -62,7 +66,8 @@ function plannedAddresses(folder: string): string[] {
     const { nodes, port } = JSON.parse(readFileSync(path, 'utf8')) as PlannedHosts;
     return nodes
       .flatMap(({ host, names = [] }) => [host, ...names])
-      .flatMap((host) => [addressText({ host, port }), addressText({ host, port: port + 1 })]);
+      .flatMap((host) => [addressText({ host, port }), addressText({ host, port: port + 1 })])
+      .concat(nodes.flatMap(({ external }) => (external ? addressText(external) : [])));
   } catch {
     // The parser's message would quote the file, which holds a password.
     process.emitWarning(`${path} is unreadable or invalid, so only MILLRACE_SERVER names the cluster's addresses`);

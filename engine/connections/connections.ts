@@ -25,7 +25,6 @@ import { MemoryHolders } from './memory-holders.ts';
 import type { ConnectionMoves, MovedConnection } from './moved-connection.ts';
 import { PhaseSampler } from './phase-sampler.ts';
 import { isRevoked } from './revoked-sessions.ts';
-
 import { ServedConnection } from './served-connection.ts';
 import { UnreadResponses } from './unread-responses.ts';
 import { WaitingConnections } from './waiting-connections.ts';

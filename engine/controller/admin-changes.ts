@@ -1,5 +1,5 @@
 /** Describes the controller's administrative decisions for the log. Fields are picked by name, so that none is secret. */
-import { configResourceType, leaseClaimPrefix } from '../metadata/config/codes.ts';
+import { configResourceType } from '../metadata/config/codes.ts';
 import { clientMetricsKeys, groupKeys, topicKeys } from '../metadata/config/definitions.ts';
 import { findBrokerKey } from '../metadata/config/describe.ts';
 import { type ConfigKey, isSensitive } from '../metadata/config/types.ts';
@@ -130,8 +130,8 @@ function* configChanges({ records }: Decision<object>): Iterable<AdminChange> {
   const configs = records.flatMap((each) => (each.apiKey === recordKey.config ? (each.message as ConfigRecord) : []));
   for (const own of Map.groupBy(configs, (each) => `${each.resourceType} ${each.resourceName}`).values()) {
     const { resourceType: type, resourceName: name } = own[0]!;
-    // The holder of the lease renews its claim every few seconds.
-    if (type === configResourceType.clientMetrics && name.startsWith(leaseClaimPrefix)) continue;
+    // Our commands store their leases as subscriptions, and renew them every few seconds.
+    if (type === configResourceType.clientMetrics && /^millrace-(user-)?lease-/.test(name)) continue;
     const resource = { [nameOf(configResourceType, type)]: name || '<default>' };
     yield ['configs were changed', () => ({ ...resource, configs: shown(type, own) })];
   }

@@ -184,7 +184,7 @@ export const timerNames = [
   'transactionLoad',
   ...phasedApis.flatMap((api) => requestPhases.map((phase) => `${api} ${phase}` as const)),
 ] as const;
-export type TimerName = (typeof timerNames)[number];
+export type MetricTimer = (typeof timerNames)[number];
 
 const requestsAt = Math.ceil(scalars.length / 8) * 8;
 const errorsAt = requestsAt + countedApis * countedVersions;

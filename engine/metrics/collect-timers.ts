@@ -1,4 +1,4 @@
-import { histogramCell, phasedApis, requestPhases, type TimerName } from './cell-layout.ts';
+import { histogramCell, type MetricTimer, phasedApis, requestPhases } from './cell-layout.ts';
 import { longestMs } from './collect-node.ts';
 import { countAll, summary } from './collect-traffic.ts';
 import type { Exposition } from './exposition.ts';
@@ -8,7 +8,7 @@ import { sumKey } from './thread-sums.ts';
 
 /** Writes the phases of requests, and the times of the controller, of elections and of loading transactions. */
 export function collectTimers(out: Exposition, source: MetricsSource, sums: Sums): void {
-  const summarize = (timer: TimerName, ...labels: string[]): void => {
+  const summarize = (timer: MetricTimer, ...labels: string[]): void => {
     const times = sums.get(sumKey.timer(timer));
     if (times !== undefined) summary(out, source, times, sumKey.timer(timer), labels);
   };
@@ -20,7 +20,7 @@ export function collectTimers(out: Exposition, source: MetricsSource, sums: Sums
   summarize('controllerQueue');
   out.begin('kafka_controller_controllereventmanager_eventqueueprocessingtimems');
   summarize('controllerProcessing');
-  const extremes = (timer: TimerName, name: string): void => {
+  const extremes = (timer: MetricTimer, name: string): void => {
     const key = sumKey.timer(timer);
     const lately = source.recent.since(key, sums.get(key) ?? new Float64Array(histogramCell.each));
     out.single(`${name}_avg`, lately[histogramCell.sumMs]! / countAll(lately));

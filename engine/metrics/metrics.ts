@@ -13,8 +13,8 @@ import {
   histogramCell,
   listenerCells,
   lowestErrorCode,
+  type MetricTimer,
   scalarCell,
-  type TimerName,
   timerNames,
   topicCell,
 } from './cell-layout.ts';
@@ -126,7 +126,7 @@ export class Metrics {
     this.time(cellStart.commitTimes, ms);
   }
 
-  countTime(timer: TimerName, ms: number): void {
+  countTime(timer: MetricTimer, ms: number): void {
     this.time(cellStart.timers + timerNames.indexOf(timer) * histogramCell.each, ms);
   }
 

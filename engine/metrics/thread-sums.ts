@@ -1,4 +1,4 @@
-import { cellStart, countedApis, histogramCell, scalarCell, type TimerName, timerNames } from './cell-layout.ts';
+import { cellStart, countedApis, histogramCell, type MetricTimer, scalarCell, timerNames } from './cell-layout.ts';
 import type { Sums } from './recent-sums.ts';
 
 /** The keys of the cross-thread sums in `RecentSums`: the per-API histograms, followed by the global sums. */
@@ -11,7 +11,7 @@ export const sumKey = {
   loop: 2 * countedApis + 2,
   /** The cells of all listeners. */
   listeners: 2 * countedApis + 3,
-  timer: (name: TimerName): number => 2 * countedApis + 4 + timerNames.indexOf(name),
+  timer: (name: MetricTimer): number => 2 * countedApis + 4 + timerNames.indexOf(name),
 } as const;
 
 /** Adds up the threads' histograms. Empty ones are left out. */

@@ -72,7 +72,11 @@ const partitionsPerInterruptingChange = 64;
 /** The backoff of a rejected partition doubles from this up to `replica.fetch.backoff.ms`. */
 const firstRejectionMs = 100;
 /** Every change of leader causes these errors, so they are logged only if they persist. */
-const leaderChangeErrors: readonly number[] = [errorCode.NOT_LEADER_OR_FOLLOWER, errorCode.FENCED_LEADER_EPOCH, errorCode.UNKNOWN_LEADER_EPOCH];
+const leaderChangeErrors: readonly number[] = [
+  errorCode.NOT_LEADER_OR_FOLLOWER,
+  errorCode.FENCED_LEADER_EPOCH,
+  errorCode.UNKNOWN_LEADER_EPOCH,
+];
 const quietRejections = 4;
 
 /** A replica counts as stalled when its fetches have failed for this long, which a change of leader does not cause. */

@@ -13,10 +13,10 @@ import {
   waitForConvergence,
 } from '#features/declare/execute.ts';
 import { makePlan } from '#features/declare/kinds.ts';
-import { brokerDefaults } from '#features/declare/risks.ts';
-import type { Difference, Sources, Step } from '#features/declare/steps.ts';
 import { openRegistry } from '#features/declare/open-registry.ts';
 import type { Registry } from '#features/declare/registry.ts';
+import { brokerDefaults } from '#features/declare/risks.ts';
+import type { Difference, Sources, Step } from '#features/declare/steps.ts';
 import type { CommonOptions, Context } from '../context.ts';
 
 export interface ApplyOptions extends CommonOptions, PlanOptions {

@@ -10,6 +10,3 @@ export const configResourceType = {
 
 /** Operations of IncrementalAlterConfigs (KIP-339). */
 export const configOperation = { set: 0, delete: 1, append: 2, subtract: 3 } as const;
-
-/** Client metrics subscriptions with this prefix are claims on the cluster's lease. */
-export const leaseClaimPrefix = 'millrace-lease-';

@@ -6,7 +6,6 @@
 import type { Client } from '#client/client.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { NoResponse, throwIfError } from '#client/errors.ts';
-import { leaseClaimPrefix as prefix } from '#engine/metadata/config/codes.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { decodeHolder, encodeHolder, type LeaseHolder } from './holder.ts';
 

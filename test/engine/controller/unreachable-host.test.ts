@@ -33,7 +33,6 @@ function nodeOn(network: PrivateNetwork, id: number): ClusterNode {
   };
   return new ClusterNode({ id, port, controllerPort }, [], {
     properties,
-    
     behind: [...network.on(id), 'env', 'MILLRACE_LOG_LEVEL=debug'],
   });
 }

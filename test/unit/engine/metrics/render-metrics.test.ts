@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { deprecatedMetricNames, metricDefinitions } from '#engine/metrics/catalog.ts';
+import { timerNames } from '#engine/metrics/cell-layout.ts';
 import { ClientMetrics } from '#engine/metrics/client-metrics.ts';
 import { type ExpositionFormat, renderFamilies } from '#engine/metrics/exposition.ts';
 import type { GroupLag } from '#engine/metrics/lag.ts';
@@ -14,7 +15,6 @@ import { Scrape } from '../../../support/nodes/read-metrics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { type MetricsFixture, metricsSource } from '../../../support/worlds/metrics-source.ts';
 import { partitionState } from '../../../support/worlds/partition-state.ts';
-import { timerNames } from '#engine/metrics/cell-layout.ts';
 
 const moment = { sharedMs: 5000, wallMs: 100_000 };
 const io = new Map(

@@ -37,6 +37,7 @@ const risks: readonly (readonly [consequence: string, keys: readonly RegExp[]])[
       /(^|\.)ssl\.(client\.auth|enabled\.protocols|cipher\.suites|endpoint\.identification\.algorithm|principal\.mapping\.rules)$/,
       /(^|\.)(sasl\.enabled\.mechanisms|connections\.max\.reauth\.ms|sasl\.oauthbearer\.expected\.\w+)$/,
       /^millrace\.(ssl|sasl)\./,
+      /^millrace\.(schema\.subject\.acls\.enable|http\.(allow\.anonymous|editors))$/,
       /^listeners$/,
     ],
   ],

@@ -35,6 +35,7 @@ test('differences in retention, durability and security are named with their bro
     'allow.everyone.if.no.acl.found=true',
     'listener.name.s.ssl.client.auth=required',
     'millrace.sasl.revocation.delay.ms=5',
+    'millrace.schema.subject.acls.enable=true',
   ]) {
     assert.ok(
       differences(line, '')

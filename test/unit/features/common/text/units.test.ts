@@ -49,7 +49,8 @@ test('every duration flag accepts every unit, and a bare number keeps the unit o
       assert.equal(parse(text), parse('90s'), `${flags} ${text}`);
     }
     const unit = /<(ms|time)>/.test(flags) ? 'ms' : flags.includes('<minutes>') ? 'm' : 's';
-    if (long === '--keep-within') assert.throws(() => parse('7'), /needs a unit, as in 7h or 7d/);
+    if (long === '--keep-within' || long === '--retention')
+      assert.throws(() => parse('7'), /needs a unit, as in 7h or 7d/);
     else assert.equal(parse('300'), parse(`300${unit}`), flags);
   }
 });

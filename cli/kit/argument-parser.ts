@@ -79,7 +79,7 @@ export function parseProgram<Name extends string>(program: Program<Name>, parame
     throw new TextRequested(programHelp(program, usage));
   }
   if (first === undefined) throw refuse('too few arguments');
-  const command = names.find((name) => name === first);
+  const command = completed(names, first);
   if (command === undefined) {
     throw refuse(`invalid choice: '${first}' (choose from ${names.map((name) => `'${name}'`).join(', ')})`);
   }
@@ -101,7 +101,7 @@ const asksForHelp = (word: string): boolean => word === '-h' || word === '--help
 function commandIndex(common: readonly Argument[], parameters: readonly string[]): number {
   let index = 0;
   while (index < parameters.length && parameters[index]!.startsWith('-')) {
-    const word = parameters[index]!;
+    const word = inLongForm(common, parameters[index]!);
     const argument = common.find(({ name, short }) => word === `--${name}` || word === `-${short}`);
     index += argument?.value === undefined ? 1 : 2;
   }
@@ -133,7 +133,9 @@ export function parseArguments(
   }
   let parsed: ReturnType<typeof parseArgs>;
   try {
-    const args = withNegativeNumbers(known, expandMultiValues(known, parameters));
+    const end = parameters.includes('--') ? parameters.indexOf('--') : parameters.length;
+    const long = parameters.map((word, at) => (at < end ? inLongForm(known, word) : word));
+    const args = withNegativeNumbers(known, expandMultiValues(known, long));
     parsed = parseArgs({ args, options, strict: true, allowPositionals: positional !== undefined });
   } catch (error) {
     throw refuse((error as Error).message);
@@ -149,6 +151,23 @@ export function parseArguments(
   const missing = known.find(({ name, required }) => required === true && values[name] === undefined);
   if (missing !== undefined) throw refuse(`argument ${flagsOf(missing).join('/')} is required`);
   return new Arguments(values, positionals);
+}
+
+/** The name itself, or the only one that begins with `text`. */
+function completed<Name extends string>(names: readonly Name[], text: string): Name | undefined {
+  const longer = names.filter((name) => name.startsWith(text));
+  return longer.length === 1 && text !== '' ? longer[0] : longer.find((name) => name === text);
+}
+
+/** Rewrites the forms that Java's argparse4j accepts and `parseArgs` does not: `-t=VALUE`, and unique prefixes. */
+function inLongForm(known: readonly Argument[], word: string): string {
+  const [, dashes, text, value = ''] = /^(--?)([^=]+)(=.*)?$/s.exec(word) ?? [];
+  if (text === undefined) return word;
+  const name =
+    dashes === '--'
+      ? completed(['help', ...known.map((each) => each.name)], text)
+      : known.find(({ short }) => short === text && value !== '')?.name;
+  return name === undefined ? word : `--${name}${value}`;
 }
 
 /** Repeats the name of a `takesMany` argument before each of its values. */

@@ -40,5 +40,5 @@ WORKDIR /home/appuser
 EXPOSE 9092 8081
 # The node writes only to /opt/kafka/config and /var/lib/kafka/data, so the root may be read-only.
 VOLUME ["/etc/kafka/secrets", "/mnt/shared/config", "/opt/kafka/config", "/var/lib/kafka/data"]
-HEALTHCHECK --interval=10s --timeout=10s --start-period=60s CMD ["/etc/kafka/docker/health"]
-CMD ["/etc/kafka/docker/run"]
+HEALTHCHECK --interval=10s --timeout=10s --start-period=60s CMD ["/usr/local/lib/millrace/health"]
+CMD ["/usr/local/lib/millrace/run"]

@@ -19,6 +19,7 @@ import { UsageError } from '../../kit/usage-error.ts';
 import { bitnamiFile, kafkaOptions } from './bitnami-files.ts';
 import { type Container, type Environment, imagePath } from './container.ts';
 import { containerProperties } from './container-properties.ts';
+import { restorePropertiesLink, runEnsure } from './ensure.ts';
 import { checkHealth } from './health-check.ts';
 import type { InitialResources } from './initial-resources.ts';
 import { formatStorage } from './storage.ts';
@@ -47,6 +48,7 @@ export const run: Command = async ([step, ...settings]) => {
   const warn = (message: string): void => logger.warn({}, message);
   const container = { environment: withIndirectVariables({ environment, warn }), warn };
   if (step !== 'launch') configure(container);
+  if (step === 'run') runEnsure(container);
   return step === 'configure' ? 0 : launch(container, logger);
 };
 
@@ -68,6 +70,7 @@ function configure(container: Container): void {
     const text = containerProperties(container, mounted === undefined ? '' : decodeProperties(readFileSync(mounted)));
     mkdirSync(dirname(file), { recursive: true });
     writePrivately(file, text);
+    restorePropertiesLink(container, file);
   } catch (error) {
     if (error instanceof CommandError) throw error;
     if (error instanceof PropertiesError) throw new CommandError(`${mounted ?? 'a variable'}: ${error.message}`);

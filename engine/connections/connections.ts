@@ -21,6 +21,7 @@ import type { SaslListeners } from '../security/sasl/sasl-listeners.ts';
 import { activity, type Pulse } from '../threads/pulse.ts';
 import { ConnectionMover } from './connection-mover.ts';
 import type { ListenerSettings } from './listener-settings.ts';
+import { ListenerSlots } from './listener-slots.ts';
 import { MemoryHolders } from './memory-holders.ts';
 import type { ConnectionMoves, MovedConnection } from './moved-connection.ts';
 import { PhaseSampler } from './phase-sampler.ts';
@@ -55,7 +56,9 @@ export interface ConnectionsOptions {
    * The throttle time for a new connection (`max.connection.creation.rate`), or -1 if it would be too long. Absent if
    * connections are not throttled.
    */
-  readonly delayMs?: (address: string) => number;
+  readonly delayMs?: (address: string, listener: ListenerSettings) => number;
+  /** A listener's own `max.connections`. */
+  readonly listenerLimit?: (listenerName: string) => number | undefined;
   /** Absent if authorization is disabled. */
   readonly authorizer?: Authorizer | undefined;
   /** Absent if no session can be revoked. */
@@ -91,13 +94,16 @@ export class Connections implements RequestHandler {
   private readonly unread: UnreadResponses;
   private readonly mover: ConnectionMover | undefined;
   private readonly phases: PhaseSampler;
+  private readonly slots: ListenerSlots;
   private nextId = 0;
 
   constructor(options: ConnectionsOptions) {
     this.options = options;
     const { counts, clock, random, moves, logger } = options;
     this.mover = moves && new ConnectionMover({ moves, counts, clock, logger, left: (gone) => this.forget(gone) });
-    this.waiting = new WaitingConnections({ counts, clock, random, admit: (connection) => this.admit(connection) });
+    this.waiting = new WaitingConnections({ counts, clock, random, admit: (each) => this.leftQueue(each) });
+    const limitOf = (listener: string) => options.listenerLimit?.(listener);
+    this.slots = new ListenerSlots({ counts, clock, random, limitOf, admit: (each) => this.admit(each) });
     this.unread = new UnreadResponses(options.requestTurn);
     this.phases = new PhaseSampler(clock, options.metrics);
     this.maxInFlight = options.requestsAtOnce * limits.requestWeight;
@@ -158,7 +164,7 @@ export class Connections implements RequestHandler {
     const { moves, clock, memory, delayMs } = this.options;
     const { listenerName } = terms;
     const waitMs =
-      moved !== undefined || this.isInterBroker(listenerName) ? 0 : (delayMs?.(transport.remoteAddress) ?? 0);
+      moved !== undefined || this.isInterBroker(listenerName) ? 0 : (delayMs?.(transport.remoteAddress, terms) ?? 0);
     if (waitMs < 0) {
       this.leave(transport.remoteAddress, entry);
       this.onRejected(transport.remoteAddress, 'max.connection.creation.rate');
@@ -188,9 +194,28 @@ export class Connections implements RequestHandler {
     };
     const mutedMs = moved === undefined ? 0 : this.mover!.adopt(connection, moved);
     if (entry === 'waits') this.waiting.add(connection);
-    else this.serve(connection);
+    else {
+      const slot = this.enterListener(connection, moved !== undefined);
+      if (slot === 'refused') return null;
+      if (slot === 'served') this.serve(connection);
+    }
     if (mutedMs > 0) this.throttled(connection, mutedMs);
     return connection;
+  }
+
+  private enterListener(connection: ServedConnection, hasMoved: boolean): ConnectionAdmission {
+    const slot = this.slots.enter(connection, hasMoved);
+    if (slot !== 'refused') return slot;
+    this.leave(connection.transport.remoteAddress);
+    this.onRejected(connection.transport.remoteAddress, 'max.connections');
+    return slot;
+  }
+
+  /** The node has room for a connection that has waited, but its listener may have none. */
+  private leftQueue(connection: ServedConnection): void {
+    const slot = this.enterListener(connection, false);
+    if (slot === 'served') this.admit(connection);
+    else if (slot === 'refused') connection.destroy('its listener has too many connections');
   }
 
   /** Time spent waiting for a slot does not count as idle. */
@@ -310,7 +335,7 @@ export class Connections implements RequestHandler {
   closed(connection: Connection, reason: string, isRefused: boolean): void {
     const served = connection as ServedConnection;
     this.mover?.forget(served);
-    if (this.waiting.delete(served) || !this.open.has(served)) return;
+    if (this.waiting.delete(served) || this.slots.deleteWaiting(served) || !this.open.has(served)) return;
     this.forget(served);
     const { counts, logger } = this.options;
     counts.leave(served.transport.remoteAddress);
@@ -326,7 +351,7 @@ export class Connections implements RequestHandler {
 
   /** Removes a connection that has closed or moved. */
   private forget(connection: ServedConnection): void {
-    this.open.delete(connection);
+    if (this.open.delete(connection)) this.slots.leave(connection);
     this.held.delete(connection);
     this.holders.forget(connection);
     this.unread.forget(connection);
@@ -337,7 +362,9 @@ export class Connections implements RequestHandler {
   /** Moves the connections with these ids (`Peer.id`) to another shard, each as soon as it can. */
   move(to: number, ids: readonly number[] | 'all'): void {
     const wanted = ids === 'all' ? undefined : new Set(ids);
-    const named = [...this.open, ...this.waiting].filter(({ peer }) => wanted?.has(peer.id) ?? true);
+    const named = [...this.open, ...this.waiting, ...this.slots.waiting()].filter(
+      ({ peer }) => wanted?.has(peer.id) ?? true,
+    );
     this.mover?.command(to, named);
   }
 
@@ -433,12 +460,15 @@ export class Connections implements RequestHandler {
   }
 
   closeListener(name: string): void {
-    const own = [...this.waiting, ...this.open].filter(({ settings }) => settings.listenerName === name);
+    const own = [...this.waiting, ...this.slots.waiting(), ...this.open].filter(
+      ({ settings }) => settings.listenerName === name,
+    );
     for (const connection of own) connection.destroy('its listener was removed');
   }
 
   closeAll(): void {
-    for (const connection of [...this.waiting, ...this.open]) connection.destroy('the broker is shutting down');
+    for (const connection of [...this.waiting, ...this.slots.waiting(), ...this.open])
+      connection.destroy('the broker is shutting down');
   }
 }
 

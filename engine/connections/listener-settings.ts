@@ -8,6 +8,9 @@ import { listenerValues, protocolOf } from '../security/protocols.ts';
 export interface ListenerSettings extends ConnectionSettings {
   readonly protocol: SecurityProtocol;
   readonly principalRules: PrincipalRules;
+  /** The listener's own limits, if they are below the node's. */
+  readonly maxConnections?: number | undefined;
+  readonly maxConnectionRate?: number | undefined;
 }
 
 /** Caches the settings of a node's listeners until the configuration changes. */
@@ -34,8 +37,11 @@ export class ListenerSettingsCache {
 
 function listenerSettingsOf(config: EffectiveBrokerConfig, listenerName: string): ListenerSettings {
   const values = listenerValues(config, listenerName);
+  const ownLimit = (key: string) => (values.number(key) < config.values.number(key) ? values.number(key) : undefined);
   return {
     listenerName,
+    maxConnections: ownLimit('max.connections'),
+    maxConnectionRate: ownLimit('max.connection.creation.rate'),
     protocol: protocolOf(config.protocolMap, listenerName),
     principalRules: principalRules(values.text('ssl.principal.mapping.rules')),
     requestMaxBytes: values.number('socket.request.max.bytes'),

@@ -7,7 +7,7 @@ import type { ConnectionCounts } from '../net/connection-counts.ts';
 const pollIntervalMs = 25;
 
 export interface WaitingConnectionsOptions<Waiting> {
-  readonly counts: ConnectionCounts;
+  readonly counts: Pick<ConnectionCounts, 'admit' | 'leaveWaiting'>;
   readonly clock: Clock;
   /** Absent if no other thread has connections. */
   readonly random: Random | undefined;

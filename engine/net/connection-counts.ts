@@ -144,6 +144,15 @@ export class ConnectionCounts {
     this.add(slotOf(this.words, normalizeAddress(address)), -1);
   }
 
+  /** Counts a connection in a further category, such as a listener, if that has fewer than `limit`. */
+  enterCategory(name: string, limit: number): boolean {
+    return this.addBelow(slotOf(this.words, name), limit);
+  }
+
+  leaveCategory(name: string): void {
+    this.add(slotOf(this.words, name), -1);
+  }
+
   private add(at: number, amount: number): void {
     Atomics.add(this.words, this.ownOffset + at, amount);
     Atomics.add(this.words, at, amount);

@@ -1,3 +1,5 @@
+import { limits } from '../base/limits.ts';
+import type { ListenerSettings } from '../connections/listener-settings.ts';
 import type { ShardDelta } from '../metadata/delta.ts';
 import { ConnectionRate } from '../net/connection-rate.ts';
 import { auditOf } from '../security/audit.ts';
@@ -14,6 +16,7 @@ export class ShardAccess {
   readonly authorizer: Authorizer | undefined;
   readonly quotas: Quotas;
   readonly events: ShardEnvironment['events'];
+  private readonly cells: QuotaCells;
   private readonly rateDelayMs: () => number;
 
   constructor(start: ShardStart, { sharedMs, openLog, events, lookUp }: ShardEnvironment, config: ShardConfig) {
@@ -23,7 +26,8 @@ export class ShardAccess {
       settings === null ? undefined : new Authorizer(settings, auditOf(config.fixed.values, openLog, events));
     const burstMs = (config.number('quota.window.num') - 1) * config.number('quota.window.size.seconds') * 1000;
     this.rateDelayMs = connectionDelays(config, start.connectionRate, sharedMs, burstMs);
-    this.quotas = new Quotas(new QuotaCells(start.quotaCells, sharedMs, burstMs), lookUp);
+    this.cells = new QuotaCells(start.quotaCells, sharedMs, burstMs);
+    this.quotas = new Quotas(this.cells, lookUp);
   }
 
   apply({ acls, quotas }: ShardDelta): void {
@@ -32,9 +36,18 @@ export class ShardAccess {
   }
 
   /** How long a new connection is throttled. -1: too long, so it is closed. */
-  delayMs(address: string): number {
+  delayMs(address: string, listener: ListenerSettings): number {
+    const ofListener = this.listenerDelayMs(listener);
+    if (ofListener < 0) return ofListener;
     const turnMs = this.rateDelayMs();
-    return turnMs < 0 ? turnMs : Math.max(turnMs, this.quotas.connect(address));
+    return turnMs < 0 ? turnMs : Math.max(turnMs, ofListener, this.quotas.connect(address));
+  }
+
+  /** A connection that is closed is not counted, or a flood would delay later ones for hours. */
+  private listenerDelayMs({ listenerName, maxConnectionRate }: ListenerSettings): number {
+    if (maxConnectionRate === undefined) return 0;
+    const [key, perSecond] = [`listener ${listenerName}`, Math.max(1, maxConnectionRate)];
+    return this.cells.wait(key, perSecond) > limits.connectionWaitMs ? -1 : this.cells.use(key, 1, perSecond);
   }
 }
 

@@ -59,6 +59,7 @@ export class ControllerListener {
         keptForBrokers: 0,
         maxWaiting: controllerListenerLimits.connections,
       })),
+      listenerLimit: (name) => this.listeners.of(name).maxConnections,
       pulse: new Pulse(Pulse.allocate(1), 0),
       requestsAtOnce: values.number('queued.max.requests'),
       idleMs: () => values.number('connections.max.idle.ms'),

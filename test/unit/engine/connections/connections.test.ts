@@ -146,3 +146,35 @@ function native(): FakeClient {
   client.isNative = true;
   return client;
 }
+
+test("a listener's own limit spans the shards, and waiting clients get freed and added slots", () => {
+  const group = new ShardGroup(2, [topic]);
+  const limitTo = (count: string) => {
+    for (const { config } of group.shards)
+      config.setDynamic({ cluster: [], broker: [['listener.name.plaintext.max.connections', count]] });
+  };
+  const served = () => {
+    group.clock.advance(1000);
+    return group.shards.reduce((sum, shard) => sum + shard.stats().connections, 0);
+  };
+  limitTo('2');
+  const clients = [0, 1, 0, 1, 0, 1].map((shard) => group.connect(shard, native()));
+  assert.equal(served(), 2);
+  clients[0].close();
+  clients[5].close();
+  assert.equal(served(), 2);
+  limitTo('9');
+  assert.equal(served(), 4);
+});
+
+test("a listener's own connection rate delays clients after a burst", () => {
+  const group = new ShardGroup(1, [topic]);
+  group.shards[0].config.setDynamic({
+    cluster: [],
+    broker: [['listener.name.plaintext.max.connection.creation.rate', '1']],
+  });
+  const clients = Array.from({ length: 13 }, () => group.connect(0, native()));
+  assert.equal(clients.filter(({ isPaused }) => isPaused).length, 3);
+  group.clock.advance(3000);
+  assert.ok(clients.every(({ isPaused }) => !isPaused));
+});

@@ -56,6 +56,7 @@ export async function main(options: MainOptions): Promise<void> {
   const { config, ports } = await addressesOf(options.settings.config);
   for (const warning of [...brokerConfigWarnings(config), ...protocolWarnings(config)]) logger.warn({}, warning);
   await warnAboutJavaOptions(logger);
+  warnAboutThreadLimit(logger);
   if (options.isPortable) logger.info({}, 'portable mode: no native code, and one thread accepts all connections');
   for (const missing of options.missingNatives)
     logger.warn({}, `using a JavaScript fallback for a native package: ${missing}`);
@@ -131,6 +132,16 @@ async function warnAboutJavaOptions(logger: Logger): Promise<void> {
   if (trustStoreOfJavaOptions(javaOptions()) === null) return;
   const { problem } = await (await import('../io/tls/default-trust.ts')).defaultClientTrust();
   if (problem !== null) logger.warn({}, problem);
+}
+
+/** The pool was sized before there was a log, and the process may have been replaced since. */
+function warnAboutThreadLimit(logger: Logger): void {
+  const { MILLRACE_WANTED_THREADS: wanted, UV_THREADPOOL_SIZE: threads } = process.env;
+  if (!wanted) return;
+  logger.warn(
+    { threads: Number(threads), wanted: Number(wanted) },
+    'pids.max or ulimit -u limits the threads for disk operations, so a hung disk may delay the others',
+  );
 }
 
 function givenLogLevel(): LogLevel {

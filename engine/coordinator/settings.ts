@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { diskLimits } from '../base/io-limits.ts';
 import { cleanerLimits } from '../base/partition-limits.ts';
+import { availableThreads } from '../io/available-cores.ts';
 import { withProvidedValues } from '../io/config-providers.ts';
 import { javaOptions } from '../io/java-options.ts';
 import { useKrb5Conf } from '../io/kerberos.ts';
@@ -63,7 +64,11 @@ export function sizeThreadPool(config: BrokerConfig): void {
   const cleanings = Math.min(config.values.number('log.cleaner.threads'), cleanerLimits.maxThreads);
   // A hung directory tier occupies three threads, and an upload reads with one more.
   const ofTier = config.values.boolean('remote.log.storage.system.enable') ? 4 : 0;
-  process.env.UV_THREADPOOL_SIZE = String(threadPoolSize(disks, diskLimits.operationsInFlight) + cleanings + ofTier);
+  const wanted = threadPoolSize(disks, diskLimits.operationsInFlight) + cleanings + ofTier;
+  // libuv aborts the process if it cannot start a thread. The other half is for shards, services and health checks.
+  const size = Math.min(wanted, Math.max(4, Math.floor(availableThreads() / 2)));
+  process.env.UV_THREADPOOL_SIZE = String(size);
+  process.env.MILLRACE_WANTED_THREADS = size < wanted ? String(wanted) : '';
   const { execPath, execArgv, argv, env } = process;
   if (!loadsModules.test([env.NODE_OPTIONS, ...execArgv].join(' ')) || process.execve === undefined) return;
   process.execve(execPath, [execPath, ...execArgv, ...argv.slice(1)], env);

@@ -37,6 +37,15 @@ export function availableCores(read: ReadText = readText, hostCores = availableP
   return Math.max(1, Math.floor(Math.min(hostCores, ...quotas)));
 }
 
+/** How many more threads this process may start under its cgroups' `pids.max` and `ulimit -u`; Infinity without one. */
+export function availableThreads(read: ReadText = readText): number {
+  const limitOf = (text: string | undefined): number => Number(text) || Number.POSITIVE_INFINITY;
+  const free = [...read('/proc/self/cgroup').matchAll(/^\d+:(pids)?:(\/.*)$/gm)]
+    .flatMap(([, v1, path]) => withAncestors(v1 === undefined ? root : `${root}/pids`, path))
+    .map((directory) => limitOf(read(`${directory}/pids.max`)) - Number(read(`${directory}/pids.current`)));
+  return Math.min(limitOf(/^Max processes\s+(\d+)/m.exec(read('/proc/self/limits'))?.[1]), ...free);
+}
+
 /** A container often has its own cgroup mounted as the root, while `path` is the one on the host. */
 function withAncestors(mount: string, path: string): string[] {
   return path === '/' ? [mount] : [mount + path, ...withAncestors(mount, posix.dirname(path))];

@@ -11,6 +11,8 @@ import { execute, keyOf, parseCostOfTask, type SchemaRules, type SchemaTask } fr
 import type { SchemaTags, TagEdits } from './tags/entity.ts';
 
 const maxBytes = 1024 * 1024;
+/** A schema is stored in its canonical form, without its indentation. */
+const maxSubmittedBytes = 4 * maxBytes;
 const maxDependencies = 1000;
 const maxBytesWithDependencies = 16 * maxBytes;
 /** These limits keep the work on this thread to a few milliseconds. */
@@ -74,7 +76,10 @@ export class Schemas {
    */
   canonical(content: SchemaContent, subject: string, isNormalized: boolean, isNew: boolean): string {
     const schemas = [this.#resolve(content, subject)];
-    return this.#resultOf({ kind: 'canonical', schemas, isNew, isNormalized })[0]!;
+    const text = this.#resultOf({ kind: 'canonical', schemas, isNew, isNormalized })[0]!;
+    if (Math.min(Buffer.byteLength(content.schema), Buffer.byteLength(text)) > maxBytes)
+      throw refused.tooLarge(maxBytes);
+    return text;
   }
 
   /**
@@ -164,7 +169,7 @@ export class Schemas {
 
   #resolve(content: SchemaContent, subject: string): ResolvedSchema {
     const { schemaType, schema } = content;
-    if (Buffer.byteLength(schema) > maxBytes) throw refused.tooLarge(maxBytes);
+    if (Buffer.byteLength(schema) > maxSubmittedBytes) throw refused.tooLarge(maxSubmittedBytes);
     try {
       const dependencies = dependenciesOf(this.#state, content, subject);
       const keys = dependencies.map((each) => `${each.name} ${guidOf(textDigestOf(each))}`);

@@ -14,6 +14,7 @@ import { saslListeners } from '../metadata/config/listeners.ts';
 import { withClientPort } from '../metadata/config/moved-port.ts';
 import { decodeProperties, parseProperties } from '../metadata/config/properties.ts';
 import { mechanismNames } from '../security/sasl/mechanisms.ts';
+import { allowStrimziUrls } from '../security/sasl/oauth-settings.ts';
 import { type CommandLine, readCommandLine, UsageError } from './command-line.ts';
 import { plannedShards } from './planned-shards.ts';
 import { unsupported } from './supported.ts';
@@ -39,8 +40,8 @@ export function readSettings(parameters: readonly string[]): Settings {
 /** Throws ConfigError, or UsageError for unsupported settings. */
 export function configOf(properties: ReadonlyMap<string, string>): BrokerConfig {
   const config = parseBrokerConfig(properties, process.cwd());
-  const [lacking] = unsupported(config);
-  if (lacking !== undefined) throw new UsageError(lacking);
+  const lacking = unsupported(config);
+  if (lacking.length > 0) throw new UsageError(lacking.join('\n'));
   return config;
 }
 
@@ -83,6 +84,7 @@ function propertiesOf({ file, overrides, port }: CommandLine): Map<string, strin
     mechanisms: mechanismNames,
   });
   const properties = new Map([...ofJava, ...given]);
+  allowStrimziUrls(properties);
   return port === undefined ? properties : withClientPort(properties, port);
 }
 

@@ -1,10 +1,12 @@
 import { isLoopback } from '../base/host-address.ts';
 import type { Logger } from '../base/logger.ts';
 import { digests } from '../io/digests.ts';
+import { javaOptions } from '../io/java-options.ts';
 import { kerberos } from '../io/kerberos.ts';
 import { fetchToken } from '../io/oauth-token.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
-import { guardProblem } from '../metadata/config/guard-classes.ts';
+import { guardProblem, replacementOf, strimziValidator } from '../metadata/config/guard-classes.ts';
+import { systemProperties } from '../metadata/config/java-options.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import { standardAuthorizer } from '../security/authorizer-settings.ts';
@@ -20,7 +22,7 @@ const topicBasedManager = 'org.apache.kafka.server.log.remote.metadata.storage.T
  * authorizer inactive.
  */
 export function unsupported(config: BrokerConfig): string[] {
-  const found = authenticationProblems(config);
+  const found: string[] = [];
   const { values } = config;
   const authorizer = values.text('authorizer.class.name');
   if (authorizer !== '' && authorizer !== standardAuthorizer)
@@ -34,14 +36,26 @@ export function unsupported(config: BrokerConfig): string[] {
     found.push(
       `${manager}=${values.text(manager)}: Java classes cannot be loaded; only ${topicBasedManager} is built in`,
     );
-  return found;
+  // Classes come first, because they often explain the other problems.
+  return [...found, ...strimziOverrides(config), ...authenticationProblems(config)];
+}
+
+/** In Strimzi's handler, variables and system properties override the login module, and may be stricter. */
+function strimziOverrides({ originals }: BrokerConfig): string[] {
+  if (!originals.values().some((value) => value.trim() === strimziValidator)) return [];
+  const names = [...Object.keys(process.env), ...systemProperties(javaOptions()).keys()];
+  const overrides = names.filter((name) =>
+    /^oauth[._](check|custom|fallback|introspection|jwks|username|valid)/i.test(name),
+  );
+  if (overrides.length === 0) return [];
+  return [`${overrides.join(', ')}: Strimzi's options are read only from sasl.jaas.config, so move them there`];
 }
 
 /** Apache Kafka does not start either if it cannot load such a class. */
 function unsupportedClassMessage(key: string, value: string): string {
   return (
     `${key}=${value}: Java classes cannot be loaded, so this node would not enforce the class's rules. Remove the ` +
-    'key if the cluster can do without it'
+    `key if the cluster can do without it. Instead, ${replacementOf(key)}`
   );
 }
 

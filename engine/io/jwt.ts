@@ -2,6 +2,7 @@ import { errors, type JWTPayload, type JWTVerifyOptions, jwtVerify } from 'jose'
 import type { Logger } from '../base/logger.ts';
 import type { CheckedToken, TokenChecker } from '../security/sasl/oauth-server.ts';
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
+import { strimziUser } from '../security/sasl/strimzi-oauth.ts';
 import { type ProviderKeysOptions, providerKeys } from './provider-keys.ts';
 
 /** Asymmetric algorithms only. With a symmetric one, anyone who knows the public key could sign tokens. */
@@ -17,7 +18,7 @@ export function tokenChecker(settings: OauthSettings, logger: Logger, ofKeys: Pr
   const options: JWTVerifyOptions = {
     algorithms,
     clockTolerance: settings.clockSkewSeconds,
-    requiredClaims: ['exp', 'iat', settings.nameClaim],
+    requiredClaims: settings.strimzi === undefined ? ['exp', 'iat', settings.nameClaim] : ['exp'],
     ...(settings.issuer === null ? {} : { issuer: settings.issuer }),
     ...(settings.audiences === null ? {} : { audience: [...settings.audiences] }),
   };
@@ -30,7 +31,7 @@ export function tokenChecker(settings: OauthSettings, logger: Logger, ofKeys: Pr
           throw error;
         });
         loggedReason = undefined;
-        return checkClaims(payload, settings.nameClaim);
+        return checkClaims(payload, settings);
       } catch (error) {
         if (error instanceof errors.JOSEError && !isJwksError(error)) return error.message;
         const reason = (error as Error).message;
@@ -64,7 +65,11 @@ function isJwksError({ code }: errors.JOSEError): boolean {
   return code === errors.JOSEError.code || code === errors.JWKSTimeout.code || code === errors.JWKSInvalid.code;
 }
 
-function checkClaims(payload: JWTPayload, nameClaim: string): CheckedToken | string {
+function checkClaims(payload: JWTPayload, { nameClaim, strimzi }: OauthSettings): CheckedToken | string {
+  if (strimzi !== undefined) {
+    const user = strimziUser(payload, strimzi);
+    return typeof user === 'string' ? user : { ...user, expiresAtMs: payload.exp! * 1000 };
+  }
   const name = payload[nameClaim];
   if (typeof name !== 'string' || name.trim() === '') return `the claim ${nameClaim} is not a name`;
   return { name: name.trim(), expiresAtMs: payload.exp! * 1000 };

@@ -2,16 +2,20 @@ import { listenerOverride } from './synonyms.ts';
 import { invalidValue } from './types.ts';
 
 const security = 'org.apache.kafka.common.security';
+export const strimziValidator = 'io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler';
 
 /**
  * Keys for Java plugins that authorize, identify or meter clients. Millrace cannot load Java classes, and running
- * without one would drop a safeguard. Each key lists the Apache Kafka classes that Millrace implements itself.
+ * without one would drop a safeguard. Each key lists the classes that Millrace implements itself.
  */
 const guards: Readonly<Record<string, readonly string[]>> = {
   'alter.config.policy.class.name': [],
   'client.quota.callback.class': [],
   'create.topic.policy.class.name': [],
-  'principal.builder.class': [`${security}.authenticator.DefaultKafkaPrincipalBuilder`],
+  'principal.builder.class': [
+    `${security}.authenticator.DefaultKafkaPrincipalBuilder`,
+    'io.strimzi.kafka.oauth.server.OAuthKafkaPrincipalBuilder',
+  ],
   'sasl.client.callback.handler.class': [
     `${security}.authenticator.SaslClientCallbackHandler`,
     `${security}.oauthbearer.internals.OAuthBearerSaslClientCallbackHandler`,
@@ -38,9 +42,34 @@ const guards: Readonly<Record<string, readonly string[]>> = {
     `${security}.plain.internals.PlainServerCallbackHandler`,
     `${security}.oauthbearer.OAuthBearerValidatorCallbackHandler`,
     `${security}.oauthbearer.secured.OAuthBearerValidatorCallbackHandler`,
+    strimziValidator,
   ],
   'ssl.engine.factory.class': [`${security}.ssl.DefaultSslEngineFactory`],
 };
+
+const policies = 'restrict Create and AlterConfigs with ACLs, and make reviewed changes with `millrace apply`';
+const logins =
+  "put the node's credentials into sasl.jaas.config, and for OAuth set sasl.oauthbearer.token.endpoint.url";
+const replacements: Readonly<Record<string, string>> = {
+  'alter.config.policy.class.name': policies,
+  'client.quota.callback.class': 'set quotas for users and client IDs with kafka-configs.sh',
+  'create.topic.policy.class.name': policies,
+  'principal.builder.class':
+    'map names with ssl.principal.mapping.rules, sasl.kerberos.principal.to.local.rules or sasl.oauthbearer.sub.claim.name',
+  'sasl.client.callback.handler.class': logins,
+  'sasl.login.callback.handler.class': logins,
+  'sasl.login.class': logins,
+  'sasl.oauthbearer.jwt.retriever.class': 'set sasl.oauthbearer.token.endpoint.url to the provider or to a file',
+  'sasl.oauthbearer.jwt.validator.class': 'validate tokens with sasl.oauthbearer.jwks.endpoint.url',
+  'sasl.server.callback.handler.class':
+    'use SCRAM users, PLAIN users in sasl.jaas.config, or OAUTHBEARER with sasl.oauthbearer.jwks.endpoint.url',
+  'ssl.engine.factory.class': 'use ssl.keystore.location and ssl.truststore.location, whose files reload by themselves',
+};
+
+/** What to do instead, for a key that has a `guardProblem`. */
+export function replacementOf(name: string): string {
+  return replacements[listenerOverride(name)?.key ?? name]!;
+}
 
 /** The classes that a node accepts for a plugin key; undefined if the key names no security or policy plugin. */
 export function builtInClasses(key: string): readonly string[] | undefined {

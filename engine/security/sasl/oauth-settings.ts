@@ -1,5 +1,7 @@
+import { strimziValidator } from '../../metadata/config/guard-classes.ts';
 import type { ConfigValues } from '../../metadata/config/values.ts';
 import { JaasError, parseJaas } from './jaas.ts';
+import { type StrimziClaims, strimziKeysOption, strimziSettings } from './strimzi-oauth.ts';
 
 /** The configuration of a node or a client. */
 export type OauthValues = Pick<ConfigValues, 'textOrNull' | 'list'>;
@@ -14,6 +16,8 @@ export interface OauthSettings {
   readonly issuer: string | null;
   readonly audiences: readonly string[] | null;
   readonly nameClaim: string;
+  /** With Strimzi's handler, these rules replace `nameClaim`. */
+  readonly strimzi?: StrimziClaims;
   readonly clockSkewSeconds: number;
   readonly refreshMs: number;
   /** The initial and maximum exponential backoff after a failed JWKS fetch. */
@@ -25,6 +29,16 @@ const allowedUrlsKey = 'org.apache.kafka.sasl.oauthbearer.allowed.urls';
 
 /** Returns an error message for the log if the configuration is invalid. */
 export function oauthSettings(values: ConfigValues): OauthSettings | string {
+  const backoffs = {
+    retryBackoffMs: values.number('sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'),
+    retryBackoffMaxMs: values.number('sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'),
+  };
+  if (values.textOrNull('sasl.server.callback.handler.class') === strimziValidator) {
+    const own = strimziSettings(loginOptions(values.textOrNull('sasl.jaas.config')));
+    return typeof own === 'string'
+      ? own
+      : (urlError(strimziKeysOption, own.keysUrl, values) ?? { ...own, ...backoffs });
+  }
   const keysUrl = values.textOrNull('sasl.oauthbearer.jwks.endpoint.url');
   const issuer = values.textOrNull('sasl.oauthbearer.expected.issuer');
   const audiences = values.list('sasl.oauthbearer.expected.audience');
@@ -47,9 +61,20 @@ export function oauthSettings(values: ConfigValues): OauthSettings | string {
     nameClaim: values.text('sasl.oauthbearer.sub.claim.name'),
     clockSkewSeconds: values.number('sasl.oauthbearer.clock.skew.seconds'),
     refreshMs: values.number('sasl.oauthbearer.jwks.endpoint.refresh.ms'),
-    retryBackoffMs: values.number('sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'),
-    retryBackoffMaxMs: values.number('sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'),
+    ...backoffs,
   };
+}
+
+/** Strimzi has no list of allowed URLs, so those in the node's own files count as allowed. Dynamic ones do not. */
+export function allowStrimziUrls(properties: Map<string, string>): void {
+  const urls = [...properties]
+    .filter(([key]) => key.endsWith('sasl.jaas.config'))
+    .flatMap(([, jaas]) => loginOptions(jaas).get(strimziKeysOption) ?? []);
+  if (urls.length > 0)
+    properties.set(
+      allowedUrlsKey,
+      [...new Set([...(properties.get(allowedUrlsKey)?.match(/[^,\s]+/g) ?? []), ...urls])].join(','),
+    );
 }
 
 export function providerSslOptions(values: OauthValues): Record<string, string> {

@@ -38,6 +38,8 @@ export interface TlsSettings extends TlsParameters {
   readonly obsoleteVersions: readonly string[];
   readonly keyStore: StoreSettings;
   readonly trustStore: StoreSettings;
+  /** The file of certificate revocation lists. Only a server that asks for certificates uses it. */
+  readonly crlLocation?: string;
 }
 
 /** The certificates that one side of a connection presents and trusts, in PEM. */
@@ -48,6 +50,8 @@ export interface TlsMaterial extends TlsParameters {
   readonly chain: string | null;
   /** Null uses Node's default CAs. */
   readonly trusted: readonly string[] | null;
+  /** The revocation lists against which clients' certificates are checked. */
+  readonly crls?: readonly string[];
   /** For a listener: what differs when the node connects to the listener of that name on other nodes. */
   readonly asClient?: Pick<TlsMaterial, 'key' | 'chain' | 'trusted'>;
   /** Names the configured protocols and cipher suites that are not used. */
@@ -56,7 +60,8 @@ export interface TlsMaterial extends TlsParameters {
 
 /** The material for outbound connections. */
 export function clientSideOf(material: TlsMaterial): TlsMaterial {
-  return { ...material, ...material.asClient };
+  const { crls: _ofClients, ...common } = material;
+  return { ...common, ...material.asClient };
 }
 
 /** The end of the validity of a certificate that a listener presents or trusts. */

@@ -112,8 +112,8 @@ export class TlsStores {
     return material;
   }
 
-  private watch({ keyStore, trustStore }: TlsSettings): void {
-    for (const { location } of [keyStore, trustStore]) {
+  private watch({ keyStore, trustStore, crlLocation }: TlsSettings): void {
+    for (const location of [keyStore.location, trustStore.location, crlLocation ?? null]) {
       if (location === null || this.watched.has(location) || this.isClosed) continue;
       const interval = this.options.checkIntervalMs ?? defaultCheckIntervalMs;
       this.watched.set(

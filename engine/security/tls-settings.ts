@@ -28,8 +28,10 @@ export function tlsSettings(text: TextOf, side: TlsSide = 'client'): TlsSettings
     throw new ConfigError(`ssl.enabled.protocols has ${found}: only TLSv1.2 and TLSv1.3 are supported`);
   }
   const suites = listOf(text('ssl.cipher.suites') ?? '');
+  const crlLocation = text('millrace.ssl.crl.location');
   return {
     side,
+    ...(crlLocation && { crlLocation }),
     obsoleteVersions: enabled.filter((each) => obsoleteVersions.includes(each)),
     minVersion: allowed[0]!,
     maxVersion: allowed.at(-1)!,

@@ -52,6 +52,7 @@ export const tlsOffers = {
 
 /** Null if this thread has no native TLS, or native TLS does not support these settings. */
 export function nativeContext(material: TlsMaterial, side: 'server' | 'client'): NativeContext | null {
+  if (material.crls !== undefined) return null;
   const known = threadTls();
   const { key, chain, clientCertificates, minVersion, maxVersion } = material;
   const { trusted } = currentTrust(material);

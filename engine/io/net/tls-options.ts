@@ -14,6 +14,7 @@ export function contextOptions(material: TlsMaterial): SecureContextOptions {
     dhparam: 'auto',
     ...(offered === null ? {} : { ciphers: offered }),
     ...(key === null || chain === null ? {} : { key, cert: chain }),
+    ...(material.crls && { crl: [...material.crls] }),
     // A certificate in the trust store is trusted even if its issuer is unknown.
     ...(trusted === null ? {} : { ca: [...trusted], allowPartialTrustChain: true }),
   };

@@ -1,18 +1,22 @@
 import { getCiphers } from 'node:tls';
 import type { TlsMaterial, TlsSettings } from '../../base/tls.ts';
+import { javaOptions } from '../java-options.ts';
 import { defaultClientTrust, defaultServerTrust } from './default-trust.ts';
+import { readRevocationLists } from './revocation-lists.ts';
 import { KeyStoreError } from './store-error.ts';
 import { readKeyStore, readTrustStore } from './stores.ts';
 
 /** Reads the stores that the settings name. Throws KeyStoreError. */
 export async function loadMaterial(settings: TlsSettings): Promise<TlsMaterial> {
-  const { keyStore, trustStore, side, obsoleteVersions, ...terms } = settings;
+  const { keyStore, trustStore, side, obsoleteVersions, crlLocation, ...terms } = settings;
   const { ciphers, unsupported } = supportedCiphers(terms.ciphers);
   const skipped = [...obsoleteVersions, ...unsupported];
   const [entry, trusted] = await Promise.all([readKeyStore(keyStore, side), readTrustStore(trustStore)]);
   const verifiesClients = side === 'server' && terms.clientCertificates !== 'none';
+  const crls = verifiesClients ? await readRevocationLists(crlLocation, javaOptions()) : undefined;
   return {
     ...terms,
+    ...(crls && { crls }),
     ciphers,
     key: entry?.key ?? null,
     chain: entry?.chain ?? null,

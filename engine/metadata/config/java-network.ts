@@ -9,7 +9,7 @@ export interface JavaNetwork {
 }
 
 const honoured =
-  /^(java\.net\.preferIPv(4Stack|6Addresses)|https?\.proxy(Host|Port)|http\.nonProxyHosts|javax\.net\.ssl\.trustStore(Password|Type)?|java\.security\.(auth\.login\.config|krb5\.conf|egd))$/;
+  /^(com\.sun\.net\.ssl\.checkRevocation|java\.net\.preferIPv(4Stack|6Addresses)|https?\.proxy(Host|Port)|http\.nonProxyHosts|javax\.net\.ssl\.trustStore(Password|Type)?|java\.security\.(auth\.login\.config|krb5\.conf|egd))$/;
 const ofNetwork =
   /^(javax?\.(net|security)\.|jdk\.(net|tls|http|certpath|security)\.|(com\.)?sun\.(net|security)\.|com\.sun\.management\.jmxremote|jsse\.|https?\.|socks|networkaddress\.|ocsp\.)/;
 const defaultNonProxyHosts = 'localhost|127.*|[::1]';

@@ -11,7 +11,9 @@ export interface CertificateSource {
 }
 
 export function certificateSource(settings: TlsSettings): CertificateSource {
-  const files = [settings.keyStore.location, settings.trustStore.location].filter((file) => file !== null);
+  const files = [settings.keyStore.location, settings.trustStore.location, settings.crlLocation ?? null].filter(
+    (file) => file !== null,
+  );
   return {
     files: [...new Set(files)],
     load: async () => (await import('#engine/io/tls/load-material.ts')).loadMaterial(settings),

@@ -79,12 +79,14 @@ export function parseOptions(options: readonly Option[], parameters: readonly st
     const values = given.get(option.name) ?? [];
     given.set(option.name, values);
     if (option.value === undefined) {
-      if (inline !== undefined) throw new OptionError(`Option ${name} does not take an argument`);
+      // Java ignores the value of a flag, so `--execute=false` would execute.
+      if (inline !== undefined && !/^(true)?$/i.test(inline))
+        throw new OptionError(`Option ${name} does not take an argument`);
       return;
     }
     if (inline !== undefined) values.push(inline);
     else if (option.isValueOptional === true) {
-      if (rest.length > 0 && !looksLikeOption(rest.at(-1)!)) values.push(rest.pop()!);
+      if (rest.length > 0 && (!looksLikeOption(rest.at(-1)!) || /^-\d+$/.test(rest.at(-1)!))) values.push(rest.pop()!);
     } else if (rest.length === 0) throw new OptionError(`Option ${name} requires an argument`);
     else values.push(rest.pop()!);
   };

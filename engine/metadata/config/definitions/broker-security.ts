@@ -57,7 +57,7 @@ sasl.oauthbearer.scope | STRING | null | | medium | read-only | The scope to req
 sasl.oauthbearer.scope.claim.name | STRING | scope | | low | read-only, no effect | Claim of a token that holds the scope.
 sasl.oauthbearer.sub.claim.name | STRING | sub | | low | read-only | Claim of a token that holds the principal.
 sasl.oauthbearer.token.endpoint.url | STRING | null | | medium | read-only | The URL of the provider's token endpoint.
-sasl.server.callback.handler.class | CLASS | null | | medium | read-only, no effect | The Java callback handler for the server side of a SASL mechanism.
+sasl.server.callback.handler.class | CLASS | null | | medium | read-only | The Java callback handler for the server side of a SASL mechanism.
 sasl.server.max.receive.size | INT | 524288 | | medium | read-only | The maximum size of a request during SASL authentication.
 security.inter.broker.protocol | STRING | PLAINTEXT | [PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL] | medium | read-only | Security protocol between brokers, where inter.broker.listener.name is not set.
 security.providers | STRING | null | | low | read-only, no effect | Java security providers in Apache Kafka.

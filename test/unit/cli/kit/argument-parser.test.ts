@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseProgram } from '#cli/kit/argument-parser.ts';
+import { parseOptions } from '#cli/kit/option-parser.ts';
 
 const valued = (name: string, short: string) => ({ name, short, value: 'X', help: '' });
 const format = { summary: '', arguments: [valued('cluster-id', 't'), valued('config', 'c')] };
@@ -22,4 +23,11 @@ test('the forms of argparse4j all give the same values', () => {
 test('an ambiguous prefix is refused', () => {
   assert.throws(() => parseProgram(program, ['f']), /invalid choice/);
   assert.throws(() => parseProgram(program, ['format', '--c', 'x']), /'--c'/);
+});
+
+test('the older tools take --flag=true and a negative optional value, as jopt-simple does', () => {
+  const options = [{ name: 'execute' }, { name: 'timeout', value: 'ms', isValueOptional: true }] as const;
+  const parsed = parseOptions(options, ['--execute=true', '--timeout', '-1']);
+  assert.deepEqual([parsed.has('execute'), parsed.integer('timeout')], [true, -1]);
+  assert.throws(() => parseOptions(options, ['--execute=false']), /does not take an argument/);
 });

@@ -88,7 +88,7 @@ millrace_refused_truncations_total | counter | | Fetches in which a leader told 
 kafka_server_leaderreplication_byte_rate | gauge | | Bytes per second sent to throttled replicas, averaged over the replication quota window.
 kafka_server_followerreplication_byte_rate | gauge | | Bytes per second fetched by throttled replicas, averaged over the replication quota window.
 millrace_stalled_replicas | gauge | | Replicas on this node whose fetches from their leaders have failed for 10 seconds, even if they are still in the ISR.
-kafka_server_replicafetchermanager_maxlag | gauge | clientid | The maximum replica lag on this node, in committed records, as of the last fetch. It is served with and without the label.
+kafka_server_replicafetchermanager_maxlag | gauge | | The maximum replica lag on this node, in committed records, as of the last fetch.
 kafka_server_replicafetchermanager_minfetchrate | gauge | clientid | Fetches per second of the slowest replica fetcher; 0 if no partition is being fetched.
 kafka_server_replicamanager_offlinereplicacount | gauge | | Replicas of this node whose log directory is offline, or whose log is damaged or could not be opened.
 kafka_server_kafkaserver_brokerstate | gauge | | 1 starting, 3 running, 6 pending controlled shutdown, 7 shutting down.

@@ -97,8 +97,7 @@ function collectReplication(out: Exposition, source: MetricsSource): void {
   out.single('kafka_server_leaderreplication_byte_rate', source.throttled.leader());
   out.single('kafka_server_followerreplication_byte_rate', source.throttled.follower());
   out.single('millrace_stalled_replicas', sumGauge(source, 'stalledReplicas'));
-  const maxLag = maxOfGauge(source, 'replicaMaxLag');
-  out.single('kafka_server_replicafetchermanager_maxlag', maxLag).sample(maxLag, 'Replica');
+  out.single('kafka_server_replicafetchermanager_maxlag', maxOfGauge(source, 'replicaMaxLag'));
 }
 
 export function collectCleaner(out: Exposition, source: MetricsSource): void {

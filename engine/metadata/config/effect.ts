@@ -26,7 +26,6 @@ export function hasEffect(name: string): boolean {
  */
 export const unnamedKeys: ReadonlySet<string> = new Set([
   'sasl.login.callback.handler.class',
-  'sasl.server.callback.handler.class',
   'ssl.keystore.type',
   'ssl.truststore.type',
 ]);

@@ -52,6 +52,24 @@ const onceThrottled: ReadonlySet<string> = new Set([
 /** Metrics that Apache Kafka only registers with a tiered storage plugin. */
 const onceTiered = /^kafka_server_brokertopicmetrics_(build)?remote/;
 
+/** Metrics that Apache Kafka only registers for a client with a quota. */
+const onceLimited = /^kafka_server_(produce|fetch|request)_(byte_rate|request_time|throttle_time)$/;
+
+/** Undoes the spelling of Confluent's rules for the exporter. */
+function standardName(name: string): string {
+  return name
+    .replace(/persec$/, '_total')
+    .replace(/(?<!_)percent(_oneminuterate)?$/, '_percent')
+    .replace('_socketservermetrics_', '_socket_server_metrics_');
+}
+
+const standardLabels: Readonly<Record<string, string>> = {
+  client_software_name: 'clientSoftwareName',
+  client_software_version: 'clientSoftwareVersion',
+  clientid: 'clientId',
+  network_processor: 'networkProcessor',
+};
+
 test('every Kafka-named metric exists in Apache Kafka with the same labels', () => {
   const theirs = exportedMetrics();
   assert.ok(theirs.size > 300);
@@ -59,12 +77,13 @@ test('every Kafka-named metric exists in Apache Kafka with the same labels', () 
     ({ name }) =>
       /^kafka_(?!consumergroup_|sharegroup_|topic_|broker_info)/.test(name) &&
       !onceThrottled.has(name) &&
+      !onceLimited.test(name) &&
       !onceTiered.test(name),
   );
   assert.ok(ours.length > 50, `${ours.length} metrics`);
   for (const { name, type, labels } of ours) {
     // Strimzi's rules for the exporter spell these names differently.
-    const standard = name.replace(
+    const standard = standardName(name).replace(
       /_raft(channel)?metrics_/,
       (_, channel) => `_raft_${channel ? 'channel_' : ''}metrics_`,
     );
@@ -72,7 +91,8 @@ test('every Kafka-named metric exists in Apache Kafka with the same labels', () 
     const shown = type === 'info' || isState ? `${standard}_info` : standard;
     const known = theirs.get(shown);
     assert.ok(known !== undefined, `${shown} is not among Apache Kafka's`);
-    for (const label of labels) assert.ok(known.has(label) || otherLabels[name] === label, `${shown}{${label}}`);
+    for (const label of labels)
+      assert.ok(known.has(standardLabels[label] ?? label) || otherLabels[name] === label, `${shown}{${label}}`);
   }
 });
 

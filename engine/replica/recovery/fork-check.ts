@@ -51,6 +51,14 @@ const retriableErrors: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
 
+/** Any other error, such as that of a failed disk, does not excuse a replica from the comparison. */
+const refusals: ReadonlySet<number> = new Set([
+  errorCode.TOPIC_AUTHORIZATION_FAILED,
+  errorCode.CLUSTER_AUTHORIZATION_FAILED,
+  errorCode.THROTTLING_QUOTA_EXCEEDED,
+  errorCode.UNSUPPORTED_VERSION,
+]);
+
 export class ForkCheck {
   private readonly peers: PeerLogs;
   private readonly node: NodeId;
@@ -100,9 +108,7 @@ export class ForkCheck {
     if (typeof theirs !== 'number')
       return compareBatches(batchIdentity(header, 0), theirs) === 'same' ? { kind: 'none' } : undefined;
     if (peers.isThrottling(node)) return findingOfError(errorCode.THROTTLING_QUOTA_EXCEEDED);
-    return retriableErrors.has(theirs) || theirs === errorCode.TOPIC_AUTHORIZATION_FAILED
-      ? findingOfError(theirs)
-      : undefined;
+    return retriableErrors.has(theirs) || refusals.has(theirs) ? findingOfError(theirs) : undefined;
   }
 
   /** If the peer has ended the epoch before the sample, its last record of that epoch is compared instead. */
@@ -168,7 +174,7 @@ export class ForkCheck {
 }
 
 function findingOfError(code: number): ForkFinding {
-  return retriableErrors.has(code) ? { kind: 'retry' } : { kind: 'refused', errorCode: code };
+  return refusals.has(code) ? { kind: 'refused', errorCode: code } : { kind: 'retry' };
 }
 
 /** The first and the last record of each epoch, among those that both logs can still have on their disks. */

@@ -31,7 +31,6 @@ async function removeUnshared(
 ): Promise<ReplicationOutcome> {
   if (finding.kind === 'retry') return 'later';
   const { partition, endOffset } = follower;
-  const step = (run: (done: (outcome: ReplicationOutcome) => void) => void) => new Promise<ReplicationOutcome>(run);
   if (finding.kind === 'refused') {
     const fields = { leader, errorCode: finding.errorCode };
     partition.host.replication.lines.info(
@@ -43,11 +42,13 @@ async function removeUnshared(
   if (finding.kind === 'none' || finding.kind === 'refused') {
     // A former leader may have begun an epoch without writing in it. The leader rejects every fetch with a later epoch.
     return follower.lastEpoch > follower.leaderEpoch
-      ? step((done) => follower.truncateToOffset(endOffset, done))
+      ? new Promise<ReplicationOutcome>((done) => follower.truncateToOffset(endOffset, done))
       : 'ok';
   }
   const { kind, offset, epoch, peer } = finding;
-  const outcome = await step((done) => follower.truncateToOffset(offset, done, kind === 'fork'));
+  const outcome = await new Promise<ReplicationOutcome>((done) =>
+    follower.truncateToOffset(offset, done, kind === 'fork'),
+  );
   if (outcome !== 'ok' || kind !== 'fork' || partition.mirror !== undefined) return outcome;
   partition.host.logger.warn(
     { partition: partition.name, leader, epoch, firstOffset: offset, endOffset, leaderEndOffset: peer.endOffset },
@@ -55,5 +56,7 @@ async function removeUnshared(
   );
   // Only the other history may have deleted the records before this log's start.
   const startsLater = follower.endOffset === follower.logStartOffset && follower.logStartOffset > peer.startOffset;
-  return startsLater && !partition.logConfig.isTiered ? step((done) => follower.beginAt(peer.startOffset, done)) : 'ok';
+  return startsLater && !partition.logConfig.isTiered
+    ? new Promise<ReplicationOutcome>((done) => follower.beginAt(peer.startOffset, done))
+    : 'ok';
 }

@@ -5,7 +5,7 @@ import type { LogDurability } from '../../log/log-status.ts';
 import type { OffsetSpan } from '../../log/scrub/verification.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.ts';
-import { FollowedPartition, type ReplicationOutcome } from '../follower.ts';
+import { FollowedPartition } from '../follower.ts';
 import type { Partition } from '../partition.ts';
 import { ForkCheck } from './fork-check.ts';
 import type { ComparedLog } from './lookup-queue.ts';
@@ -187,21 +187,20 @@ export class LogComparison implements ComparedLog {
     const { partition, follower } = this;
     const { peers } = this.options;
     const offset = partition.log.logEndOffset;
-    const step = (run: (done: (outcome: ReplicationOutcome) => void) => void) => new Promise<ReplicationOutcome>(run);
     // An epoch without records may be left from an earlier term as the leader.
-    await step((done) => follower.truncateToOffset(offset, done));
+    await new Promise((done) => follower.truncateToOffset(offset, done));
     const read: PeerRecords = await peers.read(node, this, offset, this.ownEpoch);
     const { diverging, bytes } = read;
     this.lastErrors.set(node, read.errorCode);
     if (read.errorCode === errorCode.OFFSET_OUT_OF_RANGE) {
       const start = await peers.startOf(node, this);
       // A tiered log cannot start later without the state of the segments before it.
-      if (start > offset && !partition.logConfig.isTiered) await step((done) => follower.beginAt(start, done));
+      if (start > offset && !partition.logConfig.isTiered) await new Promise((done) => follower.beginAt(start, done));
     } else if (read.errorCode !== 0) return false;
     else if (diverging === null)
-      await step((done) => follower.append({ ...read, recordsStart: 0, recordsEnd: bytes.length }, done));
+      await new Promise((done) => follower.append({ ...read, recordsStart: 0, recordsEnd: bytes.length }, done));
     else if (!this.hasLaterEpoch(node))
-      await step((done) => follower.truncateTo(diverging.epoch, diverging.endOffset, done));
+      await new Promise((done) => follower.truncateTo(diverging.epoch, diverging.endOffset, done));
     const { logEndOffset } = partition.log;
     if (logEndOffset === offset && this.hasLaterEpoch(node)) this.forked.add(node);
     if (logEndOffset > Math.max(offset, this.copiedOffset)) {
@@ -274,7 +273,10 @@ export class LogComparison implements ComparedLog {
       unsettled.length === 0 ? 'no replica has them' : `broker ${unsettled.join(' or ')} did not provide them`;
     if (log.expectedEnd?.loss === 'evident' && lost.firstOffset < lost.nextOffset && this.missing === null)
       host.abandoned?.(identity, lost, reason);
-    if (log.logEndOffset !== fromOffset) lines.info(name, {}, 'a leader has copied lost records from another replica');
+    // Without evidence of a loss, the peer may merely have had records that were not committed yet.
+    const kind = log.expectedEnd?.loss === 'evident' ? 'lost' : 'newer';
+    if (log.logEndOffset !== fromOffset)
+      lines.info(name, {}, `a leader has copied ${kind} records from another replica`);
     if (unsettled.length === 0) return;
     const errorCodes = unsettled.map((node) => this.lastErrors.get(node) ?? errorCode.REQUEST_TIMED_OUT);
     lines.info(

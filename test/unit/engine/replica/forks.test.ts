@@ -199,3 +199,10 @@ test('a peer that throttles the comparison is asked once, and is not waited for'
   const refused = { kind: 'refused', errorCode: errorCode.THROTTLING_QUOTA_EXCEEDED };
   assert.deepEqual([await check.run('leader'), await check.run('leader'), fetchCount], [refused, refused, 1]);
 });
+
+test('a peer whose disk fails during the comparison is asked again, and is not trusted', async (t) => {
+  const cluster = await forked({ 2: 2 }, { 2: 8 });
+  t.mock.method(PeerLogs.prototype, 'rangeOf', async () => errorCode.KAFKA_STORAGE_ERROR, { times: 2 });
+  await assertRejoins(cluster, 2);
+  assert.equal(forkWarningCount(cluster), 1);
+});

@@ -15,6 +15,8 @@ const lastFetchWithNames = 9;
 export interface PartitionPosition extends TopicPartition {
   readonly offset: number;
   readonly metadata: string;
+  /** The leader epoch of the last consumed record, if the consumer has committed one. */
+  readonly leaderEpoch?: number;
 }
 
 export interface FetchedPositions {
@@ -85,11 +87,18 @@ async function committedOffsets(client: Client, group: string, isWanted: TopicFi
   const positions: PartitionPosition[] = [];
   const pendingTopics: string[] = [];
   for (const { name: topic, partitions } of response!.topics.filter(({ name }) => isWanted(name))) {
-    for (const { partitionIndex: partition, committedOffset, metadata, errorCode: code } of partitions) {
+    for (const each of partitions) {
+      const { partitionIndex: partition, committedOffset, metadata, errorCode: code } = each;
       if (code === errorCode.UNSTABLE_OFFSET_COMMIT) pendingTopics.push(topic);
       else throwIfError(code, `partition ${topic}-${partition}`);
       if (committedOffset < 0n) continue;
-      positions.push({ topic, partition, offset: Number(committedOffset), metadata: metadata ?? '' });
+      positions.push({
+        topic,
+        partition,
+        offset: Number(committedOffset),
+        metadata: metadata ?? '',
+        leaderEpoch: each.committedLeaderEpoch,
+      });
     }
   }
   return { positions, pendingTopics };

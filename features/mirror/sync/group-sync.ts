@@ -1,4 +1,5 @@
 /** The task that copies the offsets and configs of groups. */
+
 import { isError, partitionName } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { inParallel } from '#engine/base/in-parallel.ts';
@@ -23,6 +24,7 @@ import { type SourceGroup, watchGroup } from './group-watch.ts';
 import { OffsetActivity } from './offset-activity.ts';
 import { CopiedOffsets, clamped, type LogBounds, type WriteRule } from './offset-plan.ts';
 import type { PromotionScope } from './promotion-scope.ts';
+import { rewrittenOffsets } from './rewritten-offsets.ts';
 import { groupSelection } from './selection.ts';
 import { listSource, withOriginals } from './source-topics.ts';
 import type { SyncContext } from './sync-context.ts';
@@ -88,6 +90,7 @@ export class GroupSync {
         );
       }
     }
+    if (kind !== 'final' && lowered.size > 0) await this.omitRewritten(positions, lowered, findings);
     await this.write(await this.clamp(positions, lowered, own, findings), here, rule, findings);
     if (isRenewal) this.renewedAtMs = performance.now();
     await this.configs.copy([...groups.values()], findings);
@@ -217,6 +220,19 @@ export class GroupSync {
     if (positions.every(({ finishedCount }) => finishedCount === 0)) return;
     const text = redeliveryText(group.groupId, positions, await positionsIfAny(this.context.local, group, () => true));
     if (text !== null) findings.block(text);
+  }
+
+  /** After a failover, these groups must read the records that have replaced those which they had consumed. */
+  private async omitRewritten(byGroup: PositionsByGroup, lowered: ReadonlySet<PartitionPosition>, all: Findings) {
+    const rewritten = await this.context.fromSource((source) => rewrittenOffsets(source, lowered));
+    for (const [group, positions] of byGroup) {
+      const others = positions.filter((each) => !rewritten.has(each));
+      if (others.length === positions.length) continue;
+      byGroup.set(group, others);
+      all.skip(
+        `Group ${group.groupId} keeps lowered offsets, because the source may have replaced records that it had read.`,
+      );
+    }
   }
 
   /**

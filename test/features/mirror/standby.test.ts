@@ -1,7 +1,9 @@
 /** A standby through restarts, drills and failbacks. Each test has a mirror and topics of its own. */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, test } from 'node:test';
+import { commitOffsets } from '#client/groups.ts';
 import { setShareGroupOffsets, shareGroupOffsets } from '#client/share-groups.ts';
 import { mirrorStateTopic } from '#engine/base/mirror.ts';
 import { lowerOffsets } from '#features/mirror/admin/truncated-offsets.ts';
@@ -170,6 +172,12 @@ test('offsets stop where a partition has diverged, and those that a recovery low
     return `${await west.committed('refill-group', 'refill')} ${queue[0]?.startOffset}`;
   };
   const lowerTo = (offset: number) => lowerOffsets(west.client, new Map([['refill-0', offset]]), assert.fail);
+  const untilRefreshed = async () => {
+    for (const offset of [1, 2]) {
+      await east.commit('refill-other', 'refill', offset);
+      await until(async () => (await west.committed('refill-other', 'refill')) === offset);
+    }
+  };
   await east.fill('refill');
   await mirror('refill');
   await west.untilEnd('refill', 3);
@@ -184,10 +192,7 @@ test('offsets stop where a partition has diverged, and those that a recovery low
   // The refreshes that copy another group run between a lowering and the truncation.
   await west.commit('refill-group', 'refill', 5);
   await lowerTo(3);
-  for (const offset of [1, 2]) {
-    await east.commit('refill-other', 'refill', offset);
-    await until(async () => (await west.committed('refill-other', 'refill')) === offset);
-  }
+  await untilRefreshed();
   assert.equal(await offsetsHere(), '3 3');
   await west.run('mirror recover refill --yes');
   await until(async () => (await offsetsHere()) === '5 5', 'the offsets follow the new records');
@@ -196,4 +201,17 @@ test('offsets stop where a partition has diverged, and those that a recovery low
   // This is the state after a recovery of offsets that were copied before the divergence was found.
   await lowerTo(3);
   await until(async () => (await offsetsHere()) === '5 5', 'unchanged offsets are copied again');
+
+  // The source has lost this epoch, so the group had consumed other records.
+  const commitIn = (leaderEpoch: number) =>
+    commitOffsets(east.client, 'refill-group', [
+      { topic: 'refill', partition: 0, offset: 5, leaderEpoch, metadata: '' },
+    ]);
+  await commitIn(1000);
+  await untilRefreshed();
+  await lowerTo(3);
+  await untilRefreshed();
+  await until(async () => (await offsetsHere()) === '3 5', 'only the offset without an epoch is copied again');
+  await commitIn(0);
+  await until(async () => (await offsetsHere()) === '5 5', 'an offset within its epoch is copied again');
 });

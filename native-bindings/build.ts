@@ -17,6 +17,7 @@ import { dirname, join } from 'node:path';
 export const addonNames = [
   'records',
   'inflate',
+  'deflate',
   'descriptors',
   'sockets',
   'tls',

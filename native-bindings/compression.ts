@@ -1,196 +1,123 @@
 /**
- * Kafka's codecs: native if the packages are installed, otherwise in TypeScript. The decompressed size is limited, both
- * up front (if the data declares it) and during decompression. Everything except native zstd runs on the calling
- * thread.
+ * Kafka's codecs. Each has a native decoder and encoder, and a fallback for both in TypeScript or node:zlib
+ * (docs/internals/compression.md).
  */
-import { type Compression, type CompressionCodec, CompressionError, compressionCodec } from '#engine/base/codec.ts';
+import {
+  CodecBuffer,
+  type Compression,
+  type CompressionCodec,
+  CompressionError,
+  compressionCodec,
+} from '#engine/base/codec.ts';
 import { batchLimits } from '#engine/base/limits.ts';
-import { canInflateInline, inflateInline } from './brief-inflate.ts';
 import { lazyNative } from './load-native.ts';
 import { lz4CompressFrame, lz4DecompressFrame, walkLz4Frame, withLz4HeaderSum } from './lz4-frame.ts';
-import { snappyCompressBlock, snappyDecompressBlock } from './snappy-plain.ts';
-import { type SnappyBlocks, xerialCompress, xerialDecompress } from './xerial.ts';
+import { type Decoder, type Encoder, nativeDecoder, nativeEncoder } from './native-codecs.ts';
+import { snappyCompressBlock } from './snappy-plain.ts';
+import { xerialCompress, xerialDecompress } from './xerial.ts';
 import { gzipCompress, gzipDecompress, zstdCompress, zstdDecompress } from './zlib-codecs.ts';
 
-/** The functions that differ between the native and the TypeScript version. */
-interface Bindings {
-  readonly snappy: SnappyBlocks;
-  /**
-   * Called only for validated frames that cannot exceed the limit. If null, the TypeScript decoder handles all frames.
-   */
-  readonly lz4Decompress: ((frame: Uint8Array) => Uint8Array) | null;
-  readonly lz4Compress: (bytes: Uint8Array) => Uint8Array;
-  readonly zstdCompress: (bytes: Uint8Array, level: number | undefined) => Uint8Array | Promise<Uint8Array>;
-  readonly inflatesBriefly: (codec: CompressionCodec) => boolean;
+interface CodecDefinition {
+  readonly decode: Decoder;
+  readonly encode: Encoder;
+  /** Apache Kafka's default. */
+  readonly defaultLevel: number;
+  /** The native encoder's cost for each byte, in the unit of `Compression.costOf`. */
+  costPerByte(level: number): number;
 }
 
-interface SnappyPackage {
-  compressSync(bytes: Uint8Array, options: SnappyOptions): Uint8Array;
-  uncompressSync(block: Uint8Array, options: SnappyOptions): Uint8Array;
-}
-
-interface SnappyOptions {
-  readonly copyOutputData: boolean;
-}
-
-/**
- * Copying into V8's own memory is several times faster than external memory, which the garbage collector must track.
- */
-const copied: SnappyOptions = { copyOutputData: true };
-
-interface Lz4Package {
-  compressFrameSync(bytes: Uint8Array): Uint8Array;
-  decompressFrameSync(frame: Uint8Array): Uint8Array;
-}
-
-interface ZstdPackage {
-  compress(bytes: Uint8Array, level: number): Promise<Uint8Array>;
-}
-
-const snappyPackage = lazyNative<SnappyPackage>('snappy');
-const lz4Package = lazyNative<Lz4Package>('lz4-napi');
-/** The package's main entry ignores the level; its bindings do not. */
-const zstdPackage = lazyNative<ZstdPackage>('@mongodb-js/zstd/bindings.js');
-
-const zstdDefaultLevel = 3;
-/**
- * Apache Kafka's default level, which selects the fast compressor there too. Other levels are slower but compress
- * better.
- */
+const { none, gzip, snappy, lz4, zstd } = compressionCodec;
+/** This level selects the fast compressor, as in Apache Kafka. The others are slower, but compress better. */
 const lz4FastLevel = 9;
+/** Starting an encoder costs about as much as compressing this many bytes. */
+const setupBytes = 2048;
+/** The package's main entry ignores the level; its bindings do not. */
+const zstdPackage = lazyNative<{ compress(bytes: Uint8Array, level: number): Promise<Uint8Array> }>(
+  '@mongodb-js/zstd/bindings.js',
+);
 
-/**
- * Below this decompressed size, the TypeScript LZ4 decoder is faster, because lz4-napi returns external memory
- * (measured on Node 26).
- */
-const nativeLz4FromBytes = 262_144;
-
-const plainBindings: Bindings = {
-  snappy: { compress: snappyCompressBlock, decompress: snappyDecompressBlock },
-  lz4Decompress: null,
-  lz4Compress: (bytes) => lz4CompressFrame(bytes),
-  zstdCompress,
-  inflatesBriefly: () => false,
+const definitions: Readonly<Record<CompressionCodec, CodecDefinition>> = {
+  [none]: { decode: withinLimit, encode: (bytes) => bytes, defaultLevel: 0, costPerByte: () => 1 },
+  [gzip]: {
+    decode: gzipDecompress,
+    encode: gzipCompress,
+    defaultLevel: -1,
+    costPerByte: (level) => (level <= 6 ? 20 : 60),
+  },
+  [snappy]: {
+    decode: xerialDecompress,
+    encode: (bytes, _, buffer) => xerialCompress(bytes, snappyCompressBlock, buffer),
+    defaultLevel: 0,
+    costPerByte: () => 2,
+  },
+  [lz4]: {
+    decode: (bytes, maxBytes) => lz4DecompressFrame(bytes, walkLz4Frame(bytes), maxBytes),
+    encode: (bytes, level) => lz4CompressFrame(bytes, level === lz4FastLevel ? undefined : level),
+    defaultLevel: lz4FastLevel,
+    costPerByte: () => 2,
+  },
+  [zstd]: {
+    decode: zstdDecompress,
+    encode: zstdCompress,
+    defaultLevel: 3,
+    costPerByte: (level) => (level <= 3 ? 4 : level <= 9 ? 30 : 1000),
+  },
 };
 
-/** Calls `make` at the first use, and keeps the result. */
-function once<T>(make: () => T): () => T {
-  let made: { readonly value: T } | undefined;
-  return () => (made ??= { value: make() }).value;
+function withinLimit(bytes: Uint8Array, maxBytes: number): Uint8Array {
+  if (bytes.length > maxBytes) throw new CompressionError('too-large', `${bytes.length} bytes, not compressed`);
+  return bytes;
 }
 
-const bestSnappy = once((): SnappyBlocks => {
-  const bound = snappyPackage?.load() ?? null;
-  return bound === null ? plainBindings.snappy : nativeSnappy(bound);
-});
+/** For callers without a buffer of their own. No view of it leaves this file. */
+const scratch = new CodecBuffer();
 
-const bestLz4Decompress = once((): Bindings['lz4Decompress'] => {
-  const bound = lz4Package?.load() ?? null;
-  return bound === null ? null : (frame) => callNative('lz4', () => bound.decompressFrameSync(frame));
-});
-
-const bestBindings: Bindings = {
-  get snappy() {
-    return bestSnappy();
-  },
-  get lz4Decompress() {
-    return bestLz4Decompress();
-  },
-  lz4Compress: (bytes) => lz4Package?.load()?.compressFrameSync(bytes) ?? lz4CompressFrame(bytes),
-  zstdCompress: (bytes, level) =>
-    zstdPackage?.load()?.compress(bytes, level ?? zstdDefaultLevel) ?? zstdCompress(bytes, level),
-  inflatesBriefly: canInflateInline,
-};
-
-function nativeSnappy(bound: SnappyPackage): SnappyBlocks {
-  return {
-    compress: (bytes) => bound.compressSync(bytes, copied),
-    decompress: (block) => callNative('snappy', () => bound.uncompressSync(block, copied)),
+function makeCompression(usesNative: boolean): Compression {
+  const decoders = Object.values(compressionCodec).map((codec) => (usesNative ? nativeDecoder(codec) : null));
+  const encoders: (Encoder | null | undefined)[] = [definitions[none].encode];
+  const encoderOf = (codec: CompressionCodec, level: number): Encoder | null => {
+    if (!usesNative || (codec === lz4 && level !== lz4FastLevel)) return null;
+    if (encoders[codec] === undefined) encoders[codec] = nativeEncoder(codec);
+    return encoders[codec];
   };
-}
+  const made: Compression = {
+    decompress(codec, bytes, maxBytes, buffer) {
+      const decode = decoders[codec] ?? definitions[codec]?.decode;
+      if (decode === undefined) throw new CompressionError('corrupt', `unknown codec ${codec}`);
+      return buffer === undefined ? scratch.copyOut(decode(bytes, maxBytes, scratch)) : decode(bytes, maxBytes, buffer);
+    },
 
-/** Any error of a native decoder means that the bytes are corrupt. */
-function callNative(name: string, inflate: () => Uint8Array): Uint8Array {
-  try {
-    return inflate();
-  } catch (error) {
-    throw new CompressionError('corrupt', `${name}: ${(error as Error).message}`);
-  }
-}
+    decompressOldLz4: (bytes, maxBytes) => made.decompress(lz4, withLz4HeaderSum(bytes), maxBytes),
 
-function makeCompression(bindings: Bindings): Compression {
-  return {
-    decompress: (codec, bytes, maxBytes) => decompress(codec, bytes, maxBytes, bindings),
-
-    decompressOldLz4: (bytes, maxBytes) => lz4Decompress(withLz4HeaderSum(bytes), maxBytes, bindings),
-
-    decompressBounded(codec: CompressionCodec, bytes: Uint8Array): Uint8Array {
-      if (bindings.inflatesBriefly(codec)) return inflateInline(codec, bytes);
-      if (bytes.length > batchLimits.inlineInflateBytes) {
+    decompressBounded(codec, bytes, buffer) {
+      if (decoders[codec] !== null) return made.decompress(codec, bytes, batchLimits.nativeInlineInflateBytes, buffer);
+      if (bytes.length > batchLimits.inlineInflateBytes)
         throw new CompressionError('too-large', `${bytes.length} bytes, compressed`);
-      }
-      return decompress(codec, bytes, batchLimits.inlineInflateBytes, bindings);
+      return made.decompress(codec, bytes, batchLimits.inlineInflateBytes, buffer);
     },
 
-    async compress(codec: CompressionCodec, bytes: Uint8Array, level: number | undefined): Promise<Uint8Array> {
-      switch (codec) {
-        case compressionCodec.gzip:
-          return gzipCompress(bytes, level);
-        case compressionCodec.snappy:
-          return xerialCompress(bytes, bindings.snappy);
-        case compressionCodec.lz4:
-          // The native function has no levels: it uses the fast method of LZ4.
-          return level === undefined || level === lz4FastLevel
-            ? bindings.lz4Compress(bytes)
-            : lz4CompressFrame(bytes, level);
-        case compressionCodec.zstd:
-          return await bindings.zstdCompress(bytes, level);
-        default:
-          return bytes;
-      }
+    costOf(codec, sizeBytes, level = definitions[codec].defaultLevel) {
+      return encoderOf(codec, level) === null
+        ? Number.POSITIVE_INFINITY
+        : (sizeBytes + setupBytes) * definitions[codec].costPerByte(level);
+    },
+
+    compressSync(codec, bytes, level = definitions[codec].defaultLevel, buffer = undefined) {
+      const encode = encoderOf(codec, level) ?? definitions[codec].encode;
+      return buffer === undefined ? scratch.copyOut(encode(bytes, level, scratch)) : encode(bytes, level, buffer);
+    },
+
+    async compress(codec, bytes, level = definitions[codec].defaultLevel) {
+      const isOffloaded =
+        usesNative && codec === zstd && made.costOf(codec, bytes.length, level) > batchLimits.inlineCompressionCost;
+      const pool = isOffloaded ? zstdPackage?.load() : null;
+      return pool ? await pool.compress(bytes, level) : made.compressSync(codec, bytes, level);
     },
   };
+  return made;
 }
 
-function decompress(codec: CompressionCodec, bytes: Uint8Array, maxBytes: number, bindings: Bindings): Uint8Array {
-  switch (codec) {
-    case compressionCodec.gzip:
-      return gzipDecompress(bytes, maxBytes);
-    case compressionCodec.snappy:
-      return xerialDecompress(bytes, maxBytes, bindings.snappy);
-    case compressionCodec.lz4:
-      return lz4Decompress(bytes, maxBytes, bindings);
-    case compressionCodec.zstd:
-      return zstdDecompress(bytes, maxBytes);
-    default:
-      if (bytes.length > maxBytes) throw new CompressionError('too-large', `${bytes.length} bytes, not compressed`);
-      return bytes;
-  }
-}
+/** Only the fallbacks, which tests and benchmarks compare with the native codecs. */
+export const plainCompression: Compression = makeCompression(false);
 
-function lz4Decompress(bytes: Uint8Array, maxBytes: number, bindings: Bindings): Uint8Array {
-  const frame = walkLz4Frame(bytes);
-  const isForNative = frame.maxBytes >= nativeLz4FromBytes && frame.maxBytes <= maxBytes;
-  const inflate = isForNative ? bindings.lz4Decompress : null;
-  return inflate?.(bytes) ?? lz4DecompressFrame(bytes, frame, maxBytes);
-}
-
-export const plainCompression: Compression = makeCompression(plainBindings);
-
-/** Native codecs, each replaced by TypeScript if it is missing. */
-export const compression: Compression = makeCompression(bestBindings);
-
-/** For a thread that handles one batch at a time: the result of `decompress` is valid only until the next call. */
-export const reusingCompression: Compression = {
-  ...compression,
-  decompress: (codec, bytes, maxBytes) =>
-    canInflateInline(codec) ? inflateInline(codec, bytes, maxBytes) : compression.decompress(codec, bytes, maxBytes),
-};
-
-/** The selected implementations, which are logged at startup. */
-export const chosenCompression = {
-  gzip: 'node:zlib',
-  snappy: snappyPackage === null ? 'plain' : 'snappy',
-  lz4: lz4Package === null ? 'plain' : 'lz4-napi',
-  zstd: zstdPackage === null ? 'node:zlib' : '@mongodb-js/zstd',
-} as const;
+export const compression: Compression = makeCompression(true);

@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "codecs.h"
+
 #if __BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__
 #error "words are read as they lie: the plain twins serve"
 #endif
@@ -322,26 +324,6 @@ static int64_t snappy(Bytes bytes, uint8_t *into, size_t capacity) {
 
 /* -- Libraries linked into Node: the weak symbols are null if a library is missing --------------------------------- */
 
-/* z_stream from zlib.h, unchanged since zlib 1.2. */
-typedef struct {
-  const uint8_t *next_in;
-  unsigned avail_in;
-  unsigned long total_in;
-  uint8_t *next_out;
-  unsigned avail_out;
-  unsigned long total_out;
-  const char *msg;
-  void *state, *zalloc, *zfree, *opaque;
-  int data_type;
-  unsigned long adler, reserved;
-} ZStream;
-
-#define Z_FINISH 4
-#define Z_STREAM_END 1
-#define Z_OK 0
-#define Z_BUF_ERROR (-5)
-#define GZIP_WINDOW_BITS (15 + 16)
-
 __attribute__((weak)) extern int inflateInit2_(ZStream *, int bits, const char *version, int size);
 __attribute__((weak)) extern int inflateReset(ZStream *);
 __attribute__((weak)) extern int inflate(ZStream *, int flush);
@@ -351,7 +333,6 @@ __attribute__((weak)) extern void *ZSTD_createDCtx(void);
 __attribute__((weak)) extern size_t ZSTD_freeDCtx(void *);
 __attribute__((weak)) extern size_t ZSTD_decompressDCtx(void *, void *into, size_t capacity, const void *from, size_t length);
 __attribute__((weak)) extern size_t ZSTD_findFrameCompressedSize(const void *from, size_t length);
-__attribute__((weak)) extern unsigned ZSTD_isError(size_t code);
 
 /* A thread's decoders, which are reused for later batches. */
 typedef struct {
@@ -415,13 +396,6 @@ static int64_t zstd(Decoders *decoders, Bytes bytes, uint8_t *into, size_t capac
 }
 
 /* -- JavaScript exports -------------------------------------------------------------------------------------------- */
-
-enum { GZIP = 1, SNAPPY, LZ4, ZSTD };
-
-static bool read_bytes(napi_env env, napi_value value, void **data, size_t *length) {
-  napi_typedarray_type type;
-  return napi_get_typedarray_info(env, value, &type, length, data, NULL, NULL) == napi_ok && type == napi_uint8_array;
-}
 
 static int64_t inflate_by(Decoders *decoders, uint32_t codec, Bytes bytes, uint8_t *into, size_t capacity) {
   switch (codec) {

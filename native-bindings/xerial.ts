@@ -2,15 +2,11 @@
  * The framing of snappy-java's streams, which Kafka's clients write: a header of 16 bytes, then blocks of raw snappy,
  * each after its length. Several streams may follow each other. Without the header the bytes are one raw block.
  */
-import { CompressionError } from '#engine/base/codec.ts';
-import { joinedBytes } from '#engine/base/joined-bytes.ts';
-import { snappyBlockSize } from './snappy-plain.ts';
 
-export interface SnappyBlocks {
-  compress(bytes: Uint8Array): Uint8Array;
-  /** `snappyBlockSize` has already checked the claimed size. */
-  decompress(block: Uint8Array): Uint8Array;
-}
+import { type CodecBuffer, CompressionError } from '#engine/base/codec.ts';
+import { joinedBytes } from '#engine/base/joined-bytes.ts';
+import { writeInt32 } from '#engine/protocol/records/big-endian.ts';
+import { snappyBlockSize, snappyDecompressBlock } from './snappy-plain.ts';
 
 const magic = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00] as const;
 const headerBytes = 16;
@@ -19,36 +15,39 @@ const version = 1;
 /** Uncompressed bytes in a block; the default of snappy-java. */
 const blockBytes = 32_768;
 
-export function xerialCompress(bytes: Uint8Array, blocks: SnappyBlocks): Uint8Array {
+export function xerialCompress(
+  bytes: Uint8Array,
+  compressBlock: (block: Uint8Array) => Uint8Array,
+  buffer: CodecBuffer,
+): Uint8Array {
   const parts: Uint8Array[] = [];
   let length = headerBytes;
   for (let at = 0; at < bytes.length; at += blockBytes) {
-    const part = blocks.compress(bytes.subarray(at, at + blockBytes));
+    const part = compressBlock(bytes.subarray(at, at + blockBytes));
     parts.push(part);
     length += 4 + part.length;
   }
-  const into = new Uint8Array(length);
+  const into = buffer.atLeast(length);
   into.set(magic, 0);
-  into[11] = version;
-  into[15] = version;
-  const data = new DataView(into.buffer);
+  writeInt32(into, 8, version);
+  writeInt32(into, 12, version);
   let to = headerBytes;
   for (const part of parts) {
-    data.setUint32(to, part.length);
+    writeInt32(into, to, part.length);
     into.set(part, to + 4);
     to += 4 + part.length;
   }
-  return into;
+  return into.subarray(0, length);
 }
 
-export function xerialDecompress(bytes: Uint8Array, maxBytes: number, blocks: SnappyBlocks): Uint8Array {
+export function xerialDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array {
   if (!hasHeader(bytes, 0)) {
     checkSize(snappyBlockSize(bytes).size, maxBytes);
-    return blocks.decompress(bytes);
+    return snappyDecompressBlock(bytes);
   }
   const found = findBlocks(bytes, maxBytes);
-  if (found.length === 1) return blocks.decompress(found[0]);
-  return joinedBytes(found.map((block) => blocks.decompress(block)));
+  if (found.length === 1) return snappyDecompressBlock(found[0]);
+  return joinedBytes(found.map((block) => snappyDecompressBlock(block)));
 }
 
 /** The blocks of all streams. The sum of their claimed sizes is checked. */

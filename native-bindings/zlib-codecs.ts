@@ -13,11 +13,13 @@ export function gzipDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array 
   return bounded('gzip', bytes, maxBytes, gunzipSync);
 }
 
-export function gzipCompress(bytes: Uint8Array, level: number | undefined): Uint8Array {
-  return gzipSync(bytes, { level: level ?? constants.Z_DEFAULT_COMPRESSION });
+export function gzipCompress(bytes: Uint8Array, level: number): Uint8Array {
+  return gzipSync(bytes, { level });
 }
 
 export function zstdDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array {
+  // Node 24 would return no bytes.
+  if (bytes.length === 0) throw new CompressionError('corrupt', 'zstd: no frame');
   const claimed = zstdContentSize(bytes);
   if (claimed !== null && claimed > maxBytes) throw tooLarge('zstd', maxBytes);
   const frames = zstdFrames(bytes);
@@ -33,8 +35,7 @@ export function zstdDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array 
   return Buffer.concat(parts);
 }
 
-export function zstdCompress(bytes: Uint8Array, level: number | undefined): Uint8Array {
-  if (level === undefined) return zstdCompressSync(bytes);
+export function zstdCompress(bytes: Uint8Array, level: number): Uint8Array {
   return zstdCompressSync(bytes, { params: { [constants.ZSTD_c_compressionLevel]: level } });
 }
 

@@ -17,9 +17,11 @@ import type {
   ReplaceVerdict,
 } from '#engine/log/compaction/cleaning-request.ts';
 import type { CompletedBatch } from '#engine/log/validation/complete-batch.ts';
+import { topicOf } from '#engine/log/validation/validation-types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { BatchJobs } from '#engine/replica/host.ts';
 import { NodeTotal } from '#engine/threads/node-total.ts';
+import { BatchGroups } from './batch-groups.ts';
 import { idleMs, JobScheduler } from './job-scheduler.ts';
 import type { AssignPartitionsTask } from './jobs/assign-partitions.ts';
 import type { CleaningCommand, CleanLogTask } from './jobs/clean-log.ts';
@@ -46,6 +48,9 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   private readonly directoryStates: ReadonlyMap<string, SharedArrayBuffer>;
   private readonly logLevel: CleanLogTask['logLevel'];
   private readonly pool: SharedPool;
+  private readonly batches = new BatchGroups<ValidateDeepTask, CompletedBatch>(
+    (isSmall, tasks) => this.pool.run('./jobs/validate-deep.ts', tasks, isSmall) as Promise<CompletedBatch[]>,
+  );
   /** A separate pool, so that long cleanings do not delay batch validation for producers. */
   private cleaners: Piscina | undefined;
   /** A separate pool, because a client's regular expression may be slow on many names. */
@@ -80,8 +85,8 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     const own = batch.buffer instanceof SharedArrayBuffer ? batch : new Uint8Array(batch);
     const task: ValidateDeepTask = { batch: own, config, nowMs };
     const checked = config.schemas?.ofPayloads
-      ? this.payloads.run('./jobs/check-payloads.ts', task, isSmall)
-      : this.pool.run('./jobs/validate-deep.ts', task, isSmall);
+      ? this.payloads.run('./jobs/check-payloads.ts', () => task, isSmall)
+      : this.batches.add(topicOf(config.topicPartition), task, expectedBytes);
     checked.then(
       (outcome) => done(outcome as CompletedBatch),
       (error: unknown) => {
@@ -98,11 +103,11 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
 
   assignPartitions(assignor: string, task: AssignmentTask): Promise<ReadonlyMap<string, AssignedPartitions>> {
     const job: AssignPartitionsTask = { assignor, task };
-    return this.pool.run('./jobs/assign-partitions.ts', job) as Promise<ReadonlyMap<string, AssignedPartitions>>;
+    return this.pool.run('./jobs/assign-partitions.ts', () => job) as Promise<ReadonlyMap<string, AssignedPartitions>>;
   }
 
   assignTasks(input: TaskAssignment): Promise<TaskTargets> {
-    return this.pool.run('./jobs/assign-tasks.ts', input) as Promise<TaskTargets>;
+    return this.pool.run('./jobs/assign-tasks.ts', () => input) as Promise<TaskTargets>;
   }
 
   clean(
@@ -159,9 +164,11 @@ class SharedPool {
     this.options = options;
   }
 
-  run(job: string, task: object, isSmall = false): Promise<unknown> {
+  run(job: string, taskOf: () => object, isSmall = false): Promise<unknown> {
     this.filenames[job] ??= threadModuleUrl(job, import.meta.url).href;
     return this.queue.run(isSmall, async (thread) => {
+      // The other batches of the same request can still join the job.
+      const task = await Promise.resolve().then(taskOf);
       if (this.isDestroyed) throw new Error('the broker is stopping');
       this.threads[thread] ??= poolOf(1, this.options);
       return await this.threads[thread].run(task, { filename: this.filenames[job] });

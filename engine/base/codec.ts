@@ -20,18 +20,42 @@ export class CompressionError extends ReasonedError<'corrupt' | 'too-large'> {
   override readonly name = 'CompressionError';
 }
 
+/** Memory that its owner passes to a codec again and again. Each call overwrites the result of the previous one. */
+export class CodecBuffer {
+  /** Larger memory serves only one call. */
+  static readonly maxKeptBytes = 16 * 1024 * 1024;
+  #bytes = new Uint8Array(0);
+
+  /** The contents are not preserved. The OS commits only the pages that are written. */
+  atLeast(sizeBytes: number): Uint8Array {
+    if (sizeBytes > CodecBuffer.maxKeptBytes) return new Uint8Array(sizeBytes);
+    if (sizeBytes > this.#bytes.length) this.#bytes = new Uint8Array(2 ** Math.ceil(Math.log2(sizeBytes)));
+    return this.#bytes;
+  }
+
+  /** Returns bytes that no later call overwrites. */
+  copyOut(result: Uint8Array): Uint8Array {
+    return result.buffer === this.#bytes.buffer ? result.slice() : result;
+  }
+}
+
+/** A result belongs to the caller. Only a caller that passes its own `buffer` gets memory that is used again. */
 export interface Compression {
   /** Inflates to at most `maxBytes`, checked before and while inflating. Throws CompressionError. */
-  decompress(codec: CompressionCodec, bytes: Uint8Array, maxBytes: number): Uint8Array;
+  decompress(codec: CompressionCodec, bytes: Uint8Array, maxBytes: number, buffer?: CodecBuffer): Uint8Array;
   /**
    * Like `decompress`, for LZ4 batches with magic 0, for which Kafka's clients computed a wrong frame header checksum.
    */
   decompressOldLz4(bytes: Uint8Array, maxBytes: number): Uint8Array;
-  /**
-   * Like `decompress`, for a thread that must not block: a batch that exceeds `batchLimits` is `too-large`. The result
-   * is valid until the next call.
-   */
-  decompressBounded(codec: CompressionCodec, bytes: Uint8Array): Uint8Array;
+  /** Like `decompress`, for a thread that must not block: a batch that exceeds `batchLimits` is `too-large`. */
+  decompressBounded(codec: CompressionCodec, bytes: Uint8Array, buffer?: CodecBuffer): Uint8Array;
   /** Compresses in the framing of Kafka's own clients (xerial blocks for snappy, LZ4 frames, gzip, zstd frames). */
+  compressSync(codec: CompressionCodec, bytes: Uint8Array, level: number | undefined, buffer?: CodecBuffer): Uint8Array;
+  /** Like `compressSync`, but expensive zstd batches are compressed in libuv's pool. */
   compress(codec: CompressionCodec, bytes: Uint8Array, level: number | undefined): Promise<Uint8Array>;
+  /**
+   * Estimates the time that `compressSync` takes, as the number of bytes that could be decompressed meanwhile: about one
+   * in each nanosecond. It is infinite without a native encoder.
+   */
+  costOf(codec: CompressionCodec, sizeBytes: number, level: number | undefined): number;
 }

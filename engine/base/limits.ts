@@ -311,6 +311,11 @@ export const batchLimits = {
   nativeInlineInflateBytes: mib,
   /** The total that a shard decompresses per turn. Further batches go to the background pool. */
   inflatedBytesPerTurn: 4 * mib,
+  /** The highest `Compression.costOf` at which a batch is compressed in place, and the total for a shard's turn. */
+  inlineCompressionCost: 320 * kib,
+  compressionCostPerTurn: mib,
+  /** Batches that are not small share a job in the background pool up to this inflated size. */
+  sharedJobBytes: 512 * kib,
   /** A batch that inflates to at most this size does not queue behind larger ones in the background pool. */
   smallJobBytes: 64 * kib,
   /** The largest batch that a share partition inflates on the shard. */

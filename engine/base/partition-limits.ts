@@ -6,6 +6,8 @@ const mib = 1 << 20;
 export const cleanerLimits = {
   /** The maximum buffer size, which caps the offset map regardless of `log.cleaner.dedupe.buffer.size`. */
   mapBytes: 2047 * mib,
+  /** How many dirty offsets have a bit that marks them as superseded, which takes 16 MiB. Further keys are looked up. */
+  supersededOffsets: 128 * mib,
   /** The cleaner holds a whole batch in memory, so it skips partitions with a larger stored batch. */
   batchBytes: 256 * mib,
   /** Bytes are collected up to this size before they are written. */

@@ -9,9 +9,10 @@ import type { ProducerVerdict } from '../log/producer-state.ts';
 import { assignOffsets } from '../log/validation/assign-offsets.ts';
 import { applyCompleted, type CompletedBatch } from '../log/validation/complete-batch.ts';
 import { validateSmallInflated } from '../log/validation/inflate-batch.ts';
+import { recompressBatch } from '../log/validation/recompress-batch.ts';
 import { keepsCodec, validateBatch } from '../log/validation/validate-batch.ts';
 import { type ValidationConfig, ValidationResult, type ValidationStatus } from '../log/validation/validation-types.ts';
-import { batchLayout } from '../protocol/batch-layout.ts';
+import { batchHeaderBytes, batchLayout } from '../protocol/batch-layout.ts';
 import { errorCode } from '../protocol/errors.ts';
 import {
   batchIsControl,
@@ -59,6 +60,8 @@ const result = new ValidationResult();
  * batches cannot stall a turn.
  */
 let inflatedBytes = 0;
+/** The `Compression.costOf` of the batches that it has recompressed since then, which is capped too. */
+let compressionCost = 0;
 
 /**
  * A partition's pending appends, in arrival order. While the first batch is being decompressed, recompressed or
@@ -109,6 +112,7 @@ export class AppendQueue {
   /** Writes the batches staged in this turn with one vectored write. */
   submit(): void {
     inflatedBytes = 0;
+    compressionCost = 0;
     const { staged } = this;
     if (staged === undefined) return;
     this.staged = undefined;
@@ -126,8 +130,8 @@ export class AppendQueue {
       this.stagedMs = this.host.clock.wallMs();
     const nowMs = this.stagedMs;
     const status = isMarker(append) ? acceptInternal(append) : this.validate(append, nowMs);
-    if (status === 'ok' && result.held !== null) {
-      append.replace(result.held);
+    if (status === 'ok' && result.replacement !== null) {
+      append.replace(result.replacement);
       result.batchBytes = append.length;
     }
     if (status === 'ok') this.stage(append);
@@ -141,8 +145,20 @@ export class AppendQueue {
     const { checksum, compression, recordWalk, logger } = this.host;
     try {
       const status = validateBatch(bytes, from, length, validation, checksum, nowMs, result, recordWalk);
+      if (status === 'needs-recompress')
+        return this.recompressHere(bytes, from, bytes.subarray(from + batchHeaderBytes, from + result.batchBytes));
       if (status !== 'needs-inflate' || !this.shouldInflateHere()) return status;
-      const inflated = validateSmallInflated(bytes, from, validation, compression, nowMs, result, recordWalk);
+      const recompress = keepsCodec(validation, result.codec) ? undefined : this.recompressHere.bind(this, bytes, from);
+      const inflated = validateSmallInflated(
+        bytes,
+        from,
+        validation,
+        compression,
+        nowMs,
+        result,
+        recordWalk,
+        recompress,
+      );
       inflatedBytes += result.inflatedBytes;
       this.updateInflationRatio(result.inflatedBytes, length);
       return inflated;
@@ -155,9 +171,24 @@ export class AppendQueue {
   /** A batch that needs the background pool anyway would be decompressed twice. */
   private shouldInflateHere(): boolean {
     const { validation } = this.target;
-    if (!keepsCodec(validation, result.codec) || validation.schemas?.ofPayloads === true) return false;
-    const fits = result.batchBytes * this.inflationRatio <= batchLimits.nativeInlineInflateBytes;
-    return fits && inflatedBytes < batchLimits.inflatedBytesPerTurn;
+    const expectedBytes = result.batchBytes * this.inflationRatio;
+    if (validation.schemas?.ofPayloads === true) return false;
+    if (!keepsCodec(validation, result.codec) && !isAffordable(this.costOf(expectedBytes))) return false;
+    return expectedBytes <= batchLimits.nativeInlineInflateBytes && inflatedBytes < batchLimits.inflatedBytesPerTurn;
+  }
+
+  /** The status stays `needs-recompress` if the batch is too expensive for the shard. */
+  private recompressHere(bytes: Uint8Array, from: number, records: Uint8Array): ValidationStatus {
+    const cost = this.costOf(records.length);
+    if (!isAffordable(cost)) return 'needs-recompress';
+    compressionCost += cost;
+    const { checksum, compression } = this.host;
+    return recompressBatch(bytes.subarray(from), records, this.target.validation, checksum, compression, result);
+  }
+
+  private costOf(recordBytes: number): number {
+    const { targetCodec, targetLevel } = this.target.validation;
+    return this.host.compression.costOf(targetCodec!, recordBytes, targetLevel);
   }
 
   private updateInflationRatio(bytes: number, batchBytes: number): void {
@@ -293,6 +324,10 @@ export class AppendQueue {
     this.refusedProducers.refused(append, code, this.target.hasLog ? this.target.log.producers : null);
     append.fail(code, detail);
   }
+}
+
+function isAffordable(cost: number): boolean {
+  return cost <= batchLimits.inlineCompressionCost && compressionCost < batchLimits.compressionCostPerTurn;
 }
 
 function isMarker({ origin, bytes, from }: Append): boolean {

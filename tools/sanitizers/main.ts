@@ -11,7 +11,7 @@ import { addonNames, headers } from '#native/build.ts';
 import { repositoryRoot } from '../source-files.ts';
 
 const unitFiles = [
-  'native-bindings/brief-inflate',
+  'native-bindings/native-codecs',
   'native-bindings/checksum',
   'native-bindings/descriptors',
   'native-bindings/record-walk',

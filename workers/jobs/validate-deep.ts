@@ -1,7 +1,7 @@
 import { type CompletedBatch, completeBatch } from '#engine/log/validation/complete-batch.ts';
 import type { ValidationConfig } from '#engine/log/validation/validation-types.ts';
 import { checksum } from '#native/checksum.ts';
-import { reusingCompression } from '#native/compression.ts';
+import { compression } from '#native/compression.ts';
 
 export interface ValidateDeepTask {
   /**
@@ -12,12 +12,11 @@ export interface ValidateDeepTask {
   readonly nowMs: number;
 }
 
-/**
- * Background job: checks a compressed batch that is too large for the shard, and recompresses it if its topic requires
- * that.
- */
-export default function validateDeep(task: ValidateDeepTask): Promise<CompletedBatch> {
-  return completeBatch(task.batch, task.config, task.nowMs, checksum, reusingCompression);
+/** Background job: checks batches that are too expensive for the shard, and recompresses them if their topic requires it. */
+export default function validateDeep(tasks: readonly ValidateDeepTask[]): Promise<CompletedBatch[]> {
+  return Promise.all(
+    tasks.map(({ batch, config, nowMs }) => completeBatch(batch, config, nowMs, checksum, compression)),
+  );
 }
 
 // The pool loads this with `require`. Node aborts if the process ends while `require` wraps a default export.

@@ -1,6 +1,7 @@
 import type { Checksum, Compression } from '../../base/codec.ts';
 import { batchLayout } from '../../protocol/batch-layout.ts';
 import {
+  batchBaseOffset,
   batchBaseTimestamp,
   batchHasDeleteHorizon,
   batchIsControl,
@@ -52,15 +53,16 @@ export class BatchFilter {
    * Returns the filtered batch, valid until the next call, or null to drop it. With `isLast`, the batch marks the end
    * of the segment and is kept even if empty.
    */
-  filter(bytes: Uint8Array, at: number, isLast: boolean): Promise<Uint8Array> | Uint8Array | null {
-    const { transactions, nowMs, deleteRetentionMs, keepsTombstones } = this.#options;
+  filter(bytes: Uint8Array, at: number, isLast: boolean): Uint8Array | null {
+    const { map, transactions, nowMs, deleteRetentionMs, keepsTombstones } = this.#options;
     const isControl = batchIsControl(bytes, at);
     const isOver = isControl ? transactions.endsEmptyTransaction(bytes, at) : transactions.isAborted(bytes, at);
     const horizonMs = batchHasDeleteHorizon(bytes, at) ? batchBaseTimestamp(bytes, at) : null;
     const isPastHorizon = horizonMs !== null && horizonMs <= nowMs && !keepsTombstones;
     const isDiscarded = isOver && (!isControl || isPastHorizon);
     const isKeptEmpty = isLast || this.#isLastOfProducer(bytes, at, isControl);
-    if (isDiscarded) return isKeptEmpty ? this.#empty(bytes, at) : null;
+    if (isDiscarded || map.superseded.hasAll(batchBaseOffset(bytes, at), batchLastOffset(bytes, at)))
+      return isKeptEmpty ? this.#empty(bytes, at) : null;
     if (!this.#records.open(bytes, at)) {
       this.#hasUnreadBatch = true;
       return bytes.subarray(at, at + batchSizeBytes(bytes, at));
@@ -88,7 +90,7 @@ export class BatchFilter {
     const { map } = this.#options;
     const { offset } = cursor;
     if (offset > map.latestOffset) return true;
-    if (cursor.keyLength < 0 || offset < map.get(cursor.bytes, cursor.keyAt, cursor.keyLength)) return false;
+    if (cursor.keyLength < 0 || map.isSuperseded(cursor.bytes, cursor.keyAt, cursor.keyLength, offset)) return false;
     return cursor.valueLength >= 0 || !isPastHorizon || this.#hasUnreadBatch;
   }
 

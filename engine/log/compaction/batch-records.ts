@@ -1,4 +1,10 @@
-import { type Compression, type CompressionCodec, CompressionError, compressionCodec } from '../../base/codec.ts';
+import {
+  CodecBuffer,
+  type Compression,
+  type CompressionCodec,
+  CompressionError,
+  compressionCodec,
+} from '../../base/codec.ts';
 import { batchLimits } from '../../base/limits.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchCodec, batchRecordCount, batchSizeBytes } from '../../protocol/records/batch-view.ts';
@@ -11,6 +17,7 @@ const minRecordBytes = 7;
 /** The records of a batch, decompressed if needed. They can be iterated repeatedly. */
 export class BatchRecords {
   readonly #compression: Compression;
+  readonly #buffer = new CodecBuffer();
   readonly cursor = new RecordCursor();
   #header = new Uint8Array(0);
   #headerAt = 0;
@@ -64,7 +71,12 @@ export class BatchRecords {
     if (codec > compressionCodec.zstd) throw this.#corrupt('its codec');
     try {
       const deflated = bytes.subarray(this.#start, this.#end);
-      const inflated = this.#compression.decompress(codec as CompressionCodec, deflated, batchLimits.inflatedBytes);
+      const inflated = this.#compression.decompress(
+        codec as CompressionCodec,
+        deflated,
+        batchLimits.inflatedBytes,
+        this.#buffer,
+      );
       this.#records = inflated as Uint8Array<ArrayBuffer>;
       this.#start = 0;
       this.#end = inflated.length;

@@ -1,4 +1,10 @@
-import { type Checksum, type Compression, type CompressionCodec, compressionCodec } from '../../base/codec.ts';
+import {
+  type Checksum,
+  CodecBuffer,
+  type Compression,
+  type CompressionCodec,
+  compressionCodec,
+} from '../../base/codec.ts';
 import { batchAttributes, batchHeaderBytes, batchLayout, logOverheadBytes } from '../../protocol/batch-layout.ts';
 import {
   batchAttributesOf,
@@ -64,6 +70,7 @@ export class BatchRewriter {
   readonly #checksum: Checksum;
   readonly #compression: Compression;
   readonly kept = new KeptRecords();
+  readonly #compressed = new CodecBuffer();
   #scratch = new Uint8Array(0);
 
   constructor(checksum: Checksum, compression: Compression) {
@@ -75,12 +82,7 @@ export class BatchRewriter {
    * Rewrites the batch at `at` with the records in `kept`, which must not be empty. A delete horizon becomes the base
    * timestamp; an existing one is preserved. The result is valid until the next call.
    */
-  rewrite(
-    bytes: Uint8Array,
-    at: number,
-    records: BatchRecords,
-    horizonMs: number | null,
-  ): Uint8Array | Promise<Uint8Array> {
+  rewrite(bytes: Uint8Array, at: number, records: BatchRecords, horizonMs: number | null): Uint8Array {
     const { kept } = this;
     const header = bytes.subarray(at, at + batchHeaderBytes);
     const codec = batchCodec(bytes, at) as CompressionCodec;
@@ -100,7 +102,7 @@ export class BatchRewriter {
     }
     if (codec === compressionCodec.none) return this.#seal(made);
     const plain = made.subarray(batchHeaderBytes);
-    return compressBatch(made, plain, codec, undefined, this.#checksum, this.#compression);
+    return compressBatch(made, plain, codec, undefined, this.#checksum, this.#compression, this.#compressed);
   }
 
   #seal(made: Uint8Array): Uint8Array {

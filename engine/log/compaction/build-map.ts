@@ -20,7 +20,7 @@ export async function buildOffsetMap(
   const { segments, firstDirtyOffset, mapBytes, loadFactor, hashKey } = request;
   const dirty = segments.filter(({ endOffset }) => endOffset > firstDirtyOffset);
   const endOffset = segments.at(-1)?.endOffset ?? firstDirtyOffset;
-  const map = new OffsetMap(endOffset - firstDirtyOffset, mapBytes, loadFactor, hashKey);
+  const map = new OffsetMap(endOffset - firstDirtyOffset, mapBytes, loadFactor, hashKey, firstDirtyOffset);
   const aborted = request.aborted.filter(({ lastOffset }) => lastOffset >= firstDirtyOffset);
   const builder = new MapBuilder(map, firstDirtyOffset, new TransactionTracker(aborted), compression);
   for (const segment of dirty) {

@@ -66,6 +66,8 @@ class Cleaning {
   readonly #context: ReadContext;
   #bytesRead = 0;
   #bytesWritten = 0;
+  /** The bytes written since the last read, which are throttled with it. */
+  #unthrottledBytes = 0;
   #writer: CleanedWriter | null = null;
 
   constructor(request: CleaningRequest, host: CleaningHost) {
@@ -139,17 +141,15 @@ class Cleaning {
   async #cleanInto(writer: CleanedWriter, source: SourceSegment, isLast: boolean, filter: BatchFilter): Promise<void> {
     const { disk } = this.#host;
     const file = disk.file(`${this.#request.directory}/${offsetFileName(source.baseOffset, fileSuffix.log)}`);
-    const take = async (made: Promise<Uint8Array> | Uint8Array, oldCodec: CompressionCodec): Promise<boolean> => {
-      const batch = await this.#recompress(await made, oldCodec);
-      await writer.append(batch);
+    const take = (batch: Uint8Array): Promise<boolean> | boolean => {
       this.#bytesWritten += batch.length;
-      await this.#applyThrottle(batch.length);
-      return true;
+      this.#unthrottledBytes += batch.length;
+      return writer.append(batch)?.then(() => true) ?? true;
     };
     try {
       await readBatches(this.#context, file, source, (bytes, at, endBytes, oldCodec) => {
         const made = filter.filter(bytes, at, isLast && endBytes === source.sizeBytes);
-        return made === null ? true : take(made, oldCodec);
+        return made === null ? true : take(this.#recompress(made, oldCodec));
       });
     } finally {
       await asPromise<void>((done) => disk.close(file, done));
@@ -157,7 +157,7 @@ class Cleaning {
   }
 
   /** Recompresses an up-converted legacy batch with its original codec. */
-  #recompress(batch: Uint8Array, oldCodec: CompressionCodec): Promise<Uint8Array> | Uint8Array {
+  #recompress(batch: Uint8Array, oldCodec: CompressionCodec): Uint8Array {
     const { checksum, compression } = this.#host;
     if (oldCodec === compressionCodec.none || batch.length === batchHeaderBytes) return batch;
     return compressBatch(batch, batch.subarray(batchHeaderBytes), oldCodec, undefined, checksum, compression);
@@ -174,7 +174,8 @@ class Cleaning {
 
   #applyThrottle(bytes: number): Promise<void> | undefined {
     if (this.#host.isStopped()) throw new CleaningError('stopped', 'it was cancelled');
-    const wait = this.#host.throttle.used(bytes);
+    const wait = this.#host.throttle.used(bytes + this.#unthrottledBytes);
+    this.#unthrottledBytes = 0;
     return wait === null ? undefined : this.#waitForThrottle(wait);
   }
 

@@ -52,19 +52,18 @@ export class CleanedWriter {
     this.#indexes.transactions.append(transaction);
   }
 
-  async append(batch: Uint8Array): Promise<void> {
+  /** Returns a promise only if it writes to the file. The batch must stay unchanged until then. */
+  append(batch: Uint8Array): Promise<void> | undefined {
     const position = this.#writtenBytes + this.#gatheredBytes;
     if (position + batch.length > maxSegmentBytes) throw new CleaningError('too-large', `${this.#file.path}: its size`);
-    if (this.#gatheredBytes + batch.length > this.#gathered.length) await this.#flush();
-    if (batch.length > this.#gathered.length) await this.#write(batch);
-    else {
-      this.#gathered.set(batch, this.#gatheredBytes);
-      this.#gatheredBytes += batch.length;
-    }
     const lastOffset = batchLastOffset(batch, 0);
     const timestampMs = batchMaxTimestamp(batch, 0);
     const interval = this.#indexIntervalBytes;
     this.#segment.indexBatch(this.#indexes, position, batch.length, lastOffset, timestampMs, interval);
+    if (this.#gatheredBytes + batch.length > this.#gathered.length) return this.#flush(batch);
+    this.#gathered.set(batch, this.#gatheredBytes);
+    this.#gatheredBytes += batch.length;
+    return undefined;
   }
 
   /** Syncs the files' contents, but not their directory entries. */
@@ -88,15 +87,11 @@ export class CleanedWriter {
     await this.#removeFiles();
   }
 
-  async #flush(): Promise<void> {
-    if (this.#gatheredBytes === 0) return;
-    const bytes = this.#gathered.subarray(0, this.#gatheredBytes);
+  async #flush(...following: Uint8Array[]): Promise<void> {
+    const pieces = [this.#gathered.subarray(0, this.#gatheredBytes), ...following].filter(({ length }) => length > 0);
+    if (pieces.length === 0) return;
     this.#gatheredBytes = 0;
-    await this.#write(bytes);
-  }
-
-  async #write(bytes: Uint8Array): Promise<void> {
-    const written = await asPromise<number>((done) => this.#disk.write(this.#file, this.#writtenBytes, [bytes], done));
+    const written = await asPromise<number>((done) => this.#disk.write(this.#file, this.#writtenBytes, pieces, done));
     this.#writtenBytes += written;
   }
 

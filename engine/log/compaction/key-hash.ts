@@ -39,33 +39,33 @@ export class KeyHash {
         l3 ^= low;
         h3 ^= high;
       }
-      let sum = (l0 >>> 0) + (l1 >>> 0);
-      h0 = (h0 + h1 + (sum > 0xffffffff ? 1 : 0)) | 0;
-      l0 = sum | 0;
+      let sum = (l0 + l1) | 0;
+      h0 = (h0 + h1 + carryOf(l0, l1, sum)) | 0;
+      l0 = sum;
       let rotated = (h1 << 13) | (l1 >>> 19);
       l1 = ((l1 << 13) | (h1 >>> 19)) ^ l0;
       h1 = rotated ^ h0;
-      sum = (l2 >>> 0) + (l3 >>> 0);
-      h2 = (h2 + h3 + (sum > 0xffffffff ? 1 : 0)) | 0;
-      l2 = sum | 0;
+      sum = (l2 + l3) | 0;
+      h2 = (h2 + h3 + carryOf(l2, l3, sum)) | 0;
+      l2 = sum;
       rotated = (h3 << 16) | (l3 >>> 16);
       l3 = ((l3 << 16) | (h3 >>> 16)) ^ l2;
       h3 = rotated ^ h2;
       // The first word has to be rotated by 32 bits, which swaps its halves.
-      sum = (h0 >>> 0) + (l3 >>> 0);
-      const turned = (l0 + h3 + (sum > 0xffffffff ? 1 : 0)) | 0;
-      l0 = sum | 0;
+      sum = (h0 + l3) | 0;
+      const turned = (l0 + h3 + carryOf(h0, l3, sum)) | 0;
+      l0 = sum;
       h0 = turned;
       rotated = (h3 << 21) | (l3 >>> 11);
       l3 = ((l3 << 21) | (h3 >>> 11)) ^ l0;
       h3 = rotated ^ h0;
-      sum = (l2 >>> 0) + (l1 >>> 0);
-      const upper = (h2 + h1 + (sum > 0xffffffff ? 1 : 0)) | 0;
+      sum = (l2 + l1) | 0;
+      const upper = (h2 + h1 + carryOf(l2, l1, sum)) | 0;
       rotated = (h1 << 17) | (l1 >>> 15);
       l1 = ((l1 << 17) | (h1 >>> 15)) ^ sum;
       h1 = rotated ^ upper;
       l2 = upper;
-      h2 = sum | 0;
+      h2 = sum;
       if (round < wordRounds && (round & 1) === 1) {
         l0 ^= low;
         h0 ^= high;
@@ -80,6 +80,11 @@ export class KeyHash {
     this.words[2] = l0 ^ l1 ^ l2 ^ l3;
     this.words[3] = h0 ^ h1 ^ h2 ^ h3;
   }
+}
+
+/** The carry of a 32-bit addition. A comparison would be a branch that the CPU cannot predict. */
+function carryOf(a: number, b: number, sum: number): number {
+  return ((a & b) | ((a | b) & ~sum)) >>> 31;
 }
 
 /** Four bytes as a little-endian number; bytes beyond `length` count as zeros. */

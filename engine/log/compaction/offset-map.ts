@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { cleanerLimits } from '../../base/partition-limits.ts';
 import { KeyHash } from './key-hash.ts';
+import { SupersededOffsets } from './superseded-offsets.ts';
 
 /** Four words of hash and the offset, as a float64. */
 const slotBytes = 24;
@@ -13,6 +14,7 @@ const slotDoubles = 3;
  */
 export class OffsetMap {
   readonly slots: number;
+  readonly superseded: SupersededOffsets;
   readonly #max: number;
   readonly #words: Uint32Array;
   readonly #offsets: Float64Array;
@@ -22,12 +24,14 @@ export class OffsetMap {
   latestOffset = -1;
 
   /**
-   * @param keys an upper bound on the key count, which caps the table's size.
+   * @param keys the number of dirty offsets, which caps the table's size.
    * @param maxBytes the maximum size of the table.
    * @param loadFactor how full the table may be.
    * @param hashKey 4 random words.
+   * @param firstOffset the first dirty offset.
    */
-  constructor(keys: number, maxBytes: number, loadFactor: number, hashKey: Uint32Array) {
+  constructor(keys: number, maxBytes: number, loadFactor: number, hashKey: Uint32Array, firstOffset = 0) {
+    this.superseded = new SupersededOffsets(firstOffset, keys);
     const limit = Math.floor(Math.min(maxBytes, cleanerLimits.mapBytes) / slotBytes);
     const factor = Math.min(Math.max(loadFactor, 0.01), 0.99);
     this.slots = Math.max(2, Math.min(limit, Math.ceil(keys / factor) + 1));
@@ -47,8 +51,10 @@ export class OffsetMap {
     assert(offset > this.latestOffset, 'offsets of an offset map go up');
     if (this.#size >= this.#max) return false;
     const slot = this.#find(bytes, at, length);
-    if (this.#offsets[slot * slotDoubles + 2] === 0) {
-      this.#words.set(this.#hash.words, slot * slotWords);
+    const previous = this.#offsets[slot * slotDoubles + 2] - 1;
+    if (previous >= 0) this.superseded.add(previous);
+    else {
+      for (let word = 0; word < 4; word++) this.#words[slot * slotWords + word] = this.#hash.words[word];
       this.#size++;
     }
     // Zero marks a free slot.
@@ -61,10 +67,15 @@ export class OffsetMap {
     return this.#offsets[this.#find(bytes, at, length) * slotDoubles + 2] - 1;
   }
 
+  /** Whether the map has a later record with the key of the record at `offset`. */
+  isSuperseded(bytes: Uint8Array, at: number, length: number, offset: number): boolean {
+    return this.superseded.covers(offset) ? this.superseded.has(offset) : offset < this.get(bytes, at, length);
+  }
+
   /** The key's slot, or the free slot where it belongs. There is always a free one. */
   #find(bytes: Uint8Array, at: number, length: number): number {
     this.#hash.hash(bytes, at, length);
-    const [w0, w1, w2, w3] = this.#hash.words;
+    const { 0: w0, 1: w1, 2: w2, 3: w3 } = this.#hash.words;
     const words = this.#words;
     let slot = w0 % this.slots;
     while (this.#offsets[slot * slotDoubles + 2] !== 0) {

@@ -2,15 +2,23 @@
  * The background job for one batch: decompresses it if it is large, validates it, checks its schemas if the topic
  * requires that, and recompresses it if needed.
  */
+
 import { assert } from '../../base/assert.ts';
-import { type Checksum, type Compression, type CompressionCodec, CompressionError } from '../../base/codec.ts';
+import {
+  type Checksum,
+  CodecBuffer,
+  type Compression,
+  type CompressionCodec,
+  CompressionError,
+} from '../../base/codec.ts';
 import { batchLimits } from '../../base/limits.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
-import { errorCode } from '../../protocol/errors.ts';
-import { compressBatch } from '../compress-batch.ts';
 import { rejectCompressionError } from './inflate-batch.ts';
+import { recompressBatch } from './recompress-batch.ts';
 import { validateBatch, validateInflated, validBatchStatus } from './validate-batch.ts';
 import { type PayloadCheck, type RecordError, type ValidationConfig, ValidationResult } from './validation-types.ts';
+
+const scratch = new CodecBuffer();
 
 /** The final result of a batch's validation, as plain data for another thread. */
 export interface CompletedBatch {
@@ -99,7 +107,9 @@ async function complete(
   let status = validateBatch(batch, 0, batch.length, config, checksum, nowMs, out);
   let records = batch.subarray(batchHeaderBytes, out.batchBytes);
   if (status === 'needs-inflate') {
-    records = compression.decompress(out.codec as CompressionCodec, records, batchLimits.inflatedBytes);
+    // A payload check is asynchronous, so its records must stay unchanged while other batches are completed.
+    const buffer = payloads === undefined ? scratch : undefined;
+    records = compression.decompress(out.codec as CompressionCodec, records, batchLimits.inflatedBytes, buffer);
     out.inflatedBytes = records.length;
     status = validateInflated(batch, 0, records, config, nowMs, out);
   }
@@ -108,28 +118,8 @@ async function complete(
     if (await payloads.findErrors(batch, records, config, config.schemas, out)) return null;
     status = out.status = validBatchStatus(config, out);
   }
-  if (status === 'ok' && out.held !== null) {
-    out.batchBytes = out.held.length;
-    return out.held;
-  }
-  if (status !== 'needs-recompress' || config.targetCodec === null) return null;
-  const replacement = await compressBatch(
-    batch,
-    records,
-    config.targetCodec,
-    config.targetLevel,
-    checksum,
-    compression,
-  );
-  out.batchBytes = replacement.length;
-  if (replacement.length > config.maxMessageBytes) {
-    out.reject(errorCode.MESSAGE_TOO_LARGE, 'max.message.bytes after recompression');
-    return null;
-  }
-  if (replacement.length > config.segmentBytes) {
-    out.reject(errorCode.RECORD_LIST_TOO_LARGE, 'segment.bytes after recompression');
-    return null;
-  }
-  out.status = 'ok';
-  return replacement;
+  if (status === 'needs-recompress') status = recompressBatch(batch, records, config, checksum, compression, out);
+  if (status !== 'ok' || out.replacement === null) return null;
+  out.batchBytes = out.replacement.length;
+  return out.replacement;
 }

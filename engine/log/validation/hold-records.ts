@@ -71,7 +71,7 @@ function delayIn(cursor: RecordCursor): number {
 }
 
 /**
- * `records` must be well-formed and decompressed, with their batch header at `at` in `bytes`. Sets `out.held` and
+ * `records` must be well-formed and decompressed, with their batch header at `at` in `bytes`. Sets `out.replacement` and
  * `out.heldCount` if any record is delayed. Returns false if the batch is rejected.
  */
 export function holdRecords(
@@ -109,7 +109,7 @@ export function holdRecords(
     out.reject(errorCode.MESSAGE_TOO_LARGE, 'size with delayed records', message);
     return false;
   }
-  out.held = builder.build(laterChecksum);
+  out.replacement = builder.build(laterChecksum);
   out.heldCount = heldCount;
   out.needsSeal = true;
   return true;

@@ -10,7 +10,13 @@ import {
   schemaHeaders,
 } from '../../protocol/records/schema-reference.ts';
 import { rejectRecords } from './record-errors.ts';
-import type { RecordError, SchemaCheck, ValidationConfig, ValidationResult } from './validation-types.ts';
+import {
+  type RecordError,
+  type SchemaCheck,
+  topicOf,
+  type ValidationConfig,
+  type ValidationResult,
+} from './validation-types.ts';
 
 /**
  * Rejects the batch if a record's schema does not belong to the topic, and returns whether it did. The records from
@@ -89,10 +95,6 @@ class SchemaIdCheck {
 /** The subject of the keys or values in a topic. */
 export function subjectOf(topicPartition: string, part: RecordPart): string {
   return `${topicOf(topicPartition)}-${part}`;
-}
-
-function topicOf(topicPartition: string): string {
-  return topicPartition.slice(0, topicPartition.lastIndexOf('-'));
 }
 
 export function unknownSchema(subject: string, schema: SchemaName, part: RecordPart): string {

@@ -190,7 +190,7 @@ function validateRecords(
 
 /** The next step for a batch with valid records. Delayed records are never compressed. */
 export function validBatchStatus(config: ValidationConfig, out: ValidationResult): ValidationStatus {
-  return out.held !== null || keepsCodec(config, out.codec) ? 'ok' : 'needs-recompress';
+  return out.replacement !== null || keepsCodec(config, out.codec) ? 'ok' : 'needs-recompress';
 }
 
 /** Whether the topic stores batches of this codec as they are. */

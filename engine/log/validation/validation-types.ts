@@ -87,8 +87,9 @@ export class ValidationResult {
   inflatedBytes = 0;
   /** Header fields covered by the checksum must be written again. */
   needsSeal = false;
-  /** The replacement batch if any records are delayed, and the number of those records. */
-  held: Uint8Array | null = null;
+  /** The batch to append instead, if the original has delayed records or was recompressed. */
+  replacement: Uint8Array | null = null;
+  /** The number of delayed records. */
   heldCount = 0;
   errorCode = 0;
   /** For the response; null if Apache Kafka's broker has no message either. */
@@ -107,7 +108,7 @@ export class ValidationResult {
     this.codec = 0;
     this.inflatedBytes = 0;
     this.needsSeal = false;
-    this.held = null;
+    this.replacement = null;
     this.heldCount = 0;
     this.errorCode = 0;
     this.errorMessage = null;
@@ -123,4 +124,8 @@ export class ValidationResult {
     this.errorMessage = errorMessage;
     return 'rejected';
   }
+}
+
+export function topicOf(topicPartition: string): string {
+  return topicPartition.slice(0, topicPartition.lastIndexOf('-'));
 }

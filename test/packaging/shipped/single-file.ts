@@ -52,6 +52,8 @@ describe('the single executable', () => {
       'a',
       '--config',
       'compression.type=zstd',
+      '--config',
+      'compression.zstd.level=19',
     ]);
     await output(['produce', 'a', '-s', bootstrap, '-z', 'lz4'], 'one\ntwo\n');
     assert.equal(await output(['consume', 'a', '-s', bootstrap]), 'one\ntwo\n');

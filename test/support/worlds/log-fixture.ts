@@ -54,6 +54,8 @@ const noCompression: Compression = {
   decompress: noDecompress,
   decompressOldLz4: noDecompress,
   decompressBounded: noDecompress,
+  compressSync: noDecompress,
+  costOf: () => Number.POSITIVE_INFINITY,
   compress: () => Promise.reject(new Error('no codec here')),
 };
 

@@ -124,6 +124,8 @@ const noCompression = {
   decompress: noDecompress,
   decompressOldLz4: noDecompress,
   decompressBounded: noDecompress,
+  compressSync: noDecompress,
+  costOf: () => Number.POSITIVE_INFINITY,
   compress: (): Promise<Uint8Array> => Promise.reject(new Error('the metadata log is never compressed')),
 };
 

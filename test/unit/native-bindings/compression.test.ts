@@ -1,10 +1,12 @@
 // This file needs its own process, because it measures the memory of all buffers.
+
 import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
 import { describe, test } from 'node:test';
 import { type CompressionCodec, CompressionError, compressionCodec } from '#engine/base/codec.ts';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { checksum } from '#native/checksum.ts';
-import { chosenCompression, compression, plainCompression } from '#native/compression.ts';
+import { compression, plainCompression } from '#native/compression.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { askJava, type JavaRequest, toBase64 } from '../../support/apache/java-batches.ts';
 import { bombs } from '../../support/samples/bombs.ts';
@@ -43,13 +45,21 @@ function assertSameBytes(actual: Uint8Array, expected: Uint8Array): void {
   assert.equal(Buffer.compare(actual, expected), 0);
 }
 
-test('the native codecs are installed in the test environment', () => {
-  assert.deepEqual(chosenCompression, {
-    gzip: 'node:zlib',
-    snappy: 'snappy',
-    lz4: 'lz4-napi',
-    zstd: '@mongodb-js/zstd',
-  });
+test('the packages of the codecs are installed, and are used', async (t) => {
+  const require = createRequire(import.meta.url);
+  const calls = [
+    t.mock.method(require('snappy'), 'compressSync'),
+    t.mock.method(require('lz4-napi'), 'compressSync'),
+    t.mock.method(require('lz4-napi'), 'compressFrameSync'),
+    t.mock.method(require('@mongodb-js/zstd/bindings.js'), 'compress'),
+  ];
+  for (const name of codecs)
+    for (const length of [100, mib])
+      await compression.compress(compressionCodec[name], new Uint8Array(length), undefined);
+  assert.deepEqual(
+    calls.map(({ mock }) => mock.callCount() > 0),
+    [true, true, true, true],
+  );
 });
 
 for (const name of codecs) {

@@ -2,19 +2,43 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Piscina } from 'piscina';
 import { BackgroundPool } from '#workers/background.ts';
+import type { ValidateDeepTask } from '#workers/jobs/validate-deep.ts';
+import { validationConfig } from '../../support/samples/validation-config.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 
 test('a batch goes to the background pool without the rest of its request', async (t) => {
-  const run = t.mock.method(Piscina.prototype, 'run', async () => ({}));
+  const run = t.mock.method(Piscina.prototype, 'run', async () => [{}]);
   const pool = new BackgroundPool(new MemoryLogger(), new Map(), 'warn');
   t.after(() => pool.close());
   const shared = new SharedArrayBuffer(1 << 20);
   for (const request of [new Uint8Array(1 << 20), new Uint8Array(shared)]) {
-    await new Promise((resolve) =>
-      pool.checkBatch(request.subarray(100, 300), { schemas: null } as never, 0, resolve, 0),
-    );
+    await new Promise((resolve) => pool.checkBatch(request.subarray(100, 300), validationConfig(), 0, resolve, 0));
   }
-  const [copied, inPlace] = run.mock.calls.map(({ arguments: [task] }) => (task as { batch: Uint8Array }).batch.buffer);
+  const [copied, inPlace] = run.mock.calls.map(({ arguments: [task] }) => (task as ValidateDeepTask[])[0].batch.buffer);
   assert.equal(copied.byteLength, 200);
   assert.equal(inPlace, shared);
+});
+
+test('batches of one topic share a job of limited size, and each gets its own result', async (t) => {
+  const jobs: number[][] = [];
+  t.mock.method(Piscina.prototype, 'run', async (tasks: ValidateDeepTask[]) => {
+    jobs.push(tasks.map(({ nowMs }) => nowMs));
+    return tasks.map(({ nowMs }) => ({ maxTimestampMs: nowMs }));
+  });
+  const pool = new BackgroundPool(new MemoryLogger(), new Map(), 'warn');
+  t.after(() => pool.close());
+  const check = (id: number, topicPartition: string, kib: number) =>
+    new Promise((resolve) =>
+      pool.checkBatch(
+        new Uint8Array(1),
+        validationConfig({ topicPartition }),
+        id,
+        (each) => resolve(each.maxTimestampMs),
+        kib << 10,
+      ),
+    );
+  const batches = { 'a-0': 30, 'b-0': 1, 'a-1': 200, 'a-2': 30, 'a-3': 30, 'a-4': 200, 'a-5': 9000 };
+  const results = await Promise.all(Object.entries(batches).map(([name, kib], id) => check(id, name, kib)));
+  assert.deepEqual([...results, await check(7, 'b-1', 1)], [0, 1, 2, 3, 4, 5, 6, 7]);
+  assert.deepEqual(jobs.sort(), [[0, 3], [1], [2, 5], [4], [6], [7]]);
 });

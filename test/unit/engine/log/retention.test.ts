@@ -263,6 +263,8 @@ test('a timestamp lookup decompresses a batch within limits, and falls back to i
       return bytes;
     },
     decompressOldLz4: () => assert.fail('not asked for'),
+    compressSync: () => assert.fail('not asked for'),
+    costOf: () => assert.fail('not asked for'),
     decompressBounded: () => assert.fail('not asked for'),
     compress: () => Promise.reject(new Error('not asked for')),
   });

@@ -5,7 +5,9 @@ import { batchLimits } from '#engine/base/limits.ts';
 import type { CompletedBatch } from '#engine/log/validation/complete-batch.ts';
 import type { ValidationConfig } from '#engine/log/validation/validation-types.ts';
 import { plainRecordWalk } from '#engine/log/validation/walk-records.ts';
+import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { batchCodec, isIntactBatch } from '#engine/protocol/records/batch-view.ts';
 import { Append } from '#engine/replica/append.ts';
 import { AppendQueue, type AppendTarget } from '#engine/replica/append-queue.ts';
 import type { BatchJobs, ReplicaHost } from '#engine/replica/host.ts';
@@ -13,6 +15,7 @@ import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import validateDeep from '#workers/jobs/validate-deep.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
+import { skipWithoutPrebuilt } from '../../../support/nodes/prebuilt.ts';
 import { builderWith, plainRecords } from '../../../support/samples/record-samples.ts';
 import { validationConfig } from '../../../support/samples/validation-config.ts';
 import { appendSink } from '../../../support/worlds/append-sink.ts';
@@ -100,7 +103,7 @@ test('batches queued behind an offloaded batch are processed in linear time', as
     };
     const host = { clock: new SteppedClock(), checksum, compression, recordWalk: plainRecordWalk, jobs };
     let code = 0;
-    const validation = validationConfig({ targetCodec: compressionCodec.gzip });
+    const validation = validationConfig({ targetCodec: compressionCodec.zstd, targetLevel: 19 });
     const target = { validation, appendError: () => code } as unknown as AppendTarget;
     const queue = new AppendQueue(target, host as unknown as ReplicaHost);
     let responded = 0;
@@ -125,12 +128,12 @@ test('batches that need the background pool are not decompressed on the shard fi
       return compression.decompressBounded(codec, bytes);
     };
     const checkBatch: BatchJobs['checkBatch'] = (batch, config, nowMs, done) => {
-      job = validateDeep({ batch, config, nowMs }).then(done);
+      job = validateDeep([{ batch, config, nowMs }]).then(([outcome]) => done(outcome));
     };
     const host = {
       clock: { wallMs: Date.now },
       checksum,
-      compression: { decompressBounded },
+      compression: { ...compression, decompressBounded },
       jobs: { checkBatch },
       needsSubmit() {},
     };
@@ -149,5 +152,73 @@ test('batches that need the background pool are not decompressed on the shard fi
     return counts;
   };
   assert.deepEqual(await attemptsFor([large, large, large, small], validationConfig({})), [1, 1, 1, 2]);
-  assert.deepEqual(await attemptsFor([small], validationConfig({ targetCodec: compressionCodec.zstd })), [0]);
+  assert.deepEqual(
+    await attemptsFor([small], validationConfig({ targetCodec: compressionCodec.zstd, targetLevel: 19 })),
+    [0],
+  );
+});
+
+/** Pushes each batch to a partition of its own, in one turn. */
+function turnOf(batches: readonly Uint8Array[], config: Partial<ValidationConfig>) {
+  const turn = { staged: [] as Uint8Array[], errorCodes: [] as number[], offloadedCount: 0 };
+  const stage = (bytes: Uint8Array, from: number, length: number) =>
+    turn.staged.push(bytes.subarray(from, from + length));
+  const log = { checkProducer: () => 'ok', nextOffset: 0, stage };
+  const jobs = { checkBatch: () => turn.offloadedCount++ };
+  const host = { clock: { wallMs: Date.now }, checksum, compression, jobs, needsSubmit() {} };
+  const target = {
+    log,
+    leaderEpoch: 0,
+    validation: validationConfig(config),
+    appendError: () => 0,
+    countAppended() {},
+  };
+  const newQueue = () => new AppendQueue(target as unknown as AppendTarget, host as unknown as ReplicaHost);
+  const sink = appendSink((_, code) => turn.errorCodes.push(code));
+  newQueue().submit();
+  for (const batch of batches)
+    newQueue().push(new Append(Buffer.concat([new Uint8Array(7), batch]), 7, batch.length, -1, sink, 0));
+  return turn;
+}
+
+test('small batches are recompressed on the shard, from and to every codec', {
+  skip: skipWithoutPrebuilt,
+}, async () => {
+  const codecs = Object.values(compressionCodec);
+  const builderOf = (codec: number) => builderWith(plainRecords(1 + codec));
+  const batches = await Promise.all(
+    codecs.map((codec) => builderOf(codec).buildCompressed(checksum, compression, codec)),
+  );
+  for (const targetCodec of codecs) {
+    const { staged } = turnOf(batches, { targetCodec, isLogAppendTime: targetCodec % 2 === 1 });
+    assert.ok(
+      staged.every((batch) => isIntactBatch(batch, 0, batch.length, checksum) && batchCodec(batch, 0) === targetCodec),
+    );
+    assert.deepEqual(
+      staged.map((batch) =>
+        Buffer.from(compression.decompress(targetCodec, batch.subarray(batchHeaderBytes), 1 << 20)),
+      ),
+      codecs.map((codec) => Buffer.from(builderOf(codec).build(checksum).subarray(batchHeaderBytes))),
+    );
+  }
+  const grown = turnOf([batches[compressionCodec.zstd]], {
+    targetCodec: 0,
+    maxMessageBytes: batches[compressionCodec.zstd].length,
+  });
+  assert.deepEqual(grown.errorCodes, [errorCode.MESSAGE_TOO_LARGE]);
+});
+
+test('a turn recompresses only cheap batches, up to its budget', { skip: skipWithoutPrebuilt }, async () => {
+  const targetCodec = compressionCodec.zstd;
+  const small = builderWith(plainRecords(100)).build(checksum);
+  const cost = compression.costOf(targetCodec, small.length - batchHeaderBytes, undefined);
+  const wanted = Math.ceil(batchLimits.compressionCostPerTurn / cost);
+  const { staged, offloadedCount } = turnOf(Array(wanted + 5).fill(small), { targetCodec });
+  assert.deepEqual([staged.length, offloadedCount], [wanted, 5]);
+  const large = () => builderWith(plainRecords(8, 60_000));
+  const expensive = [
+    large().build(checksum),
+    await large().buildCompressed(checksum, compression, compressionCodec.gzip),
+  ];
+  assert.equal(turnOf(expensive, { targetCodec }).offloadedCount, 2);
 });

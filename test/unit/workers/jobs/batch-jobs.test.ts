@@ -16,7 +16,7 @@ import { builderWith, plainRecords } from '../../../support/samples/record-sampl
 import { validationConfig } from '../../../support/samples/validation-config.ts';
 
 const jobs = join(import.meta.dirname, '../../../../workers/jobs');
-const pool = new Piscina<ValidateDeepTask, unknown>({ minThreads: 1, maxThreads: 1 });
+const pool = new Piscina<ValidateDeepTask[], CompletedBatch[]>({ minThreads: 1, maxThreads: 1 });
 after(() => pool.destroy());
 
 const nowMs = 1_700_000_100_000;
@@ -24,8 +24,8 @@ const out = new ValidationResult();
 const codecs = [0, 1, 2, 3, 4] as const;
 
 async function deep(task: ValidateDeepTask): Promise<CompletedBatch> {
-  const response = await pool.run(task, { filename: join(jobs, 'validate-deep.ts') });
-  return response as CompletedBatch;
+  const [response] = await pool.run([task], { filename: join(jobs, 'validate-deep.ts') });
+  return response;
 }
 
 function shared(batch: Uint8Array): Uint8Array {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { cleanerLimits } from '#engine/base/partition-limits.ts';
 import { KeyHash } from '#engine/log/compaction/key-hash.ts';
 import { OffsetMap } from '#engine/log/compaction/offset-map.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
@@ -75,4 +76,19 @@ test('the map holds the newest offset of each key, up to its load factor', () =>
 test("a map's memory is bounded by its key count", () => {
   assert.ok(new OffsetMap(10, 128 << 20, 0.9, hashKey).slots < 20);
   assert.ok(new OffsetMap(0, 128 << 20, 0.9, hashKey).put(bytesOf('a'), 0, 1, 0));
+});
+
+test('a record is superseded by a later one with its key, within the range of the bits and outside it', () => {
+  const first = 2 ** 40;
+  const beyond = first + cleanerLimits.supersededOffsets;
+  const map = new OffsetMap(2 * cleanerLimits.supersededOffsets, 24 * 100, 0.9, hashKey, first);
+  const offsets = [first - 2, first - 1, first, first + 1, first + 2, beyond - 1, beyond, beyond + 1, beyond + 2];
+  const keys = 'azabcabab';
+  for (const [at, offset] of offsets.entries()) if (offset >= first) map.put(bytesOf(keys[at]), 0, 1, offset);
+  assert.deepEqual(
+    offsets.map((offset, at) => map.isSuperseded(bytesOf(keys[at]), 0, 1, offset)),
+    offsets.map((_, at) => keys.lastIndexOf(keys[at]) > at),
+  );
+  assert.ok(map.superseded.hasAll(first, first + 1));
+  assert.ok(!map.superseded.hasAll(first, first + 2) && !map.superseded.hasAll(first - 1, first));
 });

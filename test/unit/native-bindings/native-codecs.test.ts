@@ -1,11 +1,19 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { zstdCompressSync } from 'node:zlib';
-import { type Compression, CompressionError, compressionCodec } from '#engine/base/codec.ts';
+import { valueFor } from '#bench/harness/load/payloads.ts';
+import {
+  CodecBuffer,
+  type Compression,
+  type CompressionCodec,
+  CompressionError,
+  compressionCodec,
+} from '#engine/base/codec.ts';
 import { batchLimits } from '#engine/base/limits.ts';
-import { canInflateInline, inflateInline } from '#native/brief-inflate.ts';
 import { staleNatives } from '#native/build.ts';
 import { compression, plainCompression } from '#native/compression.ts';
+import { nativeDecoder, nativeEncoder } from '#native/native-codecs.ts';
 import { xxhash32 } from '#native/xxhash32.ts';
 import { skipWithoutPrebuilt } from '../../support/nodes/prebuilt.ts';
 import { bombs } from '../../support/samples/bombs.ts';
@@ -14,6 +22,17 @@ import { freshRuns } from '../../support/samples/seeds.ts';
 
 const limitBytes = batchLimits.nativeInlineInflateBytes;
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
+
+/** Has no spare room, so that AddressSanitizer notices a write beyond the limit. */
+class ExactBuffer extends CodecBuffer {
+  override atLeast(sizeBytes: number): Uint8Array {
+    return sizeBytes === limitBytes ? super.atLeast(sizeBytes) : new Uint8Array(sizeBytes);
+  }
+}
+
+const exact = new ExactBuffer();
+const inflateInline = (codec: CompressionCodec, bytes: Uint8Array, maxBytes: number = limitBytes) =>
+  nativeDecoder(codec)!(bytes, maxBytes, exact);
 
 /** The decompressed bytes, or the reason for the failure. */
 function outcome(inflate: () => Uint8Array): Buffer | string {
@@ -47,7 +66,7 @@ const behindIt = fc
 describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }, () => {
   test('the binary is built from the current source, with all codecs', () => {
     assert.ok(!staleNatives().includes('inflate'), 'type `npm run natives`');
-    for (const name of codecs) assert.ok(canInflateInline(compressionCodec[name]), name);
+    for (const name of codecs) assert.ok(nativeDecoder(compressionCodec[name]), name);
   });
 
   for (const name of codecs) {
@@ -234,5 +253,66 @@ test('without inflate.c, small batches are decompressed in TypeScript', async ()
       outcome(() => plainCompression.decompressBounded(codec, larger)),
       'too-large',
     );
+  }
+});
+
+describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
+  const { gzip, zstd } = compressionCodec;
+
+  test('deflate.c changes levels between batches, and has room for incompressible ones', () => {
+    const settings = fc.oneof(
+      fc.tuple(fc.constant(gzip), fc.integer({ min: -1, max: 9 })),
+      fc.tuple(fc.constant(zstd), fc.constantFrom(-131_072, -1, 0, 1, 3, 9, 22)),
+    );
+    const contents = fc.oneof(
+      repetitive,
+      fc.nat(70_000).map((length) => randomBytes(length)),
+    );
+    fc.assert(
+      fc.property(settings, contents, ([codec, level], bytes) => {
+        const deflated = nativeEncoder(codec)!(new Uint8Array(bytes), level, exact);
+        assert.equal(Buffer.compare(plainCompression.decompress(codec, deflated, bytes.length), bytes), 0);
+      }),
+      freshRuns(100),
+    );
+    assert.throws(
+      () => compression.compressSync(gzip, new Uint8Array(1), 99),
+      /gzip cannot compress 1 bytes at level 99/,
+    );
+    assert.equal(compression.decompress(gzip, compression.compressSync(gzip, new Uint8Array(1), 1), 1).length, 1);
+  });
+
+  test('a reused context compresses as well as a new one', () => {
+    for (const count of [1, 3, 50, 1000]) {
+      const events = Buffer.concat(
+        Array.from({ length: count }, (_, seed) => valueFor({ randomShare: null, isJson: true }, 330, seed)),
+      );
+      for (const codec of [gzip, zstd]) {
+        const [reused, fresh] = [compression, plainCompression].map(
+          (each) => each.compressSync(codec, events, undefined).length,
+        );
+        assert.ok(reused <= 1.02 * fresh, `${reused} and ${fresh} bytes`);
+      }
+    }
+  });
+
+  for (const name of codecs) {
+    test(`${name}: no later call changes a result, unless it is given the same buffer`, () => {
+      const codec = compressionCodec[name];
+      const inputs = [500, 700, 2 << 20, 900, CodecBuffer.maxKeptBytes + 1, 300].map((length, at) =>
+        Buffer.alloc(length, at),
+      );
+      const deflated = inputs.map((bytes) => compression.compressSync(codec, bytes, undefined));
+      const buffer = new CodecBuffer();
+      const reusing = compression.decompressBounded(codec, deflated[0], buffer);
+      const inflated = deflated.map((bytes) => compression.decompress(codec, bytes, batchLimits.inflatedBytes));
+      assert.ok(inflated.every((bytes, at) => inputs[at].equals(bytes)) && inputs[0].equals(reusing));
+      assert.equal(compression.decompressBounded(codec, deflated[1], buffer).buffer, reusing.buffer);
+      // The buffer has grown, but the limit of each call applies.
+      assert.equal(
+        outcome(() => compression.decompressBounded(codec, deflated[2])),
+        'too-large',
+      );
+    });
   }
 });

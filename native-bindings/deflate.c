@@ -1,0 +1,105 @@
+/*
+ * Compresses with the gzip and zstd libraries that are linked into Node. node:zlib creates a context for each call, which
+ * costs more than compressing a small batch, so each thread keeps its contexts here.
+ */
+#define NAPI_VERSION 8
+#include <string.h>
+
+#include "addon.h"
+#include "codecs.h"
+
+#define Z_DEFLATED 8
+#define Z_DEFAULT_MEMORY_LEVEL 8
+#define Z_DEFAULT_STRATEGY 0
+
+/* These weak symbols are null if a library is missing. */
+__attribute__((weak)) extern int deflateInit2_(ZStream *, int level, int method, int bits, int memory, int strategy,
+                                               const char *version, int size);
+__attribute__((weak)) extern int deflateReset(ZStream *);
+__attribute__((weak)) extern int deflate(ZStream *, int flush);
+__attribute__((weak)) extern int deflateEnd(ZStream *);
+
+__attribute__((weak)) extern void *ZSTD_createCCtx(void);
+__attribute__((weak)) extern size_t ZSTD_freeCCtx(void *);
+__attribute__((weak)) extern size_t ZSTD_sizeof_CCtx(const void *);
+__attribute__((weak)) extern size_t ZSTD_compressCCtx(void *, void *into, size_t capacity, const void *from, size_t length, int level);
+
+#define FAILED -1
+/* A large batch at a high level needs hundreds of megabytes, which the thread must not keep. */
+#define MAX_KEPT_CONTEXT_BYTES (16 << 20)
+
+typedef struct {
+  ZStream gzip;
+  bool has_gzip;
+  int gzip_level;
+  void *zstd;
+} Encoders;
+
+static bool can_gzip(void) { return deflateInit2_ != NULL && deflateReset != NULL && deflate != NULL && deflateEnd != NULL; }
+
+static bool can_zstd(void) {
+  return ZSTD_createCCtx != NULL && ZSTD_freeCCtx != NULL && ZSTD_sizeof_CCtx != NULL && ZSTD_compressCCtx != NULL &&
+         ZSTD_isError != NULL;
+}
+
+static bool begin_gzip(Encoders *encoders, int level) {
+  ZStream *stream = &encoders->gzip;
+  if (encoders->has_gzip && encoders->gzip_level == level) return deflateReset(stream) == Z_OK;
+  if (encoders->has_gzip) deflateEnd(stream);
+  memset(stream, 0, sizeof *stream);
+  encoders->gzip_level = level;
+  return encoders->has_gzip = deflateInit2_(stream, level, Z_DEFLATED, GZIP_WINDOW_BITS, Z_DEFAULT_MEMORY_LEVEL,
+                                            Z_DEFAULT_STRATEGY, "1.2.11", sizeof *stream) == Z_OK;
+}
+
+static int64_t gzip(Encoders *encoders, int level, const uint8_t *from, size_t length, uint8_t *into, size_t capacity) {
+  if (!begin_gzip(encoders, level)) return FAILED;
+  ZStream *stream = &encoders->gzip;
+  stream->next_in = from;
+  stream->avail_in = (unsigned)length;
+  stream->next_out = into;
+  stream->avail_out = (unsigned)capacity;
+  return deflate(stream, Z_FINISH) == Z_STREAM_END ? (int64_t)(capacity - stream->avail_out) : FAILED;
+}
+
+static int64_t zstd(Encoders *encoders, int level, const uint8_t *from, size_t length, uint8_t *into, size_t capacity) {
+  if (encoders->zstd == NULL && (encoders->zstd = ZSTD_createCCtx()) == NULL) return FAILED;
+  size_t written = ZSTD_compressCCtx(encoders->zstd, into, capacity, from, length, level);
+  if (ZSTD_sizeof_CCtx(encoders->zstd) > MAX_KEPT_CONTEXT_BYTES) {
+    ZSTD_freeCCtx(encoders->zstd);
+    encoders->zstd = NULL;
+  }
+  return ZSTD_isError(written) ? FAILED : (int64_t)written;
+}
+
+/* deflate(codec, level, bytes, into): returns the number of bytes written, or FAILED. */
+static napi_value call_deflate(napi_env env, napi_callback_info info) {
+  napi_value given[4];
+  size_t count = 4, length, capacity;
+  int32_t codec, level;
+  void *from, *into, *encoders;
+  if (napi_get_cb_info(env, info, &count, given, NULL, &encoders) != napi_ok || count < 4 ||
+      napi_get_value_int32(env, given[0], &codec) != napi_ok || napi_get_value_int32(env, given[1], &level) != napi_ok ||
+      !read_bytes(env, given[2], &from, &length) || !read_bytes(env, given[3], &into, &capacity) || length > INT32_MAX ||
+      capacity > INT32_MAX || !(codec == GZIP ? can_gzip() : codec == ZSTD && can_zstd()))
+    return refuse(env, "deflate takes an available codec, a level and two Uint8Arrays");
+  return number(env, (codec == GZIP ? gzip : zstd)(encoders, level, from, length, into, capacity));
+}
+
+static void free_encoders(napi_env env, void *data, void *hint) {
+  Encoders *encoders = data;
+  (void)env, (void)hint;
+  if (encoders->has_gzip) deflateEnd(&encoders->gzip);
+  if (encoders->zstd != NULL) ZSTD_freeCCtx(encoders->zstd);
+  free(encoders);
+}
+
+NAPI_MODULE_INIT() {
+  Encoders *encoders = calloc(1, sizeof *encoders);
+  if (encoders == NULL || napi_set_instance_data(env, encoders, free_encoders, NULL) != napi_ok) return NULL;
+  /* One bit for each available codec. */
+  napi_value codecs = number(env, (can_gzip() ? 1 << GZIP : 0) | (can_zstd() ? 1 << ZSTD : 0));
+  bool is_exported = export_function(env, exports, "deflate", call_deflate, encoders) &&
+                     napi_set_named_property(env, exports, "codecs", codecs) == napi_ok;
+  return is_exported ? exports : NULL;
+}

@@ -1,0 +1,86 @@
+/** The native decoders and encoders. Each is missing if its addon or package is. */
+import { CodecBuffer, type CompressionCodec, CompressionError, compressionCodec } from '#engine/base/codec.ts';
+import { batchLimits } from '#engine/base/limits.ts';
+import { lazyNative, loadPrebuilt } from './load-native.ts';
+import { lz4FrameOfBlock, lz4WrittenBlockBytes } from './lz4-frame.ts';
+import { xerialCompress } from './xerial.ts';
+
+/** The result may be a view of `buffer`. */
+export type Decoder = (bytes: Uint8Array, maxBytes: number, buffer: CodecBuffer) => Uint8Array;
+/** The result may be a view of `buffer`. */
+export type Encoder = (bytes: Uint8Array, level: number, buffer: CodecBuffer) => Uint8Array;
+
+interface CodecAddon {
+  /** One bit for each codec. gzip and zstd use the libraries that Node is linked with, if their symbols are visible. */
+  readonly codecs: number;
+}
+
+/** Each function returns the number of bytes written to `into`, or a negative number. */
+const inflater = loadPrebuilt<CodecAddon & { inflate(codec: number, bytes: Uint8Array, into: Uint8Array): number }>(
+  'inflate',
+);
+const deflater = loadPrebuilt<
+  CodecAddon & { deflate(codec: number, level: number, bytes: Uint8Array, into: Uint8Array): number }
+>('deflate');
+const snappyPackage = lazyNative<{ compressSync(bytes: Uint8Array, options: object): Uint8Array }>('snappy');
+const lz4Package =
+  lazyNative<Record<'compressSync' | 'compressFrameSync', (bytes: Uint8Array) => Uint8Array>>('lz4-napi');
+
+const tooLarge = -2;
+const maxAddonBytes = 2 ** 31 - 1;
+/** Declared sizes are not trusted, so the output gets this many times more room after each attempt that overflows. */
+const growthFactor = 16;
+/** Copying into V8's own memory is several times faster than external memory, which the garbage collector must track. */
+const snappyOptions = { copyOutputData: true };
+/** lz4-napi writes the uncompressed size before a block. */
+const lz4SizeBytes = 4;
+
+const has = ({ codecs }: CodecAddon, codec: CompressionCodec): boolean => ((codecs >>> codec) & 1) === 1;
+const nameOf = (codec: CompressionCodec): string => Object.keys(compressionCodec)[codec];
+
+export function nativeDecoder(codec: CompressionCodec): Decoder | null {
+  if (inflater === null || !has(inflater, codec)) return null;
+  return (bytes, maxBytes, buffer) => {
+    const limit = Math.min(maxBytes, maxAddonBytes);
+    for (let wanted = batchLimits.nativeInlineInflateBytes; ; ) {
+      const room = buffer.atLeast(Math.min(wanted, limit));
+      const length = inflater.inflate(codec, bytes, room.length > limit ? room.subarray(0, limit) : room);
+      if (length >= 0) return room.subarray(0, length);
+      if (length !== tooLarge)
+        throw new CompressionError('corrupt', `${nameOf(codec)}: the bytes are not what the codec says`);
+      if (room.length >= limit)
+        throw new CompressionError('too-large', `${nameOf(codec)}: inflates to more than ${limit} bytes`);
+      wanted = room.length < CodecBuffer.maxKeptBytes ? CodecBuffer.maxKeptBytes : room.length * growthFactor;
+    }
+  };
+}
+
+/** Loads the codec's package, if it has one. The encoder of LZ4 has only the default level. */
+export function nativeEncoder(codec: CompressionCodec): Encoder | null {
+  if (codec === compressionCodec.snappy) {
+    const snappy = snappyPackage?.load() ?? null;
+    return (
+      snappy &&
+      ((bytes, _, buffer) => xerialCompress(bytes, (block) => snappy.compressSync(block, snappyOptions), buffer))
+    );
+  }
+  if (codec === compressionCodec.lz4) {
+    const lz4 = lz4Package?.load() ?? null;
+    // The package's frame encoder allocates buffers for whole blocks in each call.
+    return (
+      lz4 &&
+      ((bytes, _, buffer) =>
+        bytes.length > 0 && bytes.length <= lz4WrittenBlockBytes
+          ? lz4FrameOfBlock(bytes, lz4.compressSync(bytes).subarray(lz4SizeBytes), buffer)
+          : lz4.compressFrameSync(bytes))
+    );
+  }
+  if (deflater === null || !has(deflater, codec)) return null;
+  return (bytes, level, buffer) => {
+    // This exceeds the bounds of both libraries for input that cannot be compressed.
+    const room = buffer.atLeast(bytes.length + (bytes.length >>> 3) + 128);
+    const length = deflater.deflate(codec, level, bytes, room);
+    if (length < 0) throw new RangeError(`${nameOf(codec)} cannot compress ${bytes.length} bytes at level ${level}`);
+    return room.subarray(0, length);
+  };
+}

@@ -57,6 +57,8 @@ export interface ScanRequest {
   /** If given, each batch is verified. */
   readonly checksum: Checksum | null;
   readonly chunkBytes: number;
+  /** The memory for the chunks, if the scan is not to allocate it. */
+  readonly buffer?: Uint8Array;
 }
 
 /** The segment fields that a scan needs. */
@@ -124,7 +126,9 @@ class Scan {
     this.#visit = visit;
     this.#done = done;
     const spanBytes = Math.max(0, request.toBytes - request.fromBytes);
-    this.#chunk = new Uint8Array(Math.min(Math.max(request.chunkBytes, 2 * batchHeaderBytes), Math.max(spanBytes, 1)));
+    this.#chunk =
+      request.buffer ??
+      new Uint8Array(Math.min(Math.max(request.chunkBytes, 2 * batchHeaderBytes), Math.max(spanBytes, 1)));
     this.#position = request.fromBytes;
     this.#nextOffset = request.fromOffset;
   }

@@ -1,11 +1,11 @@
 /** Finds batches in a segment for readers. A base offset is not trusted if the adjacent batches contradict it. */
 
-import { logLimits } from '../base/limits.ts';
 import { batchBaseOffset, batchLastOffset } from '../protocol/records/batch-view.ts';
-import { type BatchVisitor, scanOrFail, scanRequest } from './batch-scanner.ts';
+import { type BatchVisitor, scanOrFail } from './batch-scanner.ts';
 import { findPosition } from './index-lookup.ts';
 import { type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
+import { returnLookupBuffer, takeLookupBuffer } from './lookup-buffers.ts';
 import type { OffsetIndex } from './offset-index.ts';
 import { type Segment, segmentIndexFor } from './segment.ts';
 
@@ -51,9 +51,17 @@ export function findBatch(
 function scanFor(state: LogState, segment: Segment, indexedBytes: number, offset: number, done: LogDone<FoundBatch>) {
   const afterCorruptBytes = state.corruption?.searchStart(segment, offset) ?? 0;
   const fromBytes = Math.max(indexedBytes, afterCorruptBytes);
+  const { file, baseOffset: fromOffset } = segment;
+  const [buffer, toBytes] = [takeLookupBuffer(), readLimit(state, segment, fromBytes)];
   const request = {
-    ...scanRequest(segment, fromBytes, logLimits.lookupChunkBytes),
-    toBytes: readLimit(state, segment, fromBytes),
+    file,
+    fromBytes,
+    toBytes,
+    fromOffset,
+    baseOffset: fromOffset,
+    checksum: null,
+    chunkBytes: buffer.length,
+    buffer,
   };
   let found = noBatch;
   let expectedOffset = fromBytes === 0 ? segment.baseOffset : Number.POSITIVE_INFINITY;
@@ -67,6 +75,7 @@ function scanFor(state: LogState, segment: Segment, indexedBytes: number, offset
     return found === noBatch || followsGap;
   };
   scanOrFail(state.disk, request, visit, (error) => {
+    if (error === null) returnLookupBuffer(buffer);
     const isIndexed = indexedBytes > afterCorruptBytes && found.positionBytes === indexedBytes;
     done(error ?? (isIndexed && found.baseOffset > offset ? corruptAt(segment, fromBytes) : null), found);
   });

@@ -5,6 +5,7 @@ import { batchBaseOffset, batchSizeBytes } from '../protocol/records/batch-view.
 import { storedLastOffset } from '../protocol/records/old-batches.ts';
 import { findEntry } from './index-lookup.ts';
 import type { LogState } from './log-state.ts';
+import { returnLookupBuffer, takeLookupBuffer } from './lookup-buffers.ts';
 import type { OffsetIndex } from './offset-index.ts';
 import { isRecent, type ReadLocation } from './reader.ts';
 
@@ -47,10 +48,11 @@ export function pinRecords(
   return findEntry(state, segment, offsets, search, (entry) => {
     if (segment.isGone) return refuse();
     const at = entry < 0 ? positionBytes : Math.max(positionBytes, offsets.positionAt(entry));
-    const header = new Uint8Array(batchHeaderBytes);
-    return state.disk.read(segment.file, at, header, true, (error, read) => {
+    const header = takeLookupBuffer();
+    return state.disk.read(segment.file, at, header.subarray(0, batchHeaderBytes), true, (error, read) => {
       if (error !== null || read < batchHeaderBytes || segment.isGone) return refuse();
       const regionEnd = regionEndAt(header, at, location, minOneBatch, segment.sizeBytes);
+      returnLookupBuffer(header);
       if (regionEnd === null) return refuse();
       range.lengthBytes = regionEnd.endBytes - positionBytes;
       state.positions.remember(regionEnd.nextOffset, segment, regionEnd.endBytes);
@@ -86,5 +88,5 @@ function regionEndAt(
     ? { endBytes: at + size, nextOffset: lastOffset + 1 }
     : { endBytes: at, nextOffset: batchBaseOffset(header, 0) };
   const bytes = regionEnd.endBytes - positionBytes;
-  return bytes < logLimits.sentFromFileBytes || bytes < lengthBytes / 2 ? null : regionEnd;
+  return bytes < lengthBytes / 2 ? null : regionEnd;
 }

@@ -6,13 +6,18 @@ import {
   encodeGroupMetadataValue,
   type GroupMetadataValue,
 } from '../protocol/generated/group-metadata-value.js';
-import { decodeOffsetCommitKey, encodeOffsetCommitKey } from '../protocol/generated/offset-commit-key.js';
+import { encodeOffsetCommitKey } from '../protocol/generated/offset-commit-key.js';
 import { decodeOffsetCommitValue, encodeOffsetCommitValue } from '../protocol/generated/offset-commit-value.js';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import { Reader } from '../protocol/reader.ts';
-import { readCoordinatorPrefix, writeCoordinatorPrefix } from '../protocol/record-frame.ts';
+import {
+  type CoordinatorField,
+  fieldReader,
+  readCoordinatorPrefix,
+  writeCoordinatorPrefix,
+} from '../protocol/record-frame.ts';
 import type { Init } from '../protocol/types.ts';
-import { isWritable } from '../protocol/utf8.ts';
+import { decodeInterned, isWritable } from '../protocol/utf8.ts';
 import { Writer } from '../protocol/writer.ts';
 import {
   type ConsumerGroupRecord,
@@ -124,12 +129,14 @@ function encodeOffset(value: RecordedOffset): void {
  * Null: a record of a kind that is not served here. Throws ProtocolError, also for text that grew when it was decoded
  * and no longer fits in a record or a response.
  */
-export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): GroupRecord | null {
-  const reader = new Reader(key);
+export function decodeGroupRecord(key: CoordinatorField, value: CoordinatorField | null): GroupRecord | null {
+  const reader = fieldReader(key);
   const type = readCoordinatorPrefix(reader);
   if (type === legacyOffsetKey || type === offsetKey) {
-    const { group, topic, partition } = decodeOffsetCommitKey(reader, 0);
-    const committed = value === null ? null : decodeOffset(new Reader(value));
+    const group = readRepeatedName(reader);
+    const topic = readRepeatedName(reader);
+    const partition = reader.int32();
+    const committed = value === null ? null : decodeOffset(fieldReader(value));
     requireWritable(group, topic, committed?.metadata);
     return { kind: 'offset', groupId: group, topic, partition, value: committed };
   }
@@ -139,12 +146,19 @@ export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): Gr
   }
   const { group } = decodeGroupMetadataKey(reader, 0);
   requireWritable(group);
-  return { kind: 'group', groupId: group, value: value === null ? null : decodeGroup(new Reader(value)) };
+  return { kind: 'group', groupId: group, value: value === null ? null : decodeGroup(fieldReader(value)) };
+}
+
+/** Consecutive offsets usually have the same group and topic. */
+function readRepeatedName(reader: Reader): string {
+  const length = reader.skipString(false, false);
+  return decodeInterned(reader.bytesRead, reader.position - length, reader.position);
 }
 
 /** Newer versions of these values begin with the same fields. */
-function afterVersion(value: Uint8Array): Reader {
-  const reader = new Reader(value);
+function afterVersion(value: CoordinatorField): Reader {
+  // The decoded record may keep views of these bytes, which must not retain the whole batch.
+  const reader = new Reader(new Uint8Array(fieldReader(value).rest()));
   readCoordinatorPrefix(reader);
   return reader;
 }

@@ -6,6 +6,12 @@ export interface StoredOffset extends RecordedOffset {
   readonly recordOffset: number;
 }
 
+/** A spread would be several times slower, and would store the added field outside the object. */
+function storedOffset(value: RecordedOffset, recordOffset: number): StoredOffset {
+  const { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId } = value;
+  return { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId, recordOffset };
+}
+
 type ByTopic<V> = Map<string, Map<number, V>>;
 
 /** Values by group, topic and partition; empty maps are dropped. */
@@ -182,12 +188,12 @@ export class OffsetStore {
     if (producerId !== null && value !== null) {
       let offsets = this.#pending.get(producerId);
       if (offsets === undefined) this.#pending.set(producerId, (offsets = new PartitionMap()));
-      offsets.set(groupId, topic, partition, { ...value, recordOffset });
+      offsets.set(groupId, topic, partition, storedOffset(value, recordOffset));
     } else if (value === null) {
       this.#committed.delete(groupId, topic, partition);
       for (const offsets of this.#pending.values()) offsets.delete(groupId, topic, partition);
     } else {
-      this.#committed.set(groupId, topic, partition, { ...value, recordOffset });
+      this.#committed.set(groupId, topic, partition, storedOffset(value, recordOffset));
     }
   }
 

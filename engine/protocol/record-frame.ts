@@ -1,5 +1,5 @@
 import { ProtocolError } from './protocol-error.ts';
-import type { Reader } from './reader.ts';
+import { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
 /** The frame version of metadata records, which has never changed. */
@@ -58,4 +58,11 @@ export function readCoordinatorPrefix(reader: Reader): number {
 
 export function writeCoordinatorPrefix(writer: Writer, prefix: number): void {
   writer.int16(prefix);
+}
+
+/** The key or value of a coordinator's record. A caller that decodes many records passes the same readers each time. */
+export type CoordinatorField = Uint8Array | Reader;
+
+export function fieldReader(field: CoordinatorField): Reader {
+  return field instanceof Reader ? field : new Reader(field);
 }

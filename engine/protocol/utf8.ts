@@ -128,6 +128,8 @@ export function utf8Bytes(text: string): number {
 
 /** Whether the text fits in a protocol string. Invalid UTF-8 grows when it is decoded, and may no longer fit. */
 export function isWritable(text: string): boolean {
+  // A UTF-16 unit takes at most three bytes.
+  if (3 * text.length <= maxStringBytes) return true;
   return text.length <= maxStringBytes && utf8Bytes(text) <= maxStringBytes;
 }
 

@@ -1,8 +1,13 @@
 import { decodeTransactionLogKey, encodeTransactionLogKey } from '../protocol/generated/transaction-log-key.js';
 import { decodeTransactionLogValue, encodeTransactionLogValue } from '../protocol/generated/transaction-log-value.js';
 import { ProtocolError } from '../protocol/protocol-error.ts';
-import { Reader } from '../protocol/reader.ts';
-import { readCoordinatorPrefix, writeCoordinatorPrefix } from '../protocol/record-frame.ts';
+import type { Reader } from '../protocol/reader.ts';
+import {
+  type CoordinatorField,
+  fieldReader,
+  readCoordinatorPrefix,
+  writeCoordinatorPrefix,
+} from '../protocol/record-frame.ts';
 import { transactionStates } from '../protocol/transaction-calls.ts';
 import { isWritable } from '../protocol/utf8.ts';
 import { Writer } from '../protocol/writer.ts';
@@ -55,13 +60,16 @@ function toTopicList(partitions: TransactionPartitions) {
 }
 
 /** Null: a record of another kind. Throws ProtocolError. */
-export function decodeTransactionRecord(key: Uint8Array, value: Uint8Array | null): TransactionRecord | null {
-  const reader = new Reader(key);
+export function decodeTransactionRecord(
+  key: CoordinatorField,
+  value: CoordinatorField | null,
+): TransactionRecord | null {
+  const reader = fieldReader(key);
   if (readCoordinatorPrefix(reader) !== keyVersion) return null;
   const { transactionalId } = decodeTransactionLogKey(reader, keyVersion);
   if (!isWritable(transactionalId))
     throw new ProtocolError('bad-length', 'a transactional id is too long after decoding');
-  return { transactionalId, value: value === null ? null : decodeValue(new Reader(value)) };
+  return { transactionalId, value: value === null ? null : decodeValue(fieldReader(value)) };
 }
 
 function decodeValue(reader: Reader): Transaction {

@@ -1,5 +1,6 @@
 import type { CompressionCodec } from '../../base/codec.ts';
 import type { TopicMachine } from '../../base/topic-machine.ts';
+import type { Reader } from '../../protocol/reader.ts';
 
 /** The state machine that sent a message. */
 export interface MessageSource<Call> {
@@ -24,7 +25,7 @@ export interface MachineKind<Call, Reply, Rec, Message, Machine extends TopicMac
   createMachine(): Machine;
   encode(record: Rec): { readonly key: Uint8Array; readonly value: Uint8Array | null };
   /** Null: a record of another kind. Throws a ProtocolError for a malformed record. */
-  decode(key: Uint8Array, value: Uint8Array | null): Rec | null;
+  decode(key: Reader, value: Reader | null): Rec | null;
   /** The codec of the batches that are appended. */
   codec(): CompressionCodec;
   /** The size of a read while a partition is loaded. */

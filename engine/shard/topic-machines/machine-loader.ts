@@ -15,6 +15,7 @@ import { LogError } from '../../log/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { ProtocolError } from '../../protocol/protocol-error.ts';
+import { Reader } from '../../protocol/reader.ts';
 import {
   batchCodec,
   batchIsControl,
@@ -27,6 +28,7 @@ import { isIntactStoredBatch, isLegacyBatch } from '../../protocol/records/old-b
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 import { upgradeLegacyBatch } from '../../protocol/records/upgrade-legacy-batch.ts';
+import { emptyBytes } from '../../protocol/types.ts';
 import type { FetchWaiter } from '../../replica/fetch-waiters.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { MachineKind } from './machine-kind.ts';
@@ -75,6 +77,8 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   /** Maintenance does not close a partition that has a waiter, however long the load takes. */
   private waiter: FetchWaiter | undefined;
   private readonly cursor = new RecordCursor();
+  private readonly keyReader = new Reader(emptyBytes);
+  private readonly valueReader = new Reader(emptyBytes);
 
   constructor(
     partition: Partition,
@@ -263,8 +267,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
     if (!this.open(bytes, at)) return;
     const producerId = batchIsTransactional(bytes, at) ? batchProducerId(bytes, at) : null;
     while (cursor.next()) {
-      const key = cursor.copyKey();
-      const record = key === null ? null : this.decode(key, cursor.copyValue(), cursor.offset);
+      const record = this.decode(cursor);
       if (record !== null) machine.replay(record, cursor.offset, producerId);
       if (cursor.index % recordsPerClockCheck === 0) yield;
     }
@@ -290,7 +293,10 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
   }
 
   /** Null: a record of another kind, or a malformed one. Administrators can write such records to the topic. */
-  private decode(key: Uint8Array, value: Uint8Array | null, offset: number): Rec | null {
+  private decode({ bytes, keyAt, keyLength, valueAt, valueLength, offset }: RecordCursor): Rec | null {
+    if (keyLength < 0) return null;
+    const key = this.keyReader.reset(bytes, keyAt, keyAt + keyLength);
+    const value = valueLength < 0 ? null : this.valueReader.reset(bytes, valueAt, valueAt + valueLength);
     try {
       return this.options.kind.decode(key, value);
     } catch (error) {

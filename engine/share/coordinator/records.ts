@@ -1,8 +1,12 @@
 import { decodeShareSnapshotKey, encodeShareSnapshotKey } from '../../protocol/generated/share-snapshot-key.js';
 import { decodeShareSnapshotValue, encodeShareSnapshotValue } from '../../protocol/generated/share-snapshot-value.js';
 import { decodeShareUpdateValue, encodeShareUpdateValue } from '../../protocol/generated/share-update-value.js';
-import { Reader } from '../../protocol/reader.ts';
-import { readCoordinatorPrefix, writeCoordinatorPrefix } from '../../protocol/record-frame.ts';
+import {
+  type CoordinatorField,
+  fieldReader,
+  readCoordinatorPrefix,
+  writeCoordinatorPrefix,
+} from '../../protocol/record-frame.ts';
 import { requireWritableStrings } from '../../protocol/require-writable-strings.ts';
 import {
   batchesFromWire,
@@ -64,15 +68,15 @@ export function encodeStateRecord({ kind, key, value }: StateRecord): { key: Uin
 }
 
 /** Null: a record of another kind. Throws ProtocolError. */
-export function decodeStateRecord(keyBytes: Uint8Array, valueBytes: Uint8Array | null): StateRecord | null {
-  const keyReader = new Reader(keyBytes);
+export function decodeStateRecord(keyBytes: CoordinatorField, valueBytes: CoordinatorField | null): StateRecord | null {
+  const keyReader = fieldReader(keyBytes);
   const type = readCoordinatorPrefix(keyReader);
   if (type !== keyType.snapshot && type !== keyType.update) return null;
   const { groupId, topicId, partition } = decodeShareSnapshotKey(keyReader, 0);
   requireWritableStrings([groupId]);
   const key = { groupId, topicId, partition };
   if (valueBytes === null) return type === keyType.snapshot ? { kind: 'snapshot', key, value: null } : null;
-  const reader = new Reader(valueBytes);
+  const reader = fieldReader(valueBytes);
   readCoordinatorPrefix(reader);
   if (type === keyType.update) return { kind: 'update', key, value: updateOf(decodeShareUpdateValue(reader, 0)) };
   const value = decodeShareSnapshotValue(reader, 0);

@@ -83,7 +83,8 @@ export function runParts(parts: Readonly<Record<string, Measure>>, defaults: rea
     const own = ['--ballast-gb', '0', '--log-root', logRoot(undefined), ...defaults];
     const options = readOptions([...own, ...process.argv.slice(2)], hostname());
     if (options === null) return void process.stdout.write(usage);
-    const chosen = Object.entries(parts).filter(([name]) => name.includes(currentWorkloadName(options.only)));
+    const texts = options.only.split(',').map((text) => currentWorkloadName(text));
+    const chosen = Object.entries(parts).filter(([name]) => texts.some((text) => name.includes(text)));
     await runSteps(chosen.map(([name, measure]) => ({ name, options, measure })));
   });
 }

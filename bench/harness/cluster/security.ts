@@ -28,11 +28,14 @@ const grants = [
 export class LocalSecurity {
   /** The load generator's client properties. Its principal is not a super user. */
   readonly clientFile: string;
+  /** The client properties of a super user. */
+  readonly adminFile: string;
   private readonly directory: string;
 
   constructor(directory: string) {
     this.directory = directory;
     this.clientFile = join(directory, 'client.properties');
+    this.adminFile = join(directory, 'broker.properties');
     const authority = makeAuthority('millrace-bench');
     writeFileSync(join(directory, 'ca.pem'), authority.certificate);
     for (const name of ['broker', 'client']) {
@@ -69,7 +72,7 @@ export class LocalSecurity {
         permissionType: aclPermission.allow,
       })),
     );
-    await using admin = await connectTo({ bootstrap }, join(this.directory, 'broker.properties'));
+    await using admin = await connectTo({ bootstrap }, this.adminFile);
     await withRetries(() => createAcls(admin, acls));
     const codes = { resourceTypeFilter: aclAny, patternTypeFilter: aclAny, operation: aclAny, permissionType: aclAny };
     const filter = { ...codes, resourceNameFilter: null, principalFilter: null, hostFilter: null };

@@ -44,6 +44,7 @@ const configs: readonly ValidationConfig[] = [
   { ...plain, targetCodec: compressionCodec.gzip },
   { ...plain, targetCodec: compressionCodec.lz4 },
   { ...plain, targetCodec: compressionCodec.snappy },
+  { ...plain, targetCodec: compressionCodec.zstd },
   { ...plain, maxMessageBytes: 300, segmentBytes: 300 },
 ];
 const codes = new Set<number>(Object.values(errorCode));

@@ -138,7 +138,8 @@ export class KnownCluster implements AsyncDisposable {
         return await this.connections.to(address);
       } catch (error) {
         if (this.signal.aborted) throw error;
-        failure = error;
+        // A host that is down or was removed must not hide that the others reject the client's settings.
+        if (!isSecurityFailure(failure)) failure = error;
       }
     }
     throw failure;
@@ -349,4 +350,9 @@ async function canonicalized(addresses: readonly Address[]): Promise<Address[]> 
     (await canonicalNamesOf(host)).map((name) => ({ host: name, port })),
   );
   return (await Promise.all(resolved)).flat();
+}
+
+function isSecurityFailure(error: unknown): boolean {
+  if (error instanceof NoResponse) return error.reason === 'insecure';
+  return error instanceof KafkaError && error.code === errorCode.SASL_AUTHENTICATION_FAILED;
 }

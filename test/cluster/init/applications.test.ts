@@ -1,8 +1,10 @@
 /** Applications with only what `app add` gives them, on a node from `millrace init`. */
+
 import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { UnrecoverableError } from '#features/embed/queue.ts';
+import { freePort } from '../../support/nodes/free-port.ts';
 import { until } from '../../support/nodes/until.ts';
 import { AppFolder, LoopbackCluster } from './loopback-cluster.ts';
 
@@ -84,7 +86,12 @@ test('a removed application leaves nothing to the next one of its name', async (
   assert.equal(await listed('old'), undefined);
   assert.equal((await listed('older')).acls.length, 2);
   assert.equal((await millrace('export --only quotas')).stdout, 'quotas: []\n');
-  await assert.rejects(new AppFolder('old').connect(), /authenticat/i);
+  // A later address that is down does not hide the reason.
+  const servers = `--server ${process.env.MILLRACE_SERVER},127.0.0.1:${await freePort()} --wait 0`;
+  assert.match(
+    (await millrace(`topic list ${servers} --command-config old/java.properties`, 1)).stderr,
+    /authenticat/i,
+  );
   assert.match((await millrace('app remove old', 1)).stderr, /has no password, ACL or quota/);
   assert.match((await millrace('app remove admin', 1)).stderr, /not an application's user/);
   for (const line of ['app list', 'app remove older'])

@@ -1,7 +1,8 @@
 /**
- * A cluster from `millrace init` whose hosts are loopback addresses. Unlike a `Site`, it is reachable from the test's
+ * A cluster from `millrace init` whose hosts have loopback addresses. Unlike a `Site`, it is reachable from the test's
  * process, where commands and clients cost no startup.
  */
+
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
@@ -19,6 +20,7 @@ import { freeRange } from '../../support/nodes/free-port.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
+import { loopbackNames } from './loopback-names.ts';
 
 const launcher = join(import.meta.dirname, '../../../bin/millrace.js');
 const portOffsets = { http: 4, metrics: 5 } as const;
@@ -39,7 +41,7 @@ const overrides = {
 /** Stands in for a service manager, so that the commands of `millrace node` can start a child of the test. */
 const supervisor = `mkfifo start; echo up
 while read _ <start; do
-  "$0" "$1" start config/server.properties & echo $! >pid
+  "$0" "$@" start config/server.properties & echo $! >pid
   wait $!; echo "the node has exited with $?"; rm pid
 done`;
 const service = `cd "hosts/$NODE_HOST"
@@ -62,6 +64,7 @@ export class LoopbackCluster {
 
   /** Makes a new directory the working directory, so a process can have one such cluster at a time. */
   static async start(t: CleanupScope, hosts: readonly string[], flags = ''): Promise<LoopbackCluster> {
+    await import(loopbackNames);
     const home = makeTempDir();
     process.chdir(home);
     writeFileSync('service', service);
@@ -109,8 +112,14 @@ export class LoopbackCluster {
     rmSync(`hosts/${host}/data`, { recursive: true, force: true });
     for (const name of readdirSync(`cluster/${host}`)) this.copy(name, [host]);
     if (!this.supervisors.has(host)) {
-      const words = ['-c', supervisor, process.execPath, launcher];
-      const env = { ...process.env, MILLRACE_SERVER: undefined, MILLRACE_COMMAND_CONFIG: undefined };
+      const words = ['-c', supervisor, process.execPath, '--import', loopbackNames, launcher];
+      // Without the size of its thread pool, a node that has --import starts twice.
+      const env = {
+        ...process.env,
+        UV_THREADPOOL_SIZE: '48',
+        MILLRACE_SERVER: undefined,
+        MILLRACE_COMMAND_CONFIG: undefined,
+      };
       const program = new StartedProgram(this.t, 'sh', words, { cwd: `hosts/${host}`, env });
       this.supervisors.set(host, program);
       await program.prints(/^up$/m);

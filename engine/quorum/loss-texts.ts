@@ -56,7 +56,7 @@ export function waitText(wait: Wait, directory: string): string {
     case 'bad-records':
       return `${log} has bad records before intact ones, and no controller has a good copy. ${badRecordsAdvice(directory)}`;
     case 'voters-in-doubt':
-      return `${doubt}, and may not know all voters: controller.quorum.bootstrap.servers names more controllers. ${startAdvice(directory, wait.cause)}`;
+      return `${doubt}, and may not know all voters: controller.quorum.bootstrap.servers names more controllers. If it names one that was removed, correct it and restart this node. ${startAdvice(directory, wait.cause)}`;
   }
 }
 

@@ -118,9 +118,9 @@ export function pollLoss(core: RaftCore): void {
 /** Lowers the bound to the best log once all voters have reported theirs. Returns what prevents that. */
 function settleOnBestLog(core: RaftCore, loss: LogLoss): Wait | null {
   const { logEnds, options } = core;
-  const { voters } = core.voters.latest;
+  const voters = awaitedVoters(core);
   const cause = loss.cause.kind;
-  const ids = awaitedVoters(core).filter((id) => id !== core.local.id && !logEnds.ofVoters.has(id));
+  const ids = voters.filter((id) => id !== core.local.id && !logEnds.ofVoters.has(id));
   const silent = ids.filter((id) => !logEnds.heard.has(id));
   if (ids.length > 0) return { kind: 'absent-voters', cause, ids: silent.length > 0 ? silent : ids };
   const best = [...logEnds.ofVoters.values()].reduce(laterEnd, core.end);

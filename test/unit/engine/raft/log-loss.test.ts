@@ -188,6 +188,7 @@ for (const removal of ['committed', 'uncommitted', 'absent'] as const) {
       }
       replaced.log = new MemoryLog();
       replaced.state = { epoch: 0, leaderId: -1, voted: null, loss: emptyDisk };
+      replaced.retiredCount = 1;
       replaced.start();
       cluster.advance(30_000);
       assert.equal(replaced.highWatermark > offset, removal === 'committed', `seed ${seed}`);
@@ -195,3 +196,34 @@ for (const removal of ['committed', 'uncommitted', 'absent'] as const) {
     }
   });
 }
+
+test('a new disk does not elect a voter that knows of a removal, but has missed the addition of a successor', () => {
+  for (const seed of freshSeeds(5)) {
+    const cluster = new Cluster({ seed, voters: [1, 2, 3], spares: [4], dynamic: true, bootstrap: true });
+    const nodes = [...cluster.nodes.values()];
+    for (const node of nodes) node.start();
+    cluster.advance(20_000);
+    const replaced = nodes.find(({ raft }) => raft!.canAppend)!;
+    const [stale, gone, added] = nodes.filter((node) => node !== replaced);
+    gone.crash();
+    cluster.sendRequest(replaced, -1, replaced.id, { kind: 'remove-voter', voter: voterOf(gone.id), timeoutMs: 1000 });
+    cluster.advance(5000);
+    const committedOffset = stale.highWatermark;
+    stale.crash();
+    const addition = { kind: 'add-voter', voter: voterOf(added.id), ackWhenCommitted: true, timeoutMs: 1000 } as const;
+    cluster.sendRequest(replaced, -1, replaced.id, addition);
+    cluster.advance(5000);
+    const committed = replaced.highWatermark;
+    assert.ok(committed > committedOffset, `seed ${seed}: the addition is committed`);
+    for (const node of [replaced, added]) node.crash();
+    replaced.log = new MemoryLog();
+    replaced.state = { epoch: 0, leaderId: -1, voted: null, loss: emptyDisk };
+    replaced.start();
+    stale.start({ committedOffset });
+    cluster.advance(30_000);
+    assert.equal(stale.log.end().offset, committedOffset, `seed ${seed}: a committed record is overwritten`);
+    added.start();
+    cluster.advance(30_000);
+    assert.ok(stale.highWatermark > committed, `seed ${seed}: the successor is elected`);
+  }
+});

@@ -98,6 +98,8 @@ export class Node {
   readonly reusedEpochs: number[] = [];
   reportedLossCount = 0;
   incarnation = 0;
+  /** How many of the initial voters the operator has deleted from this node's bootstrap servers. */
+  retiredCount = 0;
   #incoming: Uint8Array[] = [];
 
   constructor(cluster: Cluster, id: number, seed: number) {
@@ -128,7 +130,7 @@ export class Node {
         endpoints: voterOf(this.id, this.port).endpoints,
         canBeVoter: [...voters, ...spares, ...joiners].includes(this.id),
         autoJoin: joiners.includes(this.id),
-        bootstrapServers: bootstrap === true ? voters.length : 0,
+        bootstrapServers: bootstrap === true ? voters.length - this.retiredCount : 0,
       },
       log: this.log,
       random: this.random,

@@ -2,6 +2,7 @@
 
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { errorCode, errorMessage, errorName } from '#engine/protocol/errors.ts';
+import { firstError } from './first-error.ts';
 
 /** Exception names that cannot be derived from the error name. */
 const irregular: Readonly<Record<number, string>> = {
@@ -47,7 +48,8 @@ export function exceptionText(code: number, text?: string | null): string {
 }
 
 /** Formats a thrown error like `exceptionText`. Rethrows anything but Kafka and connection errors. */
-export function thrownText(error: unknown): string {
+export function thrownText(thrown: unknown): string {
+  const error = firstError(thrown);
   if (error instanceof KafkaError) return exceptionText(error.code, error.text);
   if (error instanceof NoResponse && error.reason === 'insecure') {
     return `org.apache.kafka.common.errors.SslAuthenticationException: ${error.message}`;

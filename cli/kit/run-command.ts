@@ -2,13 +2,15 @@ import type { Writable } from 'node:stream';
 import { CommandError } from '#features/common/command-error.ts';
 import type { Streams } from '#features/common/streams.ts';
 import type { Command } from './command.ts';
+import { firstError } from './first-error.ts';
 import { TextRequested, UsageError } from './usage-error.ts';
 
 /** Runs a command to its end and returns its exit status: 1 if it throws CommandError, 0 if TextRequested. */
 export async function runCommand(command: Command, parameters: readonly string[], streams: Streams): Promise<number> {
   try {
     return await command(parameters, streams);
-  } catch (error) {
+  } catch (thrown) {
+    const error = firstError(thrown);
     if (error instanceof TextRequested) {
       streams.stdout.write(`${error.message}\n`);
       return 0;

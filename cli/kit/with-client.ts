@@ -3,6 +3,7 @@ import { KafkaError, NoResponse } from '#client/errors.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import type { ConnectOptions, Servers } from '#features/common/connect.ts';
 import { thrownText } from './exception-text.ts';
+import { firstError } from './first-error.ts';
 import { connectTool } from './tool-connection.ts';
 
 /**
@@ -18,7 +19,8 @@ export async function withClient<T>(
   try {
     await using client = await connectTool(servers, configFile, options);
     return await use(client);
-  } catch (error) {
+  } catch (thrown) {
+    const error = firstError(thrown);
     if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
     throw new CommandError(thrownText(error));
   }

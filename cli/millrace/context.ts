@@ -8,6 +8,7 @@ import { CommandError, SettingsError } from '#features/common/command-error.ts';
 import { connectTo, waitMsFor } from '#features/common/connect.ts';
 import type { Streams } from '#features/common/streams.ts';
 import { printable } from '#features/common/text/printable.ts';
+import { firstError } from '../kit/first-error.ts';
 
 export { type CommonOptions, type Row, wholeNumber } from '#features/common/command-context.ts';
 
@@ -61,7 +62,8 @@ export class Context implements CommandContext {
     const client = await this.connect(options);
     try {
       return await work(client, options);
-    } catch (error) {
+    } catch (thrown) {
+      const error = firstError(thrown);
       if (error instanceof KafkaError || error instanceof NoResponse || error instanceof RangeError) {
         throw new CommandError(error.message);
       }

@@ -19,10 +19,12 @@ export interface SubjectAcls {
 
 /**
  * The topic whose ACLs apply to a subject, whether it exists or not. Null for a context, for the global settings, and for
- * a name that is too long.
+ * a name that is too long or has several contexts.
  */
 export function topicOfSubject(subject: string): string | null {
   const { name } = splitSubject(subject);
+  // A lookup would strip the second context too, and so reach a subject of another topic.
+  if (name.startsWith(':.')) return null;
   const at = name.lastIndexOf('-');
   const suffix = name.slice(at + 1);
   const isRecordName = suffix.includes('.') && !/[^\w.]|\.(proto|avsc|json)$/.test(suffix);

@@ -51,6 +51,7 @@ test('each subject has the ACLs of one topic', () => {
     'example/money.proto': 'example.money.proto',
     '-value': '-value',
     ':.west:': null,
+    ':.::.west:orders-key': null,
     ['x'.repeat(250)]: null,
   };
   for (const [subject, topic] of Object.entries(expected)) assert.equal(topicOfSubject(subject), topic, subject);

@@ -63,10 +63,15 @@ export function nodesOf(
     host,
     rack: names?.[at] ?? null,
     roles: rolesOf(at < controllerCount),
-    names: [],
+    names: sharedNames(present),
     external: null,
   }));
   return withNames(nodes, flags, port);
+}
+
+/** A name that several nodes all have is a load balancer's, whose clients may reach an added node too. */
+function sharedNames(nodes: readonly PlannedNode[]): string[] {
+  return nodes.length < 2 ? [] : nodes[0].names.filter((name) => nodes.every(({ names }) => names.includes(name)));
 }
 
 function oneForEach(flag: string, list: string | undefined, hostCount: number): string[] | undefined {

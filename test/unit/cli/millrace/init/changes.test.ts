@@ -131,6 +131,7 @@ test('further names and a listener for outside clients survive renewals and addi
   assert.equal(await run('init --add d --external y'), '');
   await run('certificate renew');
   assert.equal(certificate('a').subjectAltName, 'DNS:a, DNS:alias, IP Address:10.0.0.1, DNS:all, DNS:x');
+  assert.equal(certificate('d').subjectAltName, 'DNS:d, DNS:all, DNS:y');
   assert.match(properties('c')['advertised.listeners'], /c:9094,EXTERNAL:\/\/\[fd00::3\]:9095$/);
   assert.equal(properties('d').listeners, 'CLIENTS://:9092,NODES://:9094,EXTERNAL://:9095');
 });

@@ -5,7 +5,6 @@
 
 import { type CodecBuffer, CompressionError } from '#engine/base/codec.ts';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
-import { writeInt32 } from '#engine/protocol/records/big-endian.ts';
 import { snappyBlockSize, snappyDecompressBlock } from './snappy-plain.ts';
 
 const magic = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00] as const;
@@ -29,11 +28,12 @@ export function xerialCompress(
   }
   const into = buffer.atLeast(length);
   into.set(magic, 0);
-  writeInt32(into, 8, version);
-  writeInt32(into, 12, version);
+  const data = new DataView(into.buffer, into.byteOffset);
+  data.setUint32(8, version);
+  data.setUint32(12, version);
   let to = headerBytes;
   for (const part of parts) {
-    writeInt32(into, to, part.length);
+    data.setUint32(to, part.length);
     into.set(part, to + 4);
     to += 4 + part.length;
   }

@@ -51,7 +51,7 @@ export function writeNewFolder(folder: string, files: Files, adviceIfExists: str
       mkdirSync(folder, { mode: ownerOnly.folder });
     } catch (error) {
       if (errnoOf(error) !== 'EEXIST') throw error;
-      throw new CommandError(`${folder} already exists, and nothing is overwritten. ${adviceIfExists}`);
+      throw new CommandError(`The folder ${folder} already exists, and nothing is overwritten. ${adviceIfExists}`);
     }
     try {
       for (const [name, text] of Object.entries(files)) writeFile(join(folder, name), text);

@@ -111,7 +111,13 @@ function externalAddress(word: string, clientPort: number): Address {
 }
 
 /** Outside clients must reach every broker, each at its own address. */
-export function requireReachable({ nodes }: ClusterPlan): void {
+export function requireReachable({ nodes, port }: ClusterPlan): void {
+  const taken = nodes.find(
+    ({ host, external }) =>
+      external?.host === host && external.port >= port && external.port < port + portOffsets.EXTERNAL,
+  );
+  if (taken?.external)
+    throw new CommandError(`--external: ${addressText(taken.external)} is the address of another listener.`);
   const addresses = nodes.flatMap(({ external }) => (external === null ? [] : [addressText(external)]));
   const [twice] = duplicatesOf(addresses);
   if (twice !== undefined) throw new CommandError(`--external: two nodes cannot both advertise ${twice}.`);

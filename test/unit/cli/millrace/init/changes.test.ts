@@ -124,6 +124,7 @@ test('further names and a listener for outside clients survive renewals and addi
   await refuses(/could not reach b/, 'init --update a --external x');
   await refuses(/both advertise x:9095/, 'init --update a b c --external x,x,y');
   await refuses(/70000 is not a port/, 'init --update a --external x:70000');
+  await refuses(/a:9092 is the address of another listener/, 'init --update a b c --external a:9092,b,c');
   await refuses(/b is not among/, 'init --update a --san b=x');
   await refuses(/cannot be a host/, 'init --update a --san x_y');
   for (const _ of [1, 2]) await run('init --update a b c --external x:1,x:2,[fd00::3]');

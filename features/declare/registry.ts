@@ -53,7 +53,9 @@ export class Registry {
         body: body === undefined ? null : JSON.stringify(body),
         signal: AbortSignal.timeout(timeoutMs),
       });
-      if (response.status === 401 && login !== undefined) {
+      // Another registry on the same host, such as Confluent's during a migration, has a realm of its own.
+      const asksForKafkaUser = response.headers.get('www-authenticate') === 'Basic realm="Kafka"';
+      if (response.status === 401 && asksForKafkaUser && login !== undefined) {
         await response.body?.cancel();
         this.useLogin(login);
         return this.exchange(method, path, body);

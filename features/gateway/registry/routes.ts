@@ -101,7 +101,10 @@ function versionRoutes(registry: () => Promise<Registry>): Route[] {
     const known = await registry();
     const [subject, version] = [subjectOf(call, known), versionOf(call)];
     await known.access.requireVersion(subject, version);
-    return [known, known.version(subject, version, deletedOf(call))];
+    const found = known.version(subject, version, deletedOf(call));
+    // The lookup goes on to other contexts, where the version may be one that no readable schema references.
+    if (found.subject !== subject) await known.access.requireVersion(found.subject, found.version);
+    return [known, found];
   };
   return [
     {

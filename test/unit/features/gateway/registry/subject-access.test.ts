@@ -134,6 +134,17 @@ test('a reader gets the versions that its schemas reference, and nobody can refe
     assert.equal(await codeOf('POST', path, referring('Key', 'Secret', 'salaries-value')), denied, path);
 });
 
+test('a deleted reference does not reveal the same version in another context', async () => {
+  const { codeOf, actWith, register } = await setUp();
+  await register('Cent', { schema: record('Cent') });
+  await register(':.other:Cent', { schema: record('Secret') });
+  await register('orders-value', referring('Order', 'Cent', 'Cent'));
+  assert.equal(await codeOf('DELETE', '/subjects/orders-value'), undefined);
+  assert.equal(await codeOf('DELETE', '/subjects/Cent'), undefined);
+  actWith({ orders: ['Read'] });
+  assert.equal(await codeOf('GET', '/subjects/Cent/versions/1'), denied);
+});
+
 test('a shared ID names only readable subjects, and costs no request once it is known', async (t) => {
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);

@@ -4,7 +4,7 @@
  * consumers cannot read are refused: those with blocks that refer to earlier blocks, and those with empty blocks, which
  * consumers take for the end of the frame.
  */
-import { type CodecBuffer, CompressionError } from '#engine/base/codec.ts';
+import { CompressionError } from '#engine/base/codec.ts';
 import { lz4BlockBound, lz4CompressBlock, lz4DecompressBlock } from './lz4-block.ts';
 import { lz4AttemptsOf, lz4CompressBlockThoroughly } from './lz4-thorough.ts';
 import { xxhash32 } from './xxhash32.ts';
@@ -13,9 +13,10 @@ const frameMagic = 0x184d_2204;
 const uncompressedBit = 0x8000_0000;
 /** The highest possible ratio in a block: 255 bytes for each byte of a long match's length. */
 const maxBytesPerByte = 255;
-/** The magic number, FLG (version 1, independent blocks), BD (blocks of 64 KB), and their checksum. */
-const writtenHeader = Uint8Array.of(0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82);
-export const lz4WrittenBlockBytes = 65_536;
+/** FLG: version 1, independent blocks. BD: blocks of 64 KB. */
+const writtenFlags = 0x60;
+const writtenBlockDescriptor = 0x40;
+const writtenBlockBytes = 65_536;
 
 function corrupt(what: string): CompressionError {
   return new CompressionError('corrupt', `lz4: ${what}`);
@@ -143,13 +144,16 @@ function tooLarge(maxBytes: number): CompressionError {
  * the fast method is used.
  */
 export function lz4CompressFrame(bytes: Uint8Array, level?: number): Uint8Array {
-  const blockCount = Math.ceil(bytes.length / lz4WrittenBlockBytes);
+  const blockCount = Math.ceil(bytes.length / writtenBlockBytes);
   const into = new Uint8Array(7 + blockCount * 4 + lz4BlockBound(bytes.length) + blockCount * 16 + 4);
   const data = new DataView(into.buffer);
-  into.set(writtenHeader);
-  let to = writtenHeader.length;
-  for (let at = 0; at < bytes.length; at += lz4WrittenBlockBytes) {
-    const blockEnd = Math.min(bytes.length, at + lz4WrittenBlockBytes);
+  data.setUint32(0, frameMagic, true);
+  into[4] = writtenFlags;
+  into[5] = writtenBlockDescriptor;
+  into[6] = (xxhash32(into, 4, 6) >>> 8) & 0xff;
+  let to = 7;
+  for (let at = 0; at < bytes.length; at += writtenBlockBytes) {
+    const blockEnd = Math.min(bytes.length, at + writtenBlockBytes);
     let end =
       level === undefined
         ? lz4CompressBlock(bytes, at, blockEnd, into, to + 4)
@@ -166,19 +170,4 @@ export function lz4CompressFrame(bytes: Uint8Array, level?: number): Uint8Array 
   // Write the end mark explicitly, because an incompressible block may have left other bytes here.
   into.fill(0, to, to + 4);
   return into.subarray(0, to + 4);
-}
-
-/** The frame of at most one block's `bytes`, which have been compressed to `block`. */
-export function lz4FrameOfBlock(bytes: Uint8Array, block: Uint8Array, buffer: CodecBuffer): Uint8Array {
-  const stored = block.length < bytes.length ? block : bytes;
-  const word = stored === block ? block.length : bytes.length + uncompressedBit;
-  const end = writtenHeader.length + 4 + stored.length;
-  const into = buffer.atLeast(end + 4);
-  into.set(writtenHeader);
-  into.set(stored, end - stored.length);
-  for (let index = 0; index < 4; index++) {
-    into[writtenHeader.length + index] = word >>> (8 * index);
-    into[end + index] = 0;
-  }
-  return into.subarray(0, end + 4);
 }

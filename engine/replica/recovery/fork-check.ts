@@ -24,7 +24,7 @@ import type { PeerLogs, PeerRange, PeerRole } from './peer-logs.ts';
 export type ForkFinding =
   /** Leader epochs tell the two logs apart, as far as their records can be compared. */
   | { readonly kind: 'none' }
-  /** The peer denies or throttles the requests, and is trusted as in Apache Kafka. */
+  /** The peer denies, throttles or keeps failing the requests, and is trusted as in Apache Kafka. */
   | { readonly kind: 'refused'; readonly errorCode: number }
   /** The peer cannot respond yet. */
   | { readonly kind: 'retry' }
@@ -51,18 +51,19 @@ const retriableErrors: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
 
-/** Any other error, such as that of a failed disk, does not excuse a replica from the comparison. */
-const refusals: ReadonlySet<number> = new Set([
-  errorCode.TOPIC_AUTHORIZATION_FAILED,
-  errorCode.CLUSTER_AUTHORIZATION_FAILED,
-  errorCode.THROTTLING_QUOTA_EXCEEDED,
-  errorCode.UNSUPPORTED_VERSION,
-]);
+/**
+ * How often a follower tries again after another error of its leader, such as that of a disk, which takes about half a
+ * minute. One unreadable batch must not keep it out of the ISR for ever.
+ */
+const maxFailedAttempts = 35;
 
 export class ForkCheck {
   private readonly peers: PeerLogs;
   private readonly node: NodeId;
   private readonly local: ComparedLog;
+  private failedAttempts = 0;
+  /** The error that has hidden a part of the peer's log in this attempt, or 0. */
+  private failure = 0;
 
   constructor(peers: PeerLogs, node: NodeId, local: ComparedLog) {
     this.peers = peers;
@@ -72,13 +73,28 @@ export class ForkCheck {
 
   /** The end of the local log must not change meanwhile. */
   async run(role: PeerRole): Promise<ForkFinding> {
+    this.failure = 0;
+    const finding = await this.search(role);
+    if (this.failure === 0 || finding.kind === 'retry') return finding;
+    if (role === 'leader' && ++this.failedAttempts <= maxFailedAttempts) return { kind: 'retry' };
+    return finding.kind === 'none' ? { kind: 'refused', errorCode: this.failure } : finding;
+  }
+
+  /** Also notes a failure of the peer. */
+  private isRetriable(code: number): boolean {
+    if (code === errorCode.KAFKA_STORAGE_ERROR || code === errorCode.UNKNOWN_SERVER_ERROR) this.failure = code;
+    return retriableErrors.has(code);
+  }
+
+  private async search(role: PeerRole): Promise<ForkFinding> {
     const { peers, node, local } = this;
     const { logEndOffset, localLogStartOffset } = local.partition.log;
     if (logEndOffset === localLogStartOffset) return { kind: 'none' };
     const last = await this.compareLastBatch();
     if (last !== undefined) return last;
     const peer = await peers.rangeOf(node, local, role);
-    if (typeof peer === 'number') return findingOfError(peer);
+    if (typeof peer === 'number')
+      return this.isRetriable(peer) ? { kind: 'retry' } : { kind: 'refused', errorCode: peer };
     const search = new ForkSearch(samplesOf(local.partition.log, peer));
     for (let sample = search.next; sample !== undefined; sample = search.next) {
       const match = await this.compareInEpoch(sample, peer);
@@ -108,7 +124,9 @@ export class ForkCheck {
     if (typeof theirs !== 'number')
       return compareBatches(batchIdentity(header, 0), theirs) === 'same' ? { kind: 'none' } : undefined;
     if (peers.isThrottling(node)) return findingOfError(errorCode.THROTTLING_QUOTA_EXCEEDED);
-    return retriableErrors.has(theirs) || refusals.has(theirs) ? findingOfError(theirs) : undefined;
+    return retriableErrors.has(theirs) || theirs === errorCode.TOPIC_AUTHORIZATION_FAILED
+      ? findingOfError(theirs)
+      : undefined;
   }
 
   /** If the peer has ended the epoch before the sample, its last record of that epoch is compared instead. */
@@ -122,7 +140,7 @@ export class ForkCheck {
       sample.epoch,
       1,
     );
-    if (retriableErrors.has(code)) return 'retry';
+    if (this.isRetriable(code)) return 'retry';
     if (diverging?.epoch === sample.epoch) return this.compare({ ...sample, offset: diverging.endOffset - 1 });
     // The peer may have written beyond the sample since it reported its end.
     return sample.offset >= peer.endOffset && code === 0 && diverging === null ? this.compare(sample) : match;
@@ -133,7 +151,7 @@ export class ForkCheck {
     let { offset } = sample;
     for (let skipped = 0; skipped <= maxSkippedBatches && offset < sample.epochEndOffset; skipped++) {
       const { errorCode: code, bytes: theirs } = await this.peers.read(this.node, this.local, offset, -1, 1);
-      if (retriableErrors.has(code)) return 'retry';
+      if (this.isRetriable(code)) return 'retry';
       if (!isIntact(theirs, checksum)) break;
       offset = Math.max(offset, batchBaseOffset(theirs, 0));
       const ours = offset < sample.epochEndOffset ? await this.readLocal(offset, 'batch') : null;
@@ -174,7 +192,7 @@ export class ForkCheck {
 }
 
 function findingOfError(code: number): ForkFinding {
-  return refusals.has(code) ? { kind: 'refused', errorCode: code } : { kind: 'retry' };
+  return retriableErrors.has(code) ? { kind: 'retry' } : { kind: 'refused', errorCode: code };
 }
 
 /** The first and the last record of each epoch, among those that both logs can still have on their disks. */

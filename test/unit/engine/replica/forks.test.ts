@@ -206,3 +206,36 @@ test('a peer whose disk fails during the comparison is asked again, and is not t
   await assertRejoins(cluster, 2);
   assert.equal(forkWarningCount(cluster), 1);
 });
+
+const failedRead = async () => ({
+  errorCode: errorCode.KAFKA_STORAGE_ERROR,
+  highWatermark: -1,
+  logStartOffset: -1,
+  diverging: null,
+  bytes: new Uint8Array(),
+});
+
+test('a fork is found although the first reads of the leader fail', async (t) => {
+  const cluster = await forked({ 2: 2 }, { 2: 8 });
+  t.mock.method(PeerLogs.prototype, 'read', failedRead, { times: 3 });
+  await assertRejoins(cluster, 2);
+  assert.equal(forkWarningCount(cluster), 1);
+});
+
+test('a leader whose reads keep failing is followed in the end, with the reason', async () => {
+  const cluster = await forked({}, { 2: 1 });
+  const peers = {
+    identityAt: async () => errorCode.KAFKA_STORAGE_ERROR,
+    rangeOf: async () => ({ startOffset: 0, endOffset: 99 }),
+    read: failedRead,
+    isThrottling: () => false,
+  };
+  const check = new ForkCheck(peers as unknown as PeerLogs, 2, {
+    partition: replica(cluster, 1),
+    leaderEpoch: 2,
+    isCurrent: true,
+  });
+  assert.deepEqual(await check.run('leader'), { kind: 'retry' });
+  for (let attempt = 0; attempt < 50; attempt++) await check.run('leader');
+  assert.deepEqual(await check.run('leader'), { kind: 'refused', errorCode: errorCode.KAFKA_STORAGE_ERROR });
+});

@@ -90,7 +90,7 @@ export class GroupSync {
         );
       }
     }
-    if (kind !== 'final' && lowered.size > 0) await this.omitRewritten(positions, lowered, findings);
+    if (lowered.size > 0) await this.omitRewritten(positions, lowered, findings);
     await this.write(await this.clamp(positions, lowered, own, findings), here, rule, findings);
     if (isRenewal) this.renewedAtMs = performance.now();
     await this.configs.copy([...groups.values()], findings);

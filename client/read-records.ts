@@ -1,4 +1,4 @@
-import { CompressionError } from '#engine/base/codec.ts';
+import { CompressionError, compressionCodec } from '#engine/base/codec.ts';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { AbortedTransaction } from '#engine/protocol/generated/fetch-response.js';
@@ -110,7 +110,10 @@ function openBatch(from: TopicPartition, bytes: Uint8Array, at: number, sizeByte
   if (codec > 4) throw corruptionError(from, batchBaseOffset(bytes, at), `there is no codec ${codec}`);
   try {
     const deflated = bytes.subarray(at + batchHeaderBytes, at + sizeBytes);
-    cursor.openInflated(bytes, at, compression.decompress(codec as 1 | 2 | 3 | 4, deflated, maxInflatedBytes));
+    const records = compression.decompress(codec as 1 | 2 | 3 | 4, deflated, maxInflatedBytes);
+    // Programs rely on getting the values of the other codecs as Buffers, for example to call `toString`.
+    const isPlain = codec === compressionCodec.lz4;
+    cursor.openInflated(bytes, at, isPlain ? records : Buffer.from(records.buffer, records.byteOffset, records.length));
     return cursor;
   } catch (error) {
     if (!(error instanceof CompressionError)) throw error;

@@ -12,6 +12,11 @@
 #define Z_DEFAULT_MEMORY_LEVEL 8
 #define Z_DEFAULT_STRATEGY 0
 
+/* ZSTD_compressionParameters from zstd.h. */
+typedef struct {
+  unsigned window_log, chain_log, hash_log, search_log, min_match, target_length, strategy;
+} ZstdParameters;
+
 /* These weak symbols are null if a library is missing. */
 __attribute__((weak)) extern int deflateInit2_(ZStream *, int level, int method, int bits, int memory, int strategy,
                                                const char *version, int size);
@@ -22,7 +27,9 @@ __attribute__((weak)) extern int deflateEnd(ZStream *);
 __attribute__((weak)) extern void *ZSTD_createCCtx(void);
 __attribute__((weak)) extern size_t ZSTD_freeCCtx(void *);
 __attribute__((weak)) extern size_t ZSTD_sizeof_CCtx(const void *);
-__attribute__((weak)) extern size_t ZSTD_compressCCtx(void *, void *into, size_t capacity, const void *from, size_t length, int level);
+__attribute__((weak)) extern ZstdParameters ZSTD_getCParams(int level, unsigned long long source_bytes, size_t dictionary_bytes);
+__attribute__((weak)) extern size_t ZSTD_CCtx_setCParams(void *, ZstdParameters);
+__attribute__((weak)) extern size_t ZSTD_compress2(void *, void *into, size_t capacity, const void *from, size_t length);
 
 #define FAILED -1
 /* A large batch at a high level needs hundreds of megabytes, which the thread must not keep. */
@@ -38,8 +45,8 @@ typedef struct {
 static bool can_gzip(void) { return deflateInit2_ != NULL && deflateReset != NULL && deflate != NULL && deflateEnd != NULL; }
 
 static bool can_zstd(void) {
-  return ZSTD_createCCtx != NULL && ZSTD_freeCCtx != NULL && ZSTD_sizeof_CCtx != NULL && ZSTD_compressCCtx != NULL &&
-         ZSTD_isError != NULL;
+  return ZSTD_createCCtx != NULL && ZSTD_freeCCtx != NULL && ZSTD_sizeof_CCtx != NULL && ZSTD_getCParams != NULL &&
+         ZSTD_CCtx_setCParams != NULL && ZSTD_compress2 != NULL && ZSTD_isError != NULL;
 }
 
 static bool begin_gzip(Encoders *encoders, int level) {
@@ -64,8 +71,10 @@ static int64_t gzip(Encoders *encoders, int level, const uint8_t *from, size_t l
 
 static int64_t zstd(Encoders *encoders, int level, const uint8_t *from, size_t length, uint8_t *into, size_t capacity) {
   if (encoders->zstd == NULL && (encoders->zstd = ZSTD_createCCtx()) == NULL) return FAILED;
-  size_t written = ZSTD_compressCCtx(encoders->zstd, into, capacity, from, length, level);
-  if (ZSTD_sizeof_CCtx(encoders->zstd) > MAX_KEPT_CONTEXT_BYTES) {
+  /* Kafka's clients compress streams of unknown size. zstd's parameters for small inputs compress records less well. */
+  if (ZSTD_isError(ZSTD_CCtx_setCParams(encoders->zstd, ZSTD_getCParams(level, 0, 0)))) return FAILED;
+  size_t written = ZSTD_compress2(encoders->zstd, into, capacity, from, length);
+  if (ZSTD_isError(written) || ZSTD_sizeof_CCtx(encoders->zstd) > MAX_KEPT_CONTEXT_BYTES) {
     ZSTD_freeCCtx(encoders->zstd);
     encoders->zstd = NULL;
   }

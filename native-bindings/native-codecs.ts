@@ -2,7 +2,6 @@
 import { CodecBuffer, type CompressionCodec, CompressionError, compressionCodec } from '#engine/base/codec.ts';
 import { batchLimits } from '#engine/base/limits.ts';
 import { lazyNative, loadPrebuilt } from './load-native.ts';
-import { lz4FrameOfBlock, lz4WrittenBlockBytes } from './lz4-frame.ts';
 import { xerialCompress } from './xerial.ts';
 
 /** The result may be a view of `buffer`. */
@@ -23,8 +22,7 @@ const deflater = loadPrebuilt<
   CodecAddon & { deflate(codec: number, level: number, bytes: Uint8Array, into: Uint8Array): number }
 >('deflate');
 const snappyPackage = lazyNative<{ compressSync(bytes: Uint8Array, options: object): Uint8Array }>('snappy');
-const lz4Package =
-  lazyNative<Record<'compressSync' | 'compressFrameSync', (bytes: Uint8Array) => Uint8Array>>('lz4-napi');
+const lz4Package = lazyNative<{ compressFrameSync(bytes: Uint8Array): Uint8Array }>('lz4-napi');
 
 const tooLarge = -2;
 const maxAddonBytes = 2 ** 31 - 1;
@@ -32,8 +30,6 @@ const maxAddonBytes = 2 ** 31 - 1;
 const growthFactor = 16;
 /** Copying into V8's own memory is several times faster than external memory, which the garbage collector must track. */
 const snappyOptions = { copyOutputData: true };
-/** lz4-napi writes the uncompressed size before a block. */
-const lz4SizeBytes = 4;
 
 const has = ({ codecs }: CodecAddon, codec: CompressionCodec): boolean => ((codecs >>> codec) & 1) === 1;
 const nameOf = (codec: CompressionCodec): string => Object.keys(compressionCodec)[codec];
@@ -66,14 +62,7 @@ export function nativeEncoder(codec: CompressionCodec): Encoder | null {
   }
   if (codec === compressionCodec.lz4) {
     const lz4 = lz4Package?.load() ?? null;
-    // The package's frame encoder allocates buffers for whole blocks in each call.
-    return (
-      lz4 &&
-      ((bytes, _, buffer) =>
-        bytes.length > 0 && bytes.length <= lz4WrittenBlockBytes
-          ? lz4FrameOfBlock(bytes, lz4.compressSync(bytes).subarray(lz4SizeBytes), buffer)
-          : lz4.compressFrameSync(bytes))
-    );
+    return lz4 && ((bytes) => lz4.compressFrameSync(bytes));
   }
   if (deflater === null || !has(deflater, codec)) return null;
   return (bytes, level, buffer) => {

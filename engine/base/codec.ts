@@ -33,9 +33,10 @@ export class CodecBuffer {
     return this.#bytes;
   }
 
-  /** Returns bytes that no later call overwrites. */
+  /** Returns bytes that no later call overwrites, and that retain little other memory. */
   copyOut(result: Uint8Array): Uint8Array {
-    return result.buffer === this.#bytes.buffer ? result.slice() : result;
+    const isOversized = result.buffer.byteLength > Math.max(2 * result.length, CodecBuffer.maxKeptBytes);
+    return isOversized || result.buffer === this.#bytes.buffer ? new Uint8Array(result) : result;
   }
 }
 

@@ -59,7 +59,7 @@ test("batches of every codec are stored with the topic's codec, in the order sen
     const sent: string[] = [];
     for (const from of Object.keys(codecs)) {
       // Alternate small and large batches, so that some are handled on the shard and some are offloaded.
-      const values = Array.from({ length: 300 }, (_, n) => `${from}-${n}-${'x'.repeat(n % 100 < 50 ? 10 : 2000)}`);
+      const values = Array.from({ length: 300 }, (_, n) => `${from}-${n}-${'x'.repeat(n % 100 < 50 ? 10 : 7000)}`);
       sent.push(...values);
       const args = ['-b', node.bootstrap, '-P', '-t', topic, '-p', '0', '-X', `compression.codec=${from}`];
       const { code, stderr } = await runKcat([...args, '-X', 'batch.num.messages=50', '-X', 'linger.ms=0'], {

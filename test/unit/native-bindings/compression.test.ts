@@ -49,7 +49,6 @@ test('the packages of the codecs are installed, and are used', async (t) => {
   const require = createRequire(import.meta.url);
   const calls = [
     t.mock.method(require('snappy'), 'compressSync'),
-    t.mock.method(require('lz4-napi'), 'compressSync'),
     t.mock.method(require('lz4-napi'), 'compressFrameSync'),
     t.mock.method(require('@mongodb-js/zstd/bindings.js'), 'compress'),
   ];
@@ -58,7 +57,7 @@ test('the packages of the codecs are installed, and are used', async (t) => {
       await compression.compress(compressionCodec[name], new Uint8Array(length), undefined);
   assert.deepEqual(
     calls.map(({ mock }) => mock.callCount() > 0),
-    [true, true, true, true],
+    [true, true, true],
   );
 });
 

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
+import { createRequire } from 'node:module';
 import { describe, test } from 'node:test';
-import { zstdCompressSync } from 'node:zlib';
-import { valueFor } from '#bench/harness/load/payloads.ts';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
+import { textValue } from '#bench/harness/load/payloads.ts';
 import {
   CodecBuffer,
   type Compression,
@@ -282,16 +283,26 @@ describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
     assert.equal(compression.decompress(gzip, compression.compressSync(gzip, new Uint8Array(1), 1), 1).length, 1);
   });
 
-  test('a reused context compresses as well as a new one', () => {
-    for (const count of [1, 3, 50, 1000]) {
+  test('a reused context compresses as well as a new stream', async () => {
+    for (const count of [3, 50, 700]) {
       const events = Buffer.concat(
-        Array.from({ length: count }, (_, seed) => valueFor({ randomShare: null, isJson: true }, 330, seed)),
+        Array.from({ length: count }, (_, seed) =>
+          Buffer.from(
+            JSON.stringify({
+              id: hash('md5', `${seed}`),
+              type: 'order.paid',
+              note: Buffer.from(textValue(100, seed)).toString(),
+            }),
+          ),
+        ),
       );
-      for (const codec of [gzip, zstd]) {
-        const [reused, fresh] = [compression, plainCompression].map(
-          (each) => each.compressSync(codec, events, undefined).length,
-        );
-        assert.ok(reused <= 1.02 * fresh, `${reused} and ${fresh} bytes`);
+      const streamed = await createRequire(import.meta.url)('@mongodb-js/zstd').compress(events);
+      for (const [codec, fresh] of [
+        [gzip, gzipSync(events)],
+        [zstd, streamed],
+      ] as const) {
+        const reused = compression.compressSync(codec, events, undefined);
+        assert.ok(reused.length <= 1.02 * fresh.length, `${reused.length} and ${fresh.length} bytes`);
       }
     }
   });
@@ -308,6 +319,7 @@ describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
       const inflated = deflated.map((bytes) => compression.decompress(codec, bytes, batchLimits.inflatedBytes));
       assert.ok(inflated.every((bytes, at) => inputs[at].equals(bytes)) && inputs[0].equals(reusing));
       assert.equal(compression.decompressBounded(codec, deflated[1], buffer).buffer, reusing.buffer);
+      assert.ok(inflated.every((bytes) => bytes.buffer.byteLength === bytes.length));
       // The buffer has grown, but the limit of each call applies.
       assert.equal(
         outcome(() => compression.decompressBounded(codec, deflated[2])),

@@ -16,6 +16,7 @@ const leftOutOfLog = {
     'cleaning',
     'cleaningPauseCount',
     'retention',
+    'deletionReason',
     'heldStableOffset',
     'writes',
     'flushes',

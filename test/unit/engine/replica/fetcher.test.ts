@@ -193,14 +193,17 @@ test('partitions that are added one by one do not delay replication of the earli
   assert.equal(script.interrupts, 2);
 });
 
-test('a leader that rejects very many partitions is logged with one line', () => {
+test('a leader that rejects very many partitions is logged with one line, once that persists', () => {
   const script = new Script();
   const partitions = Array.from({ length: 1000 }, (_, partition) => partition);
   for (const partition of partitions) script.add(partition);
   script.fetcher.pump();
   const refused = { errorCode: errorCode.NOT_LEADER_OR_FOLLOWER, highWatermark: -1n, records: null };
-  script.respondToPartitions(...partitions.map((partitionIndex) => ({ partitionIndex, ...refused })));
-  script.clock.advance(1);
+  for (let attempt = 0; attempt < 5; attempt++) {
+    assert.deepEqual(script.logger.lines, []);
+    script.respondToPartitions(...partitions.map((partitionIndex) => ({ partitionIndex, ...refused })));
+    script.clock.advance(1000);
+  }
   assert.deepEqual(
     script.logger.lines.map(({ fields }) => fields),
     [{ leader: 1, errorCode: 6, count: 1000, partitions: [0, 1, 2, 3, 4].map((partition) => `orders-${partition}`) }],

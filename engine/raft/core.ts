@@ -77,6 +77,8 @@ export class RaftCore {
   logEnds = new LogEnds();
   /** See leader-comparison.ts. */
   olderLeaderSinceMs: number | undefined;
+  /** An epoch that has had two leaders. It is set until the log has been compared with that of the second. */
+  reusedEpoch: LeaderEpoch | undefined;
   /** An earlier process saw the records below this offset committed. */
   committedAtStart: Offset = -1;
   role: Role;
@@ -199,6 +201,7 @@ export class RaftCore {
   replaceLeader(epoch: LeaderEpoch, leaderId: NodeId): void {
     assert(epoch === this.epoch || !this.options.canBeVoter, 'only a broker may return to an earlier epoch');
     this.olderLeaderSinceMs = undefined;
+    if (epoch === this.epoch && epoch === this.end.epoch) this.reusedEpoch = epoch;
     this.epoch = epoch;
     this.leaderId = -1;
     this.becomeFollower(epoch, leaderId);

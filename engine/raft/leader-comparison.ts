@@ -33,9 +33,12 @@ export function loseContact(role: Follower): void {
 
 /** Handles the response to a fetch of the search's next sample. Nothing is truncated before the search has ended. */
 export function compareSample(core: RaftCore, role: Follower, search: ForkSearch<LogSample>, response: FetchResponse) {
-  search.record(matchOf(search.next!, response));
+  const match = matchOf(search.next!, response);
+  // The first leader of a reused epoch wrote the sample, even if the second one's snapshot hides the difference.
+  search.record(match === 'unknown' && search.next!.epoch === core.reusedEpoch ? 'forked' : match);
   const mayGoOn = response.diverging === null || mayDiscardAfter(core, sharedEnd(core, response.diverging));
   if (!mayGoOn || (search.next === undefined && !discardUnshared(core, search))) role.comparison = undefined;
+  else if (search.next === undefined) core.reusedEpoch = undefined;
 }
 
 function matchOf(sample: LogSample, { snapshot, batches, epoch }: FetchResponse): BatchMatch {

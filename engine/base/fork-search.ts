@@ -62,6 +62,11 @@ export class ForkSearch<S extends EpochSample> {
     return this.remaining.at(-1);
   }
 
+  /** Makes this the next sample. It must follow the remaining ones in the log. */
+  insert(sample: S): void {
+    this.remaining.push(sample);
+  }
+
   record(match: BatchMatch): void {
     const sample = this.remaining.pop();
     assert(sample !== undefined, 'a fork search that has ended takes no result');

@@ -116,6 +116,7 @@ export class RaftDriver implements MetadataLog {
         endOfEpoch: (epoch) => this.#log.endOfEpoch(epoch) ?? startOfLog(storage),
         latestSnapshot: () => snapshots.latest,
         samples: () => storage.sampler.samples,
+        sampleBefore: (offset) => storage.sampler.sampleBefore(offset),
       },
       random: options.random,
       state: storage.election,

@@ -33,12 +33,25 @@ export function loseContact(role: Follower): void {
 
 /** Handles the response to a fetch of the search's next sample. Nothing is truncated before the search has ended. */
 export function compareSample(core: RaftCore, role: Follower, search: ForkSearch<LogSample>, response: FetchResponse) {
-  const match = matchOf(search.next!, response);
+  const sample = search.next!;
+  const match = matchOf(sample, response);
   // The first leader of a reused epoch wrote the sample, even if the second one's snapshot hides the difference.
-  search.record(match === 'unknown' && search.next!.epoch === core.reusedEpoch ? 'forked' : match);
+  search.record(match === 'unknown' && sample.epoch === core.reusedEpoch ? 'forked' : match);
+  if (match === 'absent') insertEndOfEpoch(core, search, sample, response.diverging);
   const mayGoOn = response.diverging === null || mayDiscardAfter(core, sharedEnd(core, response.diverging));
   if (!mayGoOn || (search.next === undefined && !discardUnshared(core, search))) role.comparison = undefined;
   else if (search.next === undefined) core.reusedEpoch = undefined;
+}
+
+/** The leader has ended the epoch before the sample. It is likelier to have that end than the epoch's first batch. */
+function insertEndOfEpoch(
+  { log }: RaftCore,
+  search: ForkSearch<LogSample>,
+  absent: LogSample,
+  diverging: OffsetAndEpoch | null,
+): void {
+  const sample = log.sampleBefore(Math.min(absent.before.offset, diverging?.offset ?? absent.before.offset));
+  if (sample !== undefined && sample.before.offset > (search.next?.before.offset ?? -1)) search.insert(sample);
 }
 
 function matchOf(sample: LogSample, { snapshot, batches, epoch }: FetchResponse): BatchMatch {

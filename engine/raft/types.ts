@@ -44,6 +44,8 @@ export interface RaftLogView {
   latestSnapshot(): OffsetAndEpoch | null;
   /** The batches to compare with a leader's, in order. */
   samples(): readonly LogSample[];
+  /** A batch that begins shortly before this offset, if one is remembered. */
+  sampleBefore(offset: Offset): LogSample | undefined;
 }
 
 /** Why a voter with a loss takes no part in elections. */

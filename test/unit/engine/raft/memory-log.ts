@@ -28,9 +28,17 @@ export class MemoryLog implements RaftLogView {
   }
 
   samples(): readonly LogSample[] {
+    return this.sampler().samples;
+  }
+
+  sampleBefore(offset: number): LogSample | undefined {
+    return this.sampler().sampleBefore(offset);
+  }
+
+  private sampler(): LogSampler {
     const sampler = new LogSampler(this.base.epoch);
     for (const batch of this.batches) sampler.appended(batch.baseOffset, batch);
-    return sampler.samples;
+    return sampler;
   }
 
   append(batch: ReplicatedBatch): void {

@@ -26,8 +26,8 @@ const introduction = [
 
 const parts: readonly (readonly [title: string, pattern: RegExp])[] = [
   ['Topics', /^kafka_server_brokertopicmetrics/],
-  ['Requests', /^kafka_network_requestmetrics|^millrace_request_duration/],
-  ['Broker', /^kafka_server_(?!brokertopicmetrics|raft|group)|^kafka_network_socketserver/],
+  ['Requests', /^kafka_network_request|^millrace_request_duration/],
+  ['Broker', /^kafka_server_(?!brokertopicmetrics|raft|group)|^kafka_network_(socketserver|acceptor)/],
   ['Consumer groups', /^kafka_coordinator_group|^kafka_server_group/],
   ['Lag', /^kafka_(consumergroup|sharegroup)_|^kafka_topic_partition_current|^burrow_|^millrace_lag_/],
   ['Partitions, with millrace.metrics.strimzi.enable', /^kafka_(broker|cluster|topic(?!_partition_current))_/],

@@ -15,11 +15,11 @@ import type { Partition } from './partition.ts';
 type Done = (response: RestoreBatchesResponse) => void;
 
 /**
- * Consumers wait until a restore has ended, and until an elected replica has compared its log with the others. They would
+ * Consumers wait until a restore has ended, and until a replica in doubt has compared its log with the others. They would
  * mistake the partial log for the whole, and reset their offsets.
  */
 export function consumerError(partition: Partition): number {
-  if (partition.role === 'follower' && partition.host.uncleanRecovery?.comparisonOf(partition) !== undefined)
+  if (partition.role === 'follower' && partition.host.uncleanRecovery?.isUnconfirmed(partition))
     return errorCode.NOT_LEADER_OR_FOLLOWER;
   return partition.restoreSource === '' ? 0 : errorCode.OFFSET_NOT_AVAILABLE;
 }

@@ -55,6 +55,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       clock,
       timeoutMs: () => config.number('millrace.unclean.recovery.timeout.ms'),
       compared: ({ identity }) => replicas.update(identity.row),
+      isInIsr: ({ identity }) => metadata.partitions.isInSync(identity.row, start.nodeId),
       fatal: environment.fatal,
     });
   const replicas: ShardReplicas = new ShardReplicas({

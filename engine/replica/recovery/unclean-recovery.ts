@@ -17,6 +17,7 @@ export interface UncleanRecoveryOptions {
   timeoutMs(): number;
   /** The replica has compared its log, and takes its role from the metadata again. */
   compared(partition: Partition): void;
+  isInIsr(partition: Partition): boolean;
   fatal(error: unknown): void;
 }
 
@@ -67,6 +68,17 @@ export class UncleanRecovery {
   comparisonOf(partition: Partition): LogComparison | undefined {
     const comparison = this.running.get(partition);
     return comparison?.isCurrent === true ? comparison : undefined;
+  }
+
+  /** Whether a follower is about to lead, or may be a restored copy with records that the partition has replaced. */
+  isUnconfirmed(partition: Partition): boolean {
+    if (this.comparisonOf(partition) !== undefined) return true;
+    return (
+      this.areDirectoriesOutdated &&
+      partition.hasLog &&
+      partition.log.expectedEnd !== null &&
+      !this.options.isInIsr(partition)
+    );
   }
 
   started({ metadataOffset, isOutdated: mayLackRecords }: LastStop): void {

@@ -47,6 +47,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   ],
   [{ withOperators: true }, [21_557], 'a snapshot does not hide the fork of an epoch that had two leaders'],
   [{ withOperators: true }, [21_791], "a fork is found between the leader's snapshot and the end of its epoch"],
+  [{ withOperators: true }, [21_951], 'a restored follower serves no consumer before it is in sync'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];
 

@@ -14,7 +14,8 @@ import { packagesBesideBundle } from './packed-manifest.ts';
 import { shortenLocalNames } from './shorten-local-names.ts';
 import { repositoryRoot } from './source-files.ts';
 
-const payloadJob = 'workers/jobs/check-payloads.ts';
+/** Most of these jobs' code is in libraries that the gateway has too. */
+const sharingJobs = ['workers/jobs/check-payloads.ts', 'workers/jobs/try-patterns.ts'];
 
 /** The threads' entry points. They keep their paths so that they can find each other (workers/thread-module-url.ts). */
 const entries = [
@@ -22,7 +23,7 @@ const entries = [
   'bin/run.ts',
   'workers/shard.ts',
   'workers/metrics.ts',
-  ...globSync('workers/jobs/*.ts', { cwd: repositoryRoot, exclude: [payloadJob] }),
+  ...globSync('workers/jobs/*.ts', { cwd: repositoryRoot, exclude: sharingJobs }),
 ];
 
 /**
@@ -36,7 +37,7 @@ const sharingEntries = [
   'workers/mirror.ts',
   'workers/remote.ts',
   'features/gateway/work-on-schemas.ts',
-  payloadJob,
+  ...sharingJobs,
 ];
 
 /** Bundled packages load Node's built-in modules with `require`. */

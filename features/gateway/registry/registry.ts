@@ -25,7 +25,7 @@ export type DeletedFilter = 'without' | 'with' | 'only';
 
 /**
  * The schemas and settings of a cluster. Reads are served from the state, and changes go through the log. Changes and
- * references are authorized here; whoever reads a subject checks `access` first.
+ * references are authorized here; a caller must authorize the read of a subject with `access`.
  */
 export class Registry {
   readonly state: RegistryState;

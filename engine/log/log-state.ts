@@ -83,6 +83,8 @@ export class LogState {
 
   /** First offset that may be read, from disk or from the tier. */
   logStartOffset = 0;
+  /** Called before the log start offset advances or its leader epoch changes, which retention reports only later. */
+  beforeStartChange: (() => void) | undefined = undefined;
   /** The highest offset safely in tiered storage; -1 if there is none or it is not yet known. Not persisted. */
   highestTieredOffset = -1;
   /** The offset after the last written batch, up to which readers can read. */

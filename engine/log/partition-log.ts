@@ -59,6 +59,11 @@ export class PartitionLog extends LogStatus {
     this.state.highestTieredOffset = offset;
   }
 
+  /** See `LogState.beforeStartChange`. */
+  watchStart(beforeChange: () => void): void {
+    this.state.beforeStartChange = beforeChange;
+  }
+
   sealedSegments(): SealedSegments {
     return new SealedSegments(this.state, () => this.#flusher.flushSealed());
   }
@@ -228,6 +233,7 @@ export class PartitionLog extends LogStatus {
 
   /** Puts the epochs of tiered records before those that were rebuilt from disk. */
   prependEpochs(earlier: readonly EpochStart[]): void {
+    this.state.beforeStartChange?.();
     this.state.epochs.prepend(earlier);
     this.state.epochs.truncateFromStart(this.state.logStartOffset);
   }

@@ -18,6 +18,7 @@ const auxiliarySuffixes = [...dataSuffixes.filter((suffix) => suffix !== fileSuf
 export function advanceLogStart(state: LogState, offset: number): boolean {
   const target = Math.min(offset, state.logEndOffset);
   if (target <= state.logStartOffset) return false;
+  state.beforeStartChange?.();
   state.logStartOffset = target;
   if (state.highWatermark < target) state.highWatermark = target;
   state.epochs.truncateFromStart(target);

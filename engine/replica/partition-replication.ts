@@ -101,7 +101,8 @@ export class PartitionReplication {
   /** Returns whether the role or the epoch is new. `beginLeaderEpoch` follows as soon as the log is open. */
   becomeLeader(assignment: Assignment): boolean {
     assert(assignment.leaderEpoch >= this.epoch, 'partition: the leader epoch must not decrease');
-    const { host } = this.partition;
+    const { host, published } = this.partition;
+    published.unlist();
     const isNew = this.currentRole !== 'leader' || assignment.leaderEpoch > this.epoch;
     const hasFollowed = this.currentRole === 'follower' && this.epoch >= 0;
     if (hasFollowed) this.markersKnownMs = host.sharedMs();
@@ -126,6 +127,7 @@ export class PartitionReplication {
   /** Returns whether the role or the epoch is new. */
   becomeFollower(leaderEpoch: number): boolean {
     assert(leaderEpoch >= this.epoch, 'partition: the leader epoch must not decrease');
+    this.partition.published.unlist();
     const isNew = this.currentRole !== 'follower' || leaderEpoch > this.epoch;
     this.lagCount = 0;
     this.currentRole = 'follower';

@@ -250,6 +250,7 @@ export class Partition implements AppendTarget {
 
   /** Requests wait, and nothing new changes the log, until `release`. */
   hold(): void {
+    this.publisher.unlist();
     this.gate.hold();
   }
 
@@ -469,6 +470,7 @@ export class Partition implements AppendTarget {
   /** From now on every request fails with `code`. */
   goOffline(code: number): void {
     if (this.errorCode !== 0) return;
+    this.publisher.unlist();
     this.errorCode = code;
     this.replication.failWaiting(code);
     this.wakeWaiters();

@@ -21,10 +21,14 @@ export class PublishedLog {
   /** The log's `removalCount` when its size was last measured. */
   private measuredRemovalCount = 0;
   private publishedEndOffset = -1;
+  /** Other shards respond to ListOffsets from the row (`ListedOffsets`). */
+  private isListed = false;
 
   constructor(row: PartitionRow, runtime: PartitionRuntime) {
     this.row = row;
     this.runtime = runtime;
+    // A shard that died may have left the row listed.
+    runtime.listed.unlist(row);
   }
 
   /** The partition uses this log from now on. */
@@ -47,14 +51,33 @@ export class PublishedLog {
   }
 
   forget(): void {
+    this.unlist();
     this.ownsRow = false;
   }
 
+  /** Lets all shards report the leader's earliest and latest offsets to consumers, until `unlist`. */
+  list(leaderEpoch: number): void {
+    const { log, runtime, row } = this;
+    if (this.isListed || this.isForgotten) return;
+    // Retention publishes its result only after it has deleted the files.
+    if (runtime.logStartOffset(row) !== log.logStartOffset || runtime.highWatermark(row) !== log.highWatermark) return;
+    this.isListed = true;
+    log.watchStart(() => this.unlist());
+    runtime.listed.list(row, leaderEpoch, log.epochForOffset(log.logStartOffset), log.lastStableOffset);
+  }
+
+  unlist(): void {
+    if (this.isListed) this.runtime.listed.unlist(this.row);
+    this.isListed = false;
+  }
+
   changed(reason: LogChange): void {
+    if (reason !== 'appended' && reason !== 'end') this.unlist();
     if (reason === 'appended') this.advanced();
     if (reason === 'end' || reason === 'truncated') this.end();
     if (reason === 'start' || reason === 'truncated') this.start();
     if (reason === 'truncated') this.recoveryPoint();
+    if (this.isListed) this.runtime.listed.setLastStableOffset(this.row, this.log.lastStableOffset);
   }
 
   /**

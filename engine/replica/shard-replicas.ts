@@ -227,6 +227,8 @@ export class ShardReplicas implements PartitionSource {
     const hasNoLog = runtime.logDirectory(row) < 0 && runtime.futureDirectory(row) < 0;
     if (hasNoLog && partitions.replicaCount(row) === 1 && !this.partitions.has(row)) return;
     if (!this.owns(row)) return;
+    // This thread may replace one that died with the row listed.
+    if (!this.partitions.has(row)) runtime.listed.unlist(row);
     if (!hasNoLog && !partitions.hasReplica(row, this.options.nodeId)) {
       // The metadata image that removed the replica was sent to a thread that has died.
       this.remove({ ...identityOf(this.options.metadata, row), topicDeleted: false });
@@ -353,6 +355,7 @@ export class ShardReplicas implements PartitionSource {
 
   /** `afterwards` runs before the log can be opened again. */
   private closeLog(partition: Partition, done: () => void, afterwards = (release: () => void) => release()): void {
+    partition.published.unlist();
     this.closing.add(partition);
     this.names.run(partition.name, (release) => {
       flushAndClose(partition, this.moves, (failed) => {

@@ -4,6 +4,7 @@ import { flipPaths } from './faults/bit-flips.ts';
 import { damagePaths } from './faults/damage.ts';
 import { sickDiskPaths } from './faults/degraded-disks.ts';
 import { faultKinds } from './faults/kinds.ts';
+import { listingPaths } from './handoffs/offset-listing.ts';
 import { handoffPaths, plainHandoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
 import { hostPaths } from './hosts/hosts.ts';
 import { lossPaths } from './losses/loss-simulation.ts';
@@ -105,9 +106,9 @@ export function namesToBeSeen({
   if (withDisks === true && withHandoffs !== true) return [...sickDiskPaths];
   if (withMirror === true) return [...mirrorPaths];
   if (withHandoffs === true) {
-    if (withTransactions === true) return [...handoffPaths, ...transactionHandoffPaths];
+    if (withTransactions === true) return [...handoffPaths, ...listingPaths, ...transactionHandoffPaths];
     if (withDamage === true) return [...damagePaths];
-    return [...handoffPaths, ...(withDelays || withShares || withTier ? [] : plainHandoffPaths)];
+    return [...handoffPaths, ...listingPaths, ...(withDelays || withShares || withTier ? [] : plainHandoffPaths)];
   }
   if (withDamage === true) return [...damagePaths];
   if (withHosts === true) return [...hostPaths];

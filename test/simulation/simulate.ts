@@ -21,6 +21,7 @@ import { BitFlips } from './faults/bit-flips.ts';
 import { Damage } from './faults/damage.ts';
 import { DegradedDisks, withDegradedDisks } from './faults/degraded-disks.ts';
 import { drawPlan, type Fault, schedulePlan } from './faults/plan.ts';
+import { OffsetListing } from './handoffs/offset-listing.ts';
 import { keepRecreating } from './handoffs/recreated-topic.ts';
 import { SlotMoves, withHandoffs } from './handoffs/slot-moves.ts';
 import { drawHostSetup, Hosts } from './hosts/hosts.ts';
@@ -285,6 +286,7 @@ class Simulation {
     const isPlain = this.#options.withShares !== true && this.#records instanceof Records;
     this.#tiering?.start(isPlain ? (this.#records as Records) : null, this.#options.withDelays !== true);
     if (hasIdleTimeout(cluster.setup)) this.#beginIdlePeriods();
+    if (cluster.setup.handoffs !== undefined) this.#listOffsets();
     await scheduler.run(scheduler.nowMs + cluster.setup.faultsMs, look);
     trace.note('calm from here on');
     this.#world.isCalm = true;
@@ -315,6 +317,11 @@ class Simulation {
     if (this.#world.handoffs !== undefined) this.#world.handoffs.movesOnlySleeping = true;
     // The tier keeps its partitions open.
     if (isPlain && this.#tiering === undefined) await this.#idlePeriods?.check(records as Records, look);
+  }
+
+  #listOffsets(): void {
+    const mayList = (index: number): boolean => !this.#isQuiet && this.#idlePeriods?.isIdle(index) !== true;
+    new OffsetListing(this.cluster, this.#world.chance(), mayList).start();
   }
 
   #beginIdlePeriods(): void {

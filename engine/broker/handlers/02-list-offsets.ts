@@ -1,5 +1,7 @@
+import type { PartitionRow } from '../../base/brands.ts';
 import { readerId } from '../../base/fetch-reader.ts';
 import { turnLimits } from '../../base/turn-limits.ts';
+import type { ListedKind, ListedOffset } from '../../metadata/columns/listed-offsets.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ListOffsetsPartition, ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import { inParts } from '../../protocol/message-in-parts.ts';
@@ -19,9 +21,13 @@ import type { BrokerServices } from '../services.ts';
  * the error is OFFSET_NOT_AVAILABLE (LEADER_NOT_AVAILABLE before version 5). Replica id -2, of a tool that compares
  * replicas, gets the end of the log from any of them.
  *
+ * A consumer's earliest and latest offsets are read in place while the owner lists them (`ListedOffsets`).
+ *
  * `timeoutMs` (from 10) limits a lookup in tiered storage, which then ends with REQUEST_TIMED_OUT.
  */
 const isolation = { readUncommitted: 0, readCommitted: 1 } as const;
+const [latest, earliest] = [-1, -2];
+const listed: ListedOffset = { offset: -1, leaderEpoch: -1 };
 
 /** The first version with each special value. */
 const specialTimestampsSince: ReadonlyMap<number, number> = new Map([
@@ -62,7 +68,7 @@ export const handleListOffsets: HandlerOf<'ListOffsets'> = (request, context, se
       services.later(askPart);
     }
     askOwners(services, context, {
-      items,
+      items: items.filter((item) => item !== undefined),
       ask: (some) => ({ kind: 'listOffsets', items: some, readCommitted, replicaId, timeoutMs }),
       done: () => {
         if (--pendingParts === 0) respond({ topics });
@@ -72,13 +78,16 @@ export const handleListOffsets: HandlerOf<'ListOffsets'> = (request, context, se
   askPart();
 };
 
-/** Yields the partitions that have to be looked up, and fills `topics` in the order of the request. */
+/**
+ * Fills `topics` in the order of the request. Yields the partitions that have to be looked up, and undefined for each one
+ * that was read in place, so that those count towards the limit of a turn too.
+ */
 function* lookupsOf(
   request: ListOffsetsRequest,
   { version }: Request,
   services: BrokerServices,
   topics: TopicResult[],
-): Generator<Lookup, void, undefined> {
+): Generator<Lookup | undefined, void, undefined> {
   const { isolationLevel } = request;
   const onlyOfLeader = request.replicaId !== readerId.comparer;
   const isolationIsKnown = isolationLevel === isolation.readUncommitted || isolationLevel === isolation.readCommitted;
@@ -100,6 +109,13 @@ function* lookupsOf(
       const result = emptyResult(index, typeof place === 'number' ? place : 0);
       partitions.push(result);
       if (typeof place === 'number') continue;
+      const kind = listedKindOf(request, timestampMs);
+      if (kind !== undefined && readListed(services, place.row, currentLeaderEpoch, kind)) {
+        result.offset = BigInt(listed.offset);
+        if (version >= 4) result.leaderEpoch = listed.leaderEpoch;
+        yield undefined;
+        continue;
+      }
       yield {
         owner: place.owner,
         item: { row: place.row, topicGeneration: place.topicGeneration, currentLeaderEpoch, timestampMs },
@@ -107,6 +123,21 @@ function* lookupsOf(
       };
     }
   }
+}
+
+/** Undefined if only the owner can look the offset up. */
+function listedKindOf({ replicaId, isolationLevel }: ListOffsetsRequest, timestampMs: number): ListedKind | undefined {
+  if (replicaId !== readerId.consumer) return undefined;
+  if (timestampMs === earliest) return 'logStartOffset';
+  if (timestampMs !== latest) return undefined;
+  return isolationLevel === isolation.readCommitted ? 'lastStableOffset' : 'highWatermark';
+}
+
+/** Reads into `listed`. All errors are left to the owner, whose leader epoch may lag behind the metadata. */
+function readListed(services: BrokerServices, row: PartitionRow, expectedEpoch: number, kind: ListedKind): boolean {
+  const leaderEpoch = services.partitions.leaderEpoch(row);
+  if (leaderEpoch < 0 || (expectedEpoch !== -1 && expectedEpoch !== leaderEpoch)) return false;
+  return !services.isOffline(row) && services.runtime.listed.read(row, leaderEpoch, kind, listed);
 }
 
 /** A topic's requested partitions, each once, and the indexes of those that were named more than once. */

@@ -44,7 +44,7 @@ export const partitionColumn = {
   directories: 15,
 } as const;
 
-/** A runtime row has a second cache line for the rarely accessed state of log directory moves. */
+/** A runtime row has a second cache line for log directory moves and for the offsets that consumers list. */
 export const runtimeRowWords = 32;
 
 /** Runtime rows, which have the same indexes as the partition rows. The shard that owns the partition writes them. */
@@ -73,6 +73,12 @@ export const runtimeColumn = {
   isUnusable: 24,
   /** The number of segments when the log was last closed. */
   closedSegmentCount: 25,
+  /** This column and the next two belong to `ListedOffsets`. */
+  lastStableOffset: 26,
+  /** The bitwise complement of the leader epoch in which the row was last listed; 0 if it never was. */
+  listedEpoch: 28,
+  /** The leader epoch of the record at the log start offset. */
+  logStartEpoch: 29,
   /** In every 32nd row, one bit for each of the 32 rows from there that has ever had a log or a future log. */
   logBitmap: 31,
 } as const;

@@ -1,6 +1,7 @@
 import type { Offset, PartitionRow, TimestampMs } from '../../base/brands.ts';
 import { SharedTable, type TableDescription } from '../../ring/shared-columns.ts';
 import { runtimeColumn } from './layout.ts';
+import { ListedOffsets } from './listed-offsets.ts';
 
 /** The size of a log that was found on disk but has not been opened yet. */
 export const unknownSize = -1;
@@ -28,10 +29,12 @@ export const noFutureLog: FutureLogState = {
  * always safe to read, but different columns may be inconsistent with each other.
  */
 export class PartitionRuntime {
+  readonly listed: ListedOffsets;
   private readonly table: SharedTable;
 
   constructor(table: TableDescription) {
     this.table = new SharedTable(table);
+    this.listed = new ListedOffsets(this.table);
   }
 
   addSegment(index: number, buffer: SharedArrayBuffer): void {

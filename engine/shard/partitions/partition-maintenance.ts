@@ -328,10 +328,13 @@ export class PartitionMaintenance {
   /** Closes logs that were not used for a while. If there are too many, it continues once the first have closed. */
   private *closeIdle(now: number): Generator<void> {
     const before = now - this.replicas.idleMs;
+    const unlistBefore = now + this.idleCheckMs - this.replicas.idleMs / 2;
     let [closes, lightCloses] = [0, 0];
     const closed = countdown(1, () => this.clock.schedule(0, () => this.slices.run(this.closeIdle(now))));
     for (const partition of this.replicas.live()) {
       yield;
+      // Offsets that are read in place do not count as use, so a client that only lists them must reach the owner in time.
+      if (partition.usage.lastUsedMs < unlistBefore) partition.published.unlist();
       const isUsed = Math.max(partition.usage.lastUsedMs, partition.usage.keptSinceMs) > before;
       if (isUsed || !partition.isIdle || !partition.isOnline) continue;
       const isLight = partition.usage.lastUsedMs === usedByReplicasMs && !partition.sleepState.wasNeeded;

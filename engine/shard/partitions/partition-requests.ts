@@ -200,6 +200,9 @@ function lookUpOffset(
   // The next mirrored records have lower epochs than the leader, and some consumers order positions by their epochs.
   const epochFor = (epoch: number): number => (isConsumer && partition.mirror !== undefined ? -1 : epoch);
   const isUncertain = isConsumer && partition.isEndUncertain;
+  // A mirror or a restore changes the epochs of its log while it appends.
+  if (isConsumer && !isUncertain && partition.isOpen && !partition.isReadOnly)
+    partition.published.list(partition.leaderEpoch);
   if (item.timestampMs === lookupTimestamp.latest) {
     if (isUncertain) {
       done(failedLookup(errorCode.OFFSET_NOT_AVAILABLE));

@@ -25,4 +25,20 @@ export const handoffMutations: readonly Mutation[] = [
     seeds: 50,
     withHandoffs: true,
   },
+  {
+    name: 'offsets are read in place from a row that is not listed',
+    file: 'engine/broker/handlers/02-list-offsets.ts',
+    from: 'services.runtime.listed.read(row, leaderEpoch, kind, listed);',
+    to: "(services.runtime.listed.read(row, leaderEpoch, kind, listed) || (kind === 'highWatermark' && (listed.offset = services.runtime.highWatermark(row)) > 0));",
+    seeds: 50,
+    withHandoffs: true,
+  },
+  {
+    name: 'the last stable offset of a listed row is not updated',
+    file: 'engine/replica/published-log.ts',
+    from: 'if (this.isListed) this.runtime.listed.setLastStableOffset(',
+    to: 'if (false) this.runtime.listed.setLastStableOffset(',
+    seeds: 50,
+    withHandoffs: true,
+  },
 ];

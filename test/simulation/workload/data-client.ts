@@ -2,6 +2,11 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { encodeDeleteRecordsRequest } from '#engine/protocol/generated/delete-records-request.js';
 import { encodeFetchRequest } from '#engine/protocol/generated/fetch-request.js';
 import { decodeFetchResponse } from '#engine/protocol/generated/fetch-response.js';
+import {
+  encodeListOffsetsRequest,
+  type ListOffsetsPartition,
+} from '#engine/protocol/generated/list-offsets-request.js';
+import { decodeListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import { encodeProduceRequest } from '#engine/protocol/generated/produce-request.js';
 import { decodeProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { Reader } from '#engine/protocol/reader.ts';
@@ -27,6 +32,7 @@ export interface Fetched {
 const brokerPort = 9092;
 const produceVersion = 12;
 const fetchVersion = 12;
+const listOffsetsVersion = 5;
 const produceTimeoutMs = 2_000;
 
 /** Produces and fetches over simulated connections. A null result means that there was no response. */
@@ -97,6 +103,28 @@ export class DataClient {
     const topics = [{ name, partitions: [{ partitionIndex, offset: BigInt(offset) }] }];
     encodeDeleteRecordsRequest(writer, { topics, timeoutMs: 100 }, 2);
     this.#client(to).send(21, 2, writer.toBytes(), produceTimeoutMs, () => {});
+  }
+
+  /** The offset is null after an error too. */
+  listOffset(
+    to: number,
+    name: string,
+    partition: ListOffsetsPartition,
+    readCommitted: boolean,
+    onResponse: (offset: number | null) => void,
+  ): void {
+    const writer = new Writer();
+    const request = {
+      replicaId: -1,
+      isolationLevel: Number(readCommitted),
+      topics: [{ name, partitions: [partition] }],
+    };
+    encodeListOffsetsRequest(writer, request, listOffsetsVersion);
+    this.#client(to).send(2, listOffsetsVersion, writer.toBytes(), produceTimeoutMs, (body) => {
+      const result = body && decodeListOffsetsResponse(new Reader(body), listOffsetsVersion).topics[0]!.partitions[0]!;
+      if (result !== null) this.#noteCode(to, name, partition.partitionIndex, result.errorCode);
+      onResponse(result?.errorCode === 0 ? Number(result.offset) : null);
+    });
   }
 
   /** The next request to this node opens a new connection. */

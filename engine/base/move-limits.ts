@@ -13,3 +13,16 @@ export const connectionMoveLimits = {
   /** Moves that begin in one turn of the event loop, so that a command for all connections does not block the thread. */
   atOnce: 64,
 } as const;
+
+/** When a connection moves to the shard of its coordinator. The unit is one call to that coordinator. */
+export const coordinatorAffinityLimits = {
+  /** The score for the first move, which costs about as much as this many calls to another shard. */
+  firstThreshold: 16,
+  /** Each move multiplies the score that the next one needs. */
+  thresholdFactor: 8,
+  /** What a call to another shard subtracts, so that more than two thirds of the calls must go to one. */
+  otherCallWeight: 2,
+  /** What a Produce request subtracts, plus one for each `bytesPerCall` of its size. */
+  produceWeight: 0.5,
+  bytesPerCall: 64 * 1024,
+} as const;

@@ -153,7 +153,10 @@ export function askMachine<Reply, Asked>(
     }
   };
   const place = locatePartition(services, services.topics.findByNameString(topic), partition);
-  if (typeof place !== 'number') return ask(place, told);
-  told({ errorCode: errorCode.NOT_COORDINATOR, reply: null });
-  return undefined;
+  if (typeof place === 'number') {
+    told({ errorCode: errorCode.NOT_COORDINATOR, reply: null });
+    return undefined;
+  }
+  request.peer.coordinator?.called(place.owner);
+  return ask(place, told);
 }

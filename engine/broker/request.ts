@@ -9,6 +9,7 @@ import { type Access, freeAccess } from '../security/access.ts';
 import type { Authorizer } from '../security/authorizer.ts';
 import type { Identity } from '../security/identity.ts';
 import type { QuotaClient } from '../security/quota-table.ts';
+import type { CoordinatorAffinity } from './coordinator-affinity.ts';
 import type { FetchAffinity } from './fetch-affinity.ts';
 import type { AuthenticatedSession, AuthenticationResult, DiscoveryCount, TelemetryInstance } from './peer-state.ts';
 
@@ -80,6 +81,8 @@ export interface Peer {
   telemetry?: TelemetryInstance | undefined;
   /** Tracks which shards own the fetched records. Absent if connections never move between shards. */
   home?: FetchAffinity | undefined;
+  /** Tracks which shard has the connection's coordinator. Absent if connections never move between shards. */
+  coordinator?: CoordinatorAffinity | undefined;
   /** The client has sent a request other than for discovery: see LostClients. */
   hasArrived?: boolean;
   /** No Produce request has been checked against the client's quota yet: see `holdsFirstProduce`. */

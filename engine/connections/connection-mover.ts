@@ -5,7 +5,7 @@ import { connectionMoveLimits as moveLimits } from '../base/move-limits.ts';
 import { FetchAffinity } from '../broker/fetch-affinity.ts';
 import { stopShareFetch } from '../broker/share/open-session.ts';
 import type { ConnectionCounts } from '../net/connection-counts.ts';
-import { type ConnectionMoves, type MovedConnection, movedPeer } from './moved-connection.ts';
+import { type ConnectionMoves, type MovedConnection, type MoveReason, movedPeer } from './moved-connection.ts';
 import type { ServedConnection } from './served-connection.ts';
 
 export interface ConnectionMoverOptions {
@@ -63,6 +63,7 @@ export class ConnectionMover {
     this.pending.get(connection)?.timer?.cancel();
     this.pending.delete(connection);
     this.queued.delete(connection);
+    this.setBound(connection, false);
   }
 
   private cancel(connection: ServedConnection): void {
@@ -104,32 +105,48 @@ export class ConnectionMover {
   }
 
   /**
-   * Called when a connection has nothing in flight. Unless a move was commanded, it moves to the shard that owns most
-   * of its fetched partitions, provided that shard does not already have more connections.
+   * Called when a connection has nothing in flight. Unless a move was commanded, it moves to the shard of its
+   * coordinator. Or it moves to the shard that owns most of its fetched partitions, provided that shard does not already
+   * have more connections.
    */
   quiet(connection: ServedConnection): void {
     const { counts, clock } = this.options;
+    const { coordinator, home } = connection.peer;
     const commanded = this.pending.size === 0 ? undefined : this.pending.get(connection);
-    const to = commanded?.to ?? connection.peer.home?.elsewhere(clock.monotonicMs()) ?? -1;
-    if (to === -1 || !connection.mayMove) return;
-    if (commanded !== undefined || counts.mayMoveTo(to)) this.transfer(connection, to, commanded !== undefined);
+    const ofCoordinator = coordinator?.elsewhere ?? -1;
+    if (commanded !== undefined) this.transfer(connection, commanded.to, 'commanded');
+    else if (ofCoordinator !== -1) this.transfer(connection, ofCoordinator, 'coordinator');
+    else {
+      this.setBound(connection, coordinator?.isBound === true);
+      const to = home?.elsewhere(clock.monotonicMs()) ?? -1;
+      if (to !== -1 && counts.mayMoveTo(to)) this.transfer(connection, to, 'fetches');
+    }
   }
 
-  private transfer(connection: ServedConnection, to: number, isCommanded: boolean): void {
+  private setBound(connection: ServedConnection, isBound: boolean): void {
+    if (connection.isBound === isBound) return;
+    connection.isBound = isBound;
+    this.options.counts.addBound(isBound ? 1 : -1);
+  }
+
+  private transfer(connection: ServedConnection, to: number, reason: MoveReason): void {
+    if (!connection.mayMove) return;
     const { moves, clock, logger, left } = this.options;
     const { peer, lastActiveMs, throttledUntilMs, mutedUntilMs } = connection;
     const { remoteAddress: address } = connection.transport;
     const taken = connection.detach();
     if (taken === null) {
       peer.home = undefined;
+      peer.coordinator = undefined;
       this.cancel(connection);
       return;
     }
     left(connection);
-    logger.debug({ client: address, shard: to, isCommanded }, 'moving a connection to another shard');
+    logger.debug({ client: address, shard: to, reason }, 'moving a connection to another shard');
     const aheadMs = moves.sharedMs() - clock.monotonicMs();
     const moved: MovedConnection = {
-      isCommanded,
+      reason,
+      affinity: peer.coordinator!.afterMove(reason === 'commanded'),
       peer: movedPeer(peer, aheadMs),
       sessions: moves.takeSessions(peer),
       received: taken.received,
@@ -150,7 +167,7 @@ export class ConnectionMover {
     // A connection moves only after its handshake and its authentication.
     connection.isSecured = true;
     peer.isAuthenticated = true;
-    const staysMs = moved.isCommanded ? moveLimits.staysMs : limits.homeForMs;
+    const staysMs = moved.reason === 'commanded' ? moveLimits.staysMs : limits.homeForMs;
     peer.home = new FetchAffinity(moves.self, moves.shards, nowMs + staysMs);
     moves.adoptSessions(peer, moved.sessions);
     connection.lastActiveMs = moved.lastActiveMs + aheadMs;

@@ -4,6 +4,7 @@ import { limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { HeldRequest, Transport, TransportEvents } from '../base/transport.ts';
+import { CoordinatorAffinity } from '../broker/coordinator-affinity.ts';
 import type { Dispatcher } from '../broker/dispatch.ts';
 import { FetchAffinity } from '../broker/fetch-affinity.ts';
 import { fetchConsumerKey, fetchFollowerKey } from '../metrics/cell-layout.ts';
@@ -186,6 +187,7 @@ export class Connections implements RequestHandler {
       clientSoftwareVersion: 'unknown',
       telemetry: undefined,
       home: moves && new FetchAffinity(moves.self, moves.shards, 0),
+      coordinator: moves && new CoordinatorAffinity(moves.self, moved?.affinity),
       hasArrived: false,
       isNewProducer: true,
       asking: undefined,

@@ -1,3 +1,4 @@
+import type { MovedAffinity } from '../broker/coordinator-affinity.ts';
 import type { MovedSession } from '../broker/fetch-sessions.ts';
 import type { AuthenticatedSession, DiscoveryCount, TelemetryInstance } from '../broker/peer-state.ts';
 import type { Peer } from '../broker/request.ts';
@@ -22,10 +23,17 @@ export interface MovedSessions {
   readonly share: readonly MovedShareSession[];
 }
 
+/**
+ * - commanded: the coordinator thread has ordered the move.
+ * - coordinator: the connection follows its group or transaction coordinator.
+ * - fetches: it follows the records that it fetches. Only this move depends on the shards' connection counts.
+ */
+export type MoveReason = 'commanded' | 'coordinator' | 'fetches';
+
 /** The state that moves with a connection to another shard. Times use the clock shared by all threads. */
 export interface MovedConnection {
-  /** The coordinator requested the move, so the shards' connection counts are ignored. */
-  readonly isCommanded: boolean;
+  readonly reason: MoveReason;
+  readonly affinity: MovedAffinity;
   readonly peer: MovedPeer;
   readonly sessions: MovedSessions;
   /** Received bytes that belong to no started request. They begin at a frame's size prefix. */

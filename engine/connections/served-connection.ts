@@ -18,6 +18,8 @@ export class ServedConnection extends Connection implements DispatchedConnection
   isServed = false;
   /** Whether the TLS handshake has completed. */
   isSecured = false;
+  /** Whether it is counted as bound to a coordinator on this shard (`ConnectionCounts.addBound`). */
+  isBound = false;
 
   listenerSettings!: ListenerSettings;
 

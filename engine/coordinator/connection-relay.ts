@@ -78,7 +78,7 @@ export class ConnectionRelay {
   /** The shard that a connection should move to; its old shard if the other one has died or filled up meanwhile. */
   private chooseShard(from: number, to: number, moved: MovedConnection | undefined): number {
     if (!this.options.isAlive(to)) return from;
-    if (moved?.isCommanded === true) return to;
+    if (moved !== undefined && moved.reason !== 'fetches') return to;
     const { connectionCounts } = this.options;
     const isRoom = ConnectionCounts.of(connectionCounts, to) <= ConnectionCounts.of(connectionCounts, from);
     return isRoom ? to : from;

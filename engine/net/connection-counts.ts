@@ -9,7 +9,9 @@ import { textHash } from '../base/text-hash.ts';
 const places = 1 << 15;
 /** The index of the waiting connection count, which follows the total and the per-address counts. */
 const waitingAt = places + 1;
-const wordsPerShard = places + 2;
+/** The index of the count of connections that are bound to a coordinator. */
+const boundAt = places + 2;
+const wordsPerShard = places + 3;
 /** How many slots are tried for an address. If all are taken it shares one, and both addresses are limited together. */
 const maxProbes = 64;
 
@@ -61,21 +63,30 @@ export class ConnectionCounts {
     }
   }
 
-  /** The number of connections of one shard. */
+  /** The number of a shard's connections that take part in balancing: see `addBound`. */
   static of(buffer: SharedArrayBuffer, shard: number): number {
-    return Atomics.load(new Int32Array(buffer), ownStart(shard));
+    return unboundCount(new Int32Array(buffer), ownStart(shard));
   }
 
   /** Whether some other shard has fewer connections. */
   isOverShare(shards: number): boolean {
-    const own = Atomics.load(this.words, this.ownOffset);
-    for (let shard = 0; shard < shards; shard++) if (Atomics.load(this.words, ownStart(shard)) < own) return true;
+    const own = unboundCount(this.words, this.ownOffset);
+    for (let shard = 0; shard < shards; shard++) if (unboundCount(this.words, ownStart(shard)) < own) return true;
     return false;
   }
 
   /** A connection may move only to a shard that has no more connections than this one. */
   mayMoveTo(shard: number): boolean {
-    return Atomics.load(this.words, ownStart(shard)) <= Atomics.load(this.words, this.ownOffset);
+    return unboundCount(this.words, ownStart(shard)) <= unboundCount(this.words, this.ownOffset);
+  }
+
+  /**
+   * Balancing ignores the connections that are bound to a coordinator. They may all be on one shard, and would keep
+   * producers and consumers away from its partitions.
+   */
+  addBound(change: number): void {
+    Atomics.add(this.words, boundAt, change);
+    Atomics.add(this.words, this.ownOffset + boundAt, change);
   }
 
   get total(): number {
@@ -187,4 +198,8 @@ function slotOf(words: Int32Array, address: string): number {
     if (found === 0 || found === owner) return 1 + place;
   }
   return 1 + (hash & (places - 1));
+}
+
+function unboundCount(words: Int32Array, ownOffset: number): number {
+  return Atomics.load(words, ownOffset) - Atomics.load(words, ownOffset + boundAt);
 }

@@ -92,6 +92,7 @@ export function produceHandler(api: ApiRow, { services }: ListenerContext<Broker
       const { exchange, version } = request;
       view.open(exchange.bytes, request.bodyStart, exchange.end, version);
       if (request.peer.isNewProducer === true && holdsFirstProduce(services.quotas, request, view.acks)) return false;
+      request.peer.coordinator?.produced(exchange.end - exchange.start);
       const produce = new ServedProduce(request, services, view.acks, view.timeoutMs);
       produce.plan(!hasUnauthorizedTransaction(request));
       if (produce.isInTransaction) {

@@ -46,7 +46,7 @@ function setUp(shards: number) {
   };
   const command = (from: number, to: number, protocol = 'PLAINTEXT') => {
     const fd = openSync('/dev/null', 'r');
-    const moved = { isCommanded: true, peer: { identity: { protocol } } } as MovedConnection;
+    const moved = { reason: 'commanded', peer: { identity: { protocol } } } as MovedConnection;
     relay.take(from, { kind: 'handOver', offer: fd, address, listener: 'A', to, moved });
     return fd;
   };

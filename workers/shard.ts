@@ -35,6 +35,7 @@ import { turnTimer } from '#engine/io/turn-timer.ts';
 import { decodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { clientPushed, lagService, shareActivityService, trafficService } from '#engine/metrics/metrics-services.ts';
 import { usesTls } from '#engine/security/protocols.ts';
+import { SaturationTimer } from '#engine/shard/loop-meter.ts';
 import { trafficReportOf } from '#engine/shard/monitoring/traffic-report.ts';
 import { journalService } from '#engine/shard/partitions/shard-journals.ts';
 import { Shard } from '#engine/shard/shard.ts';
@@ -78,10 +79,12 @@ export async function runShardWith(task: ShardTask, overrides: ShardOverrides): 
   await new Promise<void>((resolve, reject) => new ShardThread(task, overrides, tiering?.tier, resolve, reject));
 }
 
+const saturation = new SaturationTimer(() => performance.nodeTiming.idleTime);
+
 function loopTimes(): LoopTimes {
   const { active, idle } = performance.eventLoopUtilization();
   const { user, system } = process.threadCpuUsage();
-  return { busyMs: active, idleMs: idle, cpuMs: (user + system) / 1000 };
+  return { busyMs: active, idleMs: idle, cpuMs: (user + system) / 1000, saturatedMs: saturation.saturatedMs };
 }
 
 function nativeWakeUps(): WakeUps | undefined {
@@ -155,7 +158,10 @@ class ShardThread {
     this.toMirror = threadLink(task, 'mirror', task.start.memory.mesh.self);
     const environment = this.createEnvironment(tier);
     this.shard = new Shard(task.start, overrides.environment?.(environment) ?? environment);
-    turnTimer.onEnd = (durationMs) => this.shard.metrics.countTurn(durationMs);
+    turnTimer.onEnd = (durationMs, endMs) => {
+      this.shard.metrics.countTurn(durationMs);
+      saturation.turnEnded(endMs);
+    };
     overrides.started?.(this.shard);
     this.openLinks();
     this.idleTimer = setInterval(() => this.shard.tick(), idleCheckMs);

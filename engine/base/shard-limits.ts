@@ -14,11 +14,17 @@ export const handoffLimits = {
   producers: 10_000,
 } as const;
 
-/** Thresholds for adding and retiring shards. Load is the fraction of one core that a shard's thread uses. */
+/** Thresholds for adding and retiring shards. `ShardUsage` defines load and saturation. */
 export const scalingLimits = {
+  /** Requests queue if a shard sleeps for less than `windowIdleShare` of a window of this length. */
+  windowMs: 20,
+  windowIdleShare: 0.02,
   /** At this load, another thread is started in advance. */
   prestartLoad: 0.45,
-  /** At this load, a shard hands off part of its work. */
+  /** A shard hands off part of its work when it has had this saturation in `splitChecks` checks in a row. */
+  splitSaturation: 0.7,
+  splitChecks: 3,
+  /** Below this load, a saturated shard waits for a core, and another thread would not help. */
   splitLoad: 0.75,
   /** An active shard below this load takes over that work instead of a new shard. */
   spareLoad: 0.2,
@@ -26,6 +32,10 @@ export const scalingLimits = {
   unevenLoad: 0.3,
   /** A shard is retired when its load plus another shard's has been below this for `mergeAfterMs`. */
   mergeLoad: 0.5,
+  /** Or when no shard has been saturated, and the traffic has been below this fraction of that which needed the shard. */
+  mergeTrafficShare: 0.5,
+  /** The weight of each check in the average of the traffic. */
+  trafficWeight: 0.25,
   mergeAfterMs: 30_000,
   /** The cooldown after a handoff, which lets the shard's load reflect the change. */
   settleMs: 750,
@@ -37,4 +47,15 @@ export const scalingLimits = {
   sampledFlows: 20_000,
   /** A partition in a request costs as much CPU time as this many bytes. */
   requestBytes: 8192,
+} as const;
+
+/** When a shard is reported as saturated by work that cannot be handed off. */
+export const pinnedLoadLimits = {
+  /** That work is at least this fraction of the shard's sampled traffic, which understates the cost of coordinators. */
+  share: 0.25,
+  /** It has been so in every sample for this long, with at most `gapMs` between two of them. */
+  afterMs: 10_000,
+  gapMs: 20_000,
+  /** How long `millrace status` shows it after the last such sample. */
+  reportedMs: 3_600_000,
 } as const;

@@ -102,8 +102,7 @@ export class Dispatcher {
     const request = new Request(exchange, connection.peer, api, version, correlationId, clientId, reader.position);
     if (connection.peer.hasArrived === false) this.options.lostClients?.started(request);
     const { quotas, trafficSample } = this.options;
-    if (trafficSample?.isRecording === true && connection.peer.coordinator?.isBound !== true)
-      trafficSample.note(connection.peer.id, -1, 0);
+    if (trafficSample?.isRecording === true) trafficSample.noteRequest(connection.peer, apiKey);
     const resume = (): void => connection.proceed();
     return quotas?.has('request_percentage') === true
       ? startTimed(row, request, resume, quotas)

@@ -14,6 +14,8 @@ export interface MonitoringServices {
   /** Absent unless client telemetry is enabled. */
   readonly telemetry: ClientTelemetry | undefined;
   condition(): { readonly stalledReplicas: number; readonly certificates: readonly CertificateExpiry[] };
+  /** Null unless work that cannot be handed off has saturated a shard lately. */
+  pinnedLoad(): { readonly shard: number; readonly recommendedShards: number } | null;
   /** Asks all shards. */
   load(withGroups: boolean, onResponse: (load: BrokerLoad) => void): void;
   /** Null: tiered storage is off. */

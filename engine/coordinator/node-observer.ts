@@ -259,7 +259,9 @@ export class NodeObserver {
       this.cells.setShardField(shard, 'isAlive', lateMs !== undefined);
       this.cells.setShardField(shard, 'lateMs', lateMs ?? 0);
       this.cells.setShardField(shard, 'deaths', failures.deathCountOf(shard));
-      this.cells.setShardField(shard, 'load', failures.pulseMonitor.loadOf(shard));
+      const { load, saturation } = failures.pulseMonitor.usageOf(shard);
+      this.cells.setShardField(shard, 'load', load);
+      this.cells.setShardField(shard, 'saturation', saturation);
     }
     this.cells.set('unstartedShards', shards - runningShards);
     this.cells.set('shardsInUse', shardsInUse);

@@ -1,6 +1,7 @@
 import type { ThreadIndex } from '../base/brands.ts';
+import { noConnection } from '../broker/traffic-sample.ts';
 import type { Slot } from '../metadata/columns/shard-placement.ts';
-import { type Flow, noConnection, noSlot } from '../shard/handoff/handoff-messages.ts';
+import { type Flow, noSlot } from '../shard/handoff/handoff-messages.ts';
 
 /** The work that a busy shard hands off. */
 export interface Split {

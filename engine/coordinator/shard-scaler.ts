@@ -5,7 +5,9 @@ import type { Logger } from '../base/logger.ts';
 import { handoffLimits, scalingLimits } from '../base/shard-limits.ts';
 import type { ShardPlacement, Slot } from '../metadata/columns/shard-placement.ts';
 import type { Flow } from '../shard/handoff/handoff-messages.ts';
+import type { ShardUsage } from '../threads/pulse.ts';
 import type { Handoffs } from './handoff.ts';
+import { PinnedLoad } from './pinned-load.ts';
 import { planSplit } from './plan-split.ts';
 
 export interface ShardScalerOptions {
@@ -14,8 +16,7 @@ export interface ShardScalerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly handoffs: Pick<Handoffs, 'begin'>;
-  /** The share of one core that the shard has used lately. */
-  loadOf(shard: ThreadIndex): number;
+  usageOf(shard: ThreadIndex): ShardUsage;
   /** Starts the thread of the next shard; `running` is called when it has the metadata. */
   startShard(shard: ThreadIndex): void;
   /** The result arrives as a call of `sampled`. */
@@ -30,22 +31,34 @@ interface Sampling {
   readonly share: number;
   readonly flows: Map<ThreadIndex, readonly Flow[]>;
   readonly shards: number;
+  /** The traffic of the node, which has saturated the busy shard. */
+  readonly bytesPerSecond: number;
 }
 
 /**
  * Uses as few shards as the load needs (docs/decisions/0008). It is idle, samples traffic, or hands work off.
  *
- * Invariants: home shards ≤ shards in use ≤ running shards ≤ `maxShards`. A merge leaves less load than a split needs,
- * and follows a split by `mergeAfterMs` at the earliest, so the two do not alternate.
+ * CPU time does not tell how much more a shard can serve, because batches grow with the load. So a shard is added when
+ * requests queue, and released when the traffic is far below that at which they queued.
+ *
+ * Invariants: home shards ≤ shards in use ≤ running shards ≤ `maxShards`. A merge needs less traffic or load than the
+ * split had, and follows it by `mergeAfterMs` at the earliest, so the two do not alternate.
  */
 export class ShardScaler {
   private readonly options: ShardScalerOptions;
+  private readonly pinnedLoad: PinnedLoad;
   private state: 'idle' | 'handingOff' | Sampling = 'idle';
   private isStarting = false;
   /** The number of threads that the last check wanted. */
   private wantedShards = 0;
   /** For each shard, the earliest time at which it may take part in another split. */
   private readonly cooldownUntilMs: number[] = [];
+  /** For each shard, in how many checks in a row it has been saturated. */
+  private saturatedChecks: readonly number[] = [];
+  /** The traffic of the node, averaged over the last checks. */
+  private bytesPerSecond = 0;
+  /** For each added shard, the traffic of the node when it was added. */
+  private readonly addedAtBytesPerSecond: number[] = [];
   /** The time since which the load has been low enough to merge the last active shard into another. */
   private lowLoadSinceMs = Number.POSITIVE_INFINITY;
   /** Shards that are no longer in use but have kept slots, with the time of the next try. */
@@ -54,16 +67,24 @@ export class ShardScaler {
 
   constructor(options: ShardScalerOptions) {
     this.options = options;
+    this.pinnedLoad = new PinnedLoad(options);
   }
 
   /** To be called a few times a second. */
   check(): void {
     if (this.whenStopped !== undefined) return;
-    const { placement, loadOf, clock } = this.options;
-    const loads = Array.from({ length: placement.runningShards }, (_, shard) => loadOf(shard));
+    const { placement, usageOf, clock } = this.options;
+    const usages = Array.from({ length: placement.runningShards }, (_, shard) => usageOf(shard));
+    const loads = usages.map(({ load }) => load);
+    const bytesPerSecond = usages.reduce((sum, usage) => sum + usage.bytesPerSecond, 0);
     const nowMs = clock.monotonicMs();
+    this.saturatedChecks = usages.map((usage, shard) =>
+      isSaturated(usage) ? (this.saturatedChecks[shard] ?? 0) + 1 : 0,
+    );
+    this.bytesPerSecond += scalingLimits.trafficWeight * (bytesPerSecond - this.bytesPerSecond);
+    this.pinnedLoad.expire();
     this.prestart(loads);
-    if (this.state === 'idle' && !this.split(loads, nowMs)) this.merge(loads, nowMs);
+    if (this.state === 'idle' && !this.split(loads, bytesPerSecond, nowMs)) this.merge(loads, nowMs);
   }
 
   running(shard: ThreadIndex): void {
@@ -108,32 +129,34 @@ export class ShardScaler {
     startShard(loads.length);
   }
 
-  private split(loads: readonly number[], nowMs: number): boolean {
+  private split(loads: readonly number[], bytesPerSecond: number, nowMs: number): boolean {
     const { placement, maxShards, sampleTraffic } = this.options;
     const { shardsInUse } = placement;
     const eligible = [...loads.keys()].filter((shard) => nowMs >= (this.cooldownUntilMs[shard] ?? 0));
     eligible.sort((a, b) => loads[a]! - loads[b]!);
-    const from = eligible.at(-1);
-    if (from === undefined || loads[from]! < scalingLimits.splitLoad) return false;
+    const from = eligible.findLast((shard) => this.saturatedChecks[shard] >= scalingLimits.splitChecks);
+    if (from === undefined) return false;
     const spare = eligible.find((shard) => shard < shardsInUse && loads[shard] < scalingLimits.spareLoad);
     const isEvenedOut = spare === undefined && shardsInUse === maxShards;
     const to = isEvenedOut ? eligible[0] : (spare ?? shardsInUse);
     const difference = isEvenedOut ? loads[from] - loads[to] : loads[from];
     if (to === from || to === loads.length || difference < scalingLimits.unevenLoad) return false;
-    this.state = { from, to, share: difference / 2 / loads[from], flows: new Map(), shards: loads.length };
+    const share = difference / 2 / loads[from];
+    this.state = { from, to, share, flows: new Map(), shards: loads.length, bytesPerSecond };
     for (const shard of loads.keys()) sampleTraffic(shard);
     return true;
   }
 
-  private applySplit({ from, to, share, flows }: Sampling): void {
+  private applySplit({ from, to, share, flows, bytesPerSecond }: Sampling): void {
     const { placement, clock, logger, moveConnections } = this.options;
+    this.pinnedLoad.sampled(from, flows);
     const split = planSplit(flows, from, (slot) => placement.ownerOf(slot), share);
     if (split === undefined) {
       this.cooldownUntilMs[from] = clock.monotonicMs() + scalingLimits.backoffMs;
       this.state = 'idle';
       return;
     }
-    placement.shardsInUse = Math.max(placement.shardsInUse, to + 1);
+    if (to === placement.shardsInUse) this.addedAtBytesPerSecond[placement.shardsInUse++] = bytesPerSecond;
     this.undrained.delete(to);
     this.lowLoadSinceMs = Number.POSITIVE_INFINITY;
     const connections = split.connections.length;
@@ -151,7 +174,7 @@ export class ShardScaler {
   private merge(loads: readonly number[], nowMs: number): void {
     const { placement, logger } = this.options;
     const last = placement.shardsInUse - 1;
-    const to = last < placement.homeShards ? undefined : partnerOf(last, loads, last);
+    const to = last < placement.homeShards ? undefined : partnerOf(last, loads, last, this.isSurplus(last));
     this.lowLoadSinceMs = to === undefined ? Number.POSITIVE_INFINITY : Math.min(this.lowLoadSinceMs, nowMs);
     if (to === undefined || nowMs - this.lowLoadSinceMs < scalingLimits.mergeAfterMs) {
       this.retryUndrained(loads, nowMs);
@@ -161,6 +184,12 @@ export class ShardScaler {
     placement.shardsInUse = last;
     logger.info({ from: last, to, shardsInUse: last }, 'a shard is no longer needed');
     this.drain(last, to);
+  }
+
+  /** Whether the node has far less traffic than when it needed this shard, and no requests queue. */
+  private isSurplus(shard: ThreadIndex): boolean {
+    const isQuiet = this.saturatedChecks.every((count) => count < scalingLimits.splitChecks);
+    return isQuiet && this.bytesPerSecond < scalingLimits.mergeTrafficShare * this.addedAtBytesPerSecond[shard];
   }
 
   private retryUndrained(loads: readonly number[], nowMs: number): void {
@@ -201,8 +230,17 @@ export class ShardScaler {
   }
 }
 
+function isSaturated({ load, saturation }: ShardUsage): boolean {
+  return saturation >= scalingLimits.splitSaturation && load >= scalingLimits.splitLoad;
+}
+
 /** The least busy of the first `count` shards, if it can take all the work of `shard`. */
-function partnerOf(shard: ThreadIndex, loads: readonly number[], count: number): ThreadIndex | undefined {
+function partnerOf(
+  shard: ThreadIndex,
+  loads: readonly number[],
+  count: number,
+  isSurplus = false,
+): ThreadIndex | undefined {
   const min = Math.min(...loads.slice(0, count));
-  return min + loads[shard]! < scalingLimits.mergeLoad ? loads.indexOf(min) : undefined;
+  return isSurplus || min + loads[shard]! < scalingLimits.mergeLoad ? loads.indexOf(min) : undefined;
 }

@@ -115,7 +115,7 @@ export class ShardThreads {
       clock: systemClock,
       logger: options.node.logger,
       handoffs: this.handoffs,
-      loadOf: (shard) => failures.pulseMonitor.loadOf(shard),
+      usageOf: (shard) => failures.pulseMonitor.usageOf(shard),
       startShard: (shard) => this.pool.start(shard),
       sampleTraffic: (shard) => {
         if (this.pool.isAlive(shard)) this.pool.send(shard, { kind: 'sampleTraffic' });

@@ -3,8 +3,8 @@ import { setImmediate } from 'node:timers';
 
 /** Times the turns of this thread: the stretches in which it handles events or deferred work without polling. */
 class TurnTimer {
-  /** Receives the duration of each turn. */
-  onEnd: ((durationMs: number) => void) | undefined = undefined;
+  /** Receives the duration and the end of each turn. */
+  onEnd: ((durationMs: number, endMs: number) => void) | undefined = undefined;
   #startMs = 0;
 
   get elapsedMs(): number {
@@ -16,7 +16,8 @@ class TurnTimer {
   }
 
   end(): void {
-    this.onEnd?.(this.elapsedMs);
+    const endMs = performance.now();
+    this.onEnd?.(endMs - this.#startMs, endMs);
   }
 
   /** Runs a function as a turn of its own, after the pending events. */

@@ -250,6 +250,7 @@ millrace_shards_in_use | gauge | | Shards that currently receive connections and
 millrace_shard_handoffs_total | counter | | Partition handoffs between shards. Partitions that share a hash slot count as one.
 millrace_shard_failed_handoffs_total | counter | | Partition handoffs that were abandoned, because the partition cannot move or its requests did not finish in time.
 millrace_shard_load | gauge | shard | The fraction of a core (0 to 1) that the shard used in the last 250 ms.
+millrace_shard_saturation | gauge | shard | The fraction of the last 250 ms (0 to 1) in which requests queued, because the shard never caught up with them.
 millrace_shard_busy_seconds_total | counter | shard | Time that the shard's event loop was busy.
 millrace_shard_idle_seconds_total | counter | shard | Time that the shard's event loop was idle.
 millrace_shard_turn_duration_seconds | histogram | shard | How long the shard worked on socket events or deferred work without polling. Requests that arrive meanwhile wait. Timers are not included.

@@ -21,6 +21,8 @@ export function collectShards(out: Exposition, source: MetricsSource, sums: Sums
   out.single('millrace_shard_failed_handoffs_total', node.get('failedHandoffs'));
   out.begin('millrace_shard_load');
   eachShard(source, (shard) => out.sample(node.getShardField(shard, 'load'), shard));
+  out.begin('millrace_shard_saturation');
+  eachShard(source, (shard) => out.sample(node.getShardField(shard, 'saturation'), shard));
   counter(out, source, 'millrace_shard_busy_seconds_total', 'busyMs', 1 / 1000);
   counter(out, source, 'millrace_shard_idle_seconds_total', 'idleMs', 1 / 1000);
   out.begin('millrace_shard_turn_duration_seconds');

@@ -48,7 +48,7 @@ const nodeFields = [
   'failedHandoffs',
 ] as const;
 
-const shardFields = ['lateMs', 'isAlive', 'deaths', 'load'] as const;
+const shardFields = ['lateMs', 'isAlive', 'deaths', 'load', 'saturation'] as const;
 
 export type NodeField = (typeof nodeFields)[number];
 export type ShardField = (typeof shardFields)[number];

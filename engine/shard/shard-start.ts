@@ -164,4 +164,6 @@ export interface LoopTimes {
   readonly idleMs: number;
   /** CPU time, which unlike `busyMs` does not grow while the thread waits for a core. */
   readonly cpuMs: number;
+  /** See `SaturationTimer`. */
+  readonly saturatedMs: number;
 }

@@ -5,7 +5,17 @@ import type { Logger } from '../base/logger.ts';
 
 /** Words of a thread's pulse; each has a cache line of its own. */
 const strideWords = 16;
-const pulseWord = { beats: 0, doing: 1, loadPermille: 2 } as const;
+const pulseWord = { beats: 0, doing: 1, loadPermille: 2, saturationPermille: 3, kilobytesPerSecond: 4 } as const;
+
+/** How much a shard has worked lately. */
+export interface ShardUsage {
+  /** The fraction of one core that its thread has used. */
+  readonly load: number;
+  /** The fraction of the time in which requests have queued for it. */
+  readonly saturation: number;
+  /** The records that it has appended, replicated and sent. */
+  readonly bytesPerSecond: number;
+}
 
 /** What a thread is doing. A request counts as `request` plus its API key. */
 export const activity = { waiting: 0, rings: 1, appending: 2, responding: 3, command: 4, request: 1000 } as const;
@@ -31,9 +41,10 @@ export class Pulse {
     this.words[this.at + pulseWord.beats]! += 1;
   }
 
-  /** The share of one core that the thread has used lately. */
-  publishLoad(load: number): void {
+  publishUsage({ load, saturation, bytesPerSecond }: ShardUsage): void {
     this.words[this.at + pulseWord.loadPermille] = Math.round(load * 1000);
+    this.words[this.at + pulseWord.saturationPermille] = Math.round(saturation * 1000);
+    this.words[this.at + pulseWord.kilobytesPerSecond] = Math.round(bytesPerSecond / 1000);
   }
 
   /** Plain stores are enough: the coordinator reads them seconds later. */
@@ -85,10 +96,14 @@ export class PulseMonitor {
     return movedAtMs === undefined ? undefined : this.clock.monotonicMs() - movedAtMs;
   }
 
-  /** See `Pulse.publishLoad`. */
-  loadOf(shard: ThreadIndex): number {
-    if (this.shards[shard]!.movedAtMs === undefined) return 0;
-    return Atomics.load(this.words, shard * strideWords + pulseWord.loadPermille) / 1000;
+  usageOf(shard: ThreadIndex): ShardUsage {
+    const isRunning = this.shards[shard]!.movedAtMs !== undefined;
+    const read = (word: number): number => (isRunning ? Atomics.load(this.words, shard * strideWords + word) : 0);
+    return {
+      load: read(pulseWord.loadPermille) / 1000,
+      saturation: read(pulseWord.saturationPermille) / 1000,
+      bytesPerSecond: read(pulseWord.kilobytesPerSecond) * 1000,
+    };
   }
 
   /** What each running shard last reported that it was doing, and how long ago its last heartbeat was. */

@@ -1,7 +1,8 @@
-/** Warns about certificates that expire or were rejected, and about replicas that have stopped replicating. */
+/** Warns about certificates that expire or were rejected, replicas that have stopped replicating, and saturated shards. */
 import type { Client } from '#client/client.ts';
 import { NoResponse, throwIfError } from '#client/errors.ts';
 import { expiryWarnings } from '#engine/base/certificate-expiry.ts';
+import { pinnedLoadWarning } from '#engine/base/pinned-load-warning.ts';
 import type { CertificateExpiry } from '#engine/base/tls.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeLogDirsResponse } from '#engine/protocol/generated/describe-log-dirs-response.js';
@@ -55,6 +56,12 @@ export function rejectedStoreWarnings(node: number, rejected: DescribeLogDirsRes
   }));
 }
 
+export function pinnedLoadWarnings(node: number, pinned: DescribeLogDirsResponse['pinnedLoad']): Diagnostic[] {
+  if (pinned == null) return [];
+  const { what, advice } = pinnedLoadWarning(pinned.shard, pinned.recommendedShards);
+  return [{ what: `On broker ${node}, ${what}.`, advice, broker: node, isAdvanceNotice: true }];
+}
+
 export async function brokerConditions(client: Client): Promise<Diagnostic[]> {
   const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
   let ofControllers: readonly CertificateExpiry[] = [];
@@ -67,7 +74,11 @@ export async function brokerConditions(client: Client): Promise<Diagnostic[]> {
       );
       throwIfError(response.errorCode, 'DescribeLogDirs');
       ofControllers = response.controllerExpiries?.certificates ?? ofControllers;
-      return [...rejectedStoreWarnings(node, response.rejectedStores), ...conditionWarnings(node, response.condition)];
+      return [
+        ...rejectedStoreWarnings(node, response.rejectedStores),
+        ...conditionWarnings(node, response.condition),
+        ...pinnedLoadWarnings(node, response.pinnedLoad),
+      ];
     } catch (error) {
       if (!(error instanceof NoResponse)) throw error;
       return [notChecked(`the certificates and the replication of broker ${node}`, error.message)];

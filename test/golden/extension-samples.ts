@@ -285,5 +285,6 @@ export const extensionSamples: readonly (readonly [title: string, name: string, 
   ['dropped-update', 'ShareUpdateValue', 0, dropped],
   ['known-voters', 'VoteRequest', 2, { topics: [{ partitions: [{ knownVoters: { ids: [1, 2] } }] }] }],
   ['rejected-stores', 'DescribeLogDirsResponse', 4, { rejectedStores: { warnings: ['why'] } }],
+  ['pinned-load', 'DescribeLogDirsResponse', 4, { pinnedLoad: { shard: 1, recommendedShards: 4 } }],
   ['log-epoch', 'AlterPartitionRequest', 3, { topics: [{ partitions: [{ logEpoch: 7 }] }] }],
 ];

@@ -8,7 +8,12 @@ import { describeMembers } from '#client/quorum.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Diagnostic } from '#features/common/diagnostic.ts';
-import { conditionWarnings, controllerWarnings, rejectedStoreWarnings } from '#features/health/conditions.ts';
+import {
+  conditionWarnings,
+  controllerWarnings,
+  pinnedLoadWarnings,
+  rejectedStoreWarnings,
+} from '#features/health/conditions.ts';
 import { warningsOf } from '#features/health/corruption.ts';
 import { directoryWarnings } from '#features/health/directories.ts';
 import { quorumWarnings } from '#features/health/quorum.ts';
@@ -104,7 +109,7 @@ async function* examineLogs(member: Member, protection: SecuritySettings): Async
     for (const warning of scrub ? warningsOf(member.nodeId, scrub) : [])
       yield { isGood: true, isWarning: true, ...warning };
     const ofCondition = { topics: [], includeCondition: true as const };
-    const { condition, rejectedStores } = await broker.call(apiKey.DescribeLogDirs, ofCondition, {
+    const { condition, rejectedStores, pinnedLoad } = await broker.call(apiKey.DescribeLogDirs, ofCondition, {
       timeoutMs: probeTimeoutMs,
     });
     const directories = await broker.call(apiKey.DescribeLogDirs, { topics: [] }, { timeoutMs: probeTimeoutMs });
@@ -112,6 +117,7 @@ async function* examineLogs(member: Member, protection: SecuritySettings): Async
       ...directoryWarnings(member.nodeId, directories),
       ...rejectedStoreWarnings(member.nodeId, rejectedStores),
       ...conditionWarnings(member.nodeId, condition),
+      ...pinnedLoadWarnings(member.nodeId, pinnedLoad),
     ])
       yield { isGood: true, isWarning: true, what, advice };
   } catch (error) {

@@ -40,7 +40,7 @@ export function handleDescribeLogDirs(
 ): void {
   const asked = partitionsByTopic(request);
   const build = request.includeBuild ? services.monitoring?.build : undefined;
-  const conditions = request.includeCondition ? conditionFields(services.monitoring?.condition()) : {};
+  const conditions = request.includeCondition ? conditionFields(services.monitoring) : {};
   services.longResponses.prepare(
     context,
     () => unmeasured(asked, services),
@@ -214,14 +214,16 @@ function forEachReplica(
 const none: ReadonlySet<number> = new Set();
 
 /** The certificates of controllers have their own field, or earlier releases would attribute them to this broker. */
-function conditionFields(condition: ReturnType<MonitoringServices['condition']> | undefined) {
-  if (condition === undefined) return {};
+function conditionFields(monitoring: MonitoringServices | undefined) {
+  if (monitoring === undefined) return {};
+  const [condition, pinnedLoad] = [monitoring.condition(), monitoring.pinnedLoad()];
   const certificates = condition.certificates.filter(({ controller }) => controller === undefined);
   const others = condition.certificates.filter(({ controller }) => controller !== undefined);
   const warnings = rejectionWarnings(certificates);
   return {
     condition: { ...condition, certificates },
     ...(warnings.length > 0 && { rejectedStores: { warnings } }),
+    ...(pinnedLoad !== null && { pinnedLoad }),
     ...(others.length > 0 && { controllerExpiries: { certificates: others } }),
   };
 }

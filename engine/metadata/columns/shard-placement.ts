@@ -23,6 +23,8 @@ const word = {
   version: 3,
   handoffs: 4,
   failedHandoffs: 5,
+  /** The shard's index plus one. */
+  saturatedShard: 6,
   slots: 16,
 } as const;
 const stateBits = 2;
@@ -74,6 +76,16 @@ export class ShardPlacement {
   set shardsInUse(count: number) {
     assert(count >= this.homeShards && count <= this.runningShards, 'placement: only running shards can be in use');
     Atomics.store(this.words, word.shardsInUse, count);
+  }
+
+  /** A home shard that work which cannot be handed off has saturated lately. */
+  get saturatedShard(): ThreadIndex | undefined {
+    const stored = Atomics.load(this.words, word.saturatedShard);
+    return stored === 0 ? undefined : stored - 1;
+  }
+
+  set saturatedShard(shard: ThreadIndex | undefined) {
+    Atomics.store(this.words, word.saturatedShard, (shard ?? -1) + 1);
   }
 
   /** How many times a slot has changed its owner. */

@@ -1,7 +1,7 @@
 import type { Slot } from '../../metadata/columns/shard-placement.ts';
 import type { ReleasedReplicas } from '../../replica/replica-handoff.ts';
 
-/** The work that one connection caused in one slot while traffic was sampled. */
+/** The work that one connection caused in one slot while traffic was sampled. With neither, it is pinned work. */
 export interface Flow {
   /** `Peer.id`; `noConnection` for the work of a follower. */
   readonly connection: number;
@@ -11,7 +11,6 @@ export interface Flow {
   readonly cost: number;
 }
 
-export const noConnection = -1;
 export const noSlot = -1;
 
 /** From the coordinator to a shard. */

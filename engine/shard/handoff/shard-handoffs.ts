@@ -1,14 +1,14 @@
 import type { PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { scalingLimits } from '../../base/shard-limits.ts';
-import { TrafficSample } from '../../broker/traffic-sample.ts';
+import { noConnection, TrafficSample } from '../../broker/traffic-sample.ts';
 import { parseDirectoryName } from '../../log/file-names.ts';
 import { topicNameHashOfString } from '../../metadata/columns/placement.ts';
 import { type Slot, slotState } from '../../metadata/columns/shard-placement.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
-import { type Flow, type HandoffCommand, type HandoffReport, noConnection, noSlot } from './handoff-messages.ts';
+import { type Flow, type HandoffCommand, type HandoffReport, noSlot } from './handoff-messages.ts';
 import { RoutedRequests, type RoutedRequestsOptions } from './routed-requests.ts';
 import { SlotRelease } from './slot-release.ts';
 
@@ -64,15 +64,22 @@ export class ShardHandoffs {
 
   private sampleTraffic(done: (flows: Flow[]) => void): void {
     const { sample } = this;
-    const { clock, replicas } = this.options;
+    const { clock, replicas, isShared } = this.options;
     const isReplicating = ({ role, isOnline, sleepState }: Partition): boolean =>
       role === 'follower' && isOnline && !sleepState.isAsleep;
-    const followed = replicas.live().filter(isReplicating).take(scalingLimits.sampledFlows);
-    const before = new Map(followed.map((partition) => [partition, partition.log.appendedBytes]));
+    const isQueue = ({ role, isOnline, identity, delays }: Partition): boolean =>
+      role === 'leader' && isOnline && (delays !== null || isShared(identity.row));
+    const observed = replicas
+      .live()
+      .filter((each) => isReplicating(each) || isQueue(each))
+      .take(scalingLimits.sampledFlows);
+    const before = observed
+      .map((each) => ({ log: each.log, bytes: each.log.appendedBytes, row: isQueue(each) ? -1 : each.identity.row }))
+      .toArray();
     sample.isRecording = true;
     clock.schedule(scalingLimits.sampleMs, () => {
-      for (const [{ identity, log }, bytes] of before) {
-        if (log.appendedBytes > bytes) sample.note(noConnection, identity.row, log.appendedBytes - bytes);
+      for (const { log, bytes, row } of before) {
+        if (log.appendedBytes > bytes) sample.note(noConnection, row, log.appendedBytes - bytes);
       }
       const { placement } = replicas.metadata;
       const flows: Flow[] = [];

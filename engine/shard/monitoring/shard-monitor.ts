@@ -1,5 +1,6 @@
 import type { Timer } from '../../base/clock.ts';
 import { countdown } from '../../base/countdown.ts';
+import { recommendedHomeShards } from '../../base/pinned-load-warning.ts';
 import type { Slices } from '../../base/slices.ts';
 import { ClientTelemetry } from '../../broker/client-telemetry.ts';
 import type { MonitoringServices } from '../../broker/monitoring-services.ts';
@@ -92,6 +93,13 @@ export class ShardMonitor implements MonitoringServices {
   condition(): ReturnType<MonitoringServices['condition']> {
     const stalledReplicas = this.shard.replication.stalledReplicas();
     return { stalledReplicas, certificates: this.environment.certificates?.() ?? [] };
+  }
+
+  pinnedLoad(): ReturnType<MonitoringServices['pinnedLoad']> {
+    const { saturatedShard: shard, homeShards } = this.shard.metadata.placement;
+    return shard === undefined
+      ? null
+      : { shard, recommendedShards: recommendedHomeShards(homeShards, this.start.shards) };
   }
 
   tierStatus(onResponse: (response: TierStatusResponse | null) => void): void {

@@ -11,7 +11,7 @@ export interface Fault {
   readonly kind: 'throw' | 'heap' | 'block' | 'throwInRequest' | 'load';
   /** The duration of a `block` fault. */
   readonly forMs?: number;
-  /** The load that the shard reports from now on. */
+  /** The load and the saturation that the shard reports from now on. */
   readonly load?: number;
 }
 
@@ -23,7 +23,7 @@ export interface InjectedCommand {
 
 export const faultChannel = 'millrace-faults';
 
-const { publishLoad } = Pulse.prototype;
+const { publishUsage } = Pulse.prototype;
 
 export default function faultyShard(task: ShardTask): Promise<void> {
   const channel = new BroadcastChannel(faultChannel);
@@ -47,8 +47,8 @@ function injectFault({ kind, forMs = 0, load = 0 }: Fault): void {
   } else if (kind === 'block') {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, forMs);
   } else if (kind === 'load') {
-    Pulse.prototype.publishLoad = function tellGivenLoad(this: Pulse): void {
-      publishLoad.call(this, load);
+    Pulse.prototype.publishUsage = function tellGivenLoad(this: Pulse): void {
+      publishUsage.call(this, { load, saturation: load, bytesPerSecond: 0 });
     };
   } else {
     const { start } = ProduceRouter.prototype;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { noConnection } from '#engine/broker/traffic-sample.ts';
 import { planSplit } from '#engine/coordinator/plan-split.ts';
-import { type Flow, noConnection, noSlot } from '#engine/shard/handoff/handoff-messages.ts';
+import { type Flow, noSlot } from '#engine/shard/handoff/handoff-messages.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 
 const flow = (connection: number, slot: number, cost = 100): Flow => ({ connection, slot, cost });

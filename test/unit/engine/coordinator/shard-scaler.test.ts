@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { scalingLimits } from '#engine/base/shard-limits.ts';
+import { pinnedLoadLimits, scalingLimits } from '#engine/base/shard-limits.ts';
+import { noConnection } from '#engine/broker/traffic-sample.ts';
 import { ShardScaler } from '#engine/coordinator/shard-scaler.ts';
 import { slotState } from '#engine/metadata/columns/shard-placement.ts';
 import { SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
+import { noSlot } from '#engine/shard/handoff/handoff-messages.ts';
+import type { ShardUsage } from '#engine/threads/pulse.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
@@ -11,14 +14,30 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 const checkIntervalMs = 250;
 const threadStartMs = 200;
 
+/** The CPU load for a fraction of a shard's capacity. */
+const costs = {
+  linear: (demand: number): number => demand,
+  /** Batches grow with the load: a real shard uses 33% of a core at 3% of its capacity, and 58% at 12%. */
+  batching: (demand: number): number => demand ** 0.2,
+} as const;
+
 /** A model of a node. Each client's demand is split evenly between its connection's shard and its slot's shard. */
 class Model {
   readonly clock = new SteppedClock();
   readonly placement = new SharedMetadataWriter().placement;
   readonly scaler: ShardScaler;
   readonly pinned = new Set<number>();
-  /** Each client's CPU demand, in cores. */
+  readonly logger = new MemoryLogger();
+  /** Each client's demand, as a fraction of a shard's capacity. */
   demands: number[] = [];
+  /** The demand of groups, which stays on the first shard. */
+  groupDemand = 0;
+  cost = costs.linear;
+  bytesPerDemand = 1e8;
+  /** The fraction of a core that other programs leave to each shard. */
+  coreShare = 1;
+  /** Multiplies each shard's demand in each check. */
+  noise = (): number => 1;
   moves = 0;
   private readonly connections = new Map<number, number>();
 
@@ -28,11 +47,12 @@ class Model {
       clock,
       placement,
       maxShards,
-      logger: new MemoryLogger(),
-      loadOf: (shard) => Math.min(1, this.demandOn(shard)),
+      logger: this.logger,
+      usageOf: (shard) => this.usageOf(shard),
       startShard: (shard) => clock.schedule(threadStartMs, () => this.scaler.running(shard)),
       sampleTraffic: (shard) => {
         const flows = this.clientsOn(shard).map((id) => ({ connection: id, slot: id, cost: this.demands[id]! }));
+        if (shard === 0) flows.push({ connection: noConnection, slot: noSlot, cost: this.groupDemand });
         clock.schedule(scalingLimits.sampleMs, () => this.scaler.sampled(shard, flows));
       },
       moveConnections: (from, to, ids) => {
@@ -57,7 +77,21 @@ class Model {
   demandOn(shard: number): number {
     const halves = (id: number): number =>
       Number((this.connections.get(id) ?? 0) === shard) + Number(this.placement.ownerOf(id) === shard);
-    return this.demands.reduce((sum, demand, id) => sum + (demand * halves(id)) / 2, 0);
+    return this.demands.reduce(
+      (sum, demand, id) => sum + (demand * halves(id)) / 2,
+      shard === 0 ? this.groupDemand : 0,
+    );
+  }
+
+  /** Queues begin to last at 80% of the capacity. */
+  private usageOf(shard: number): ShardUsage {
+    const served = Math.min(1, (this.demandOn(shard) * this.noise()) / this.coreShare);
+    const saturation = Math.max(0, (served - 0.8) / 0.2);
+    return {
+      load: this.cost(served) * this.coreShare,
+      saturation,
+      bytesPerSecond: this.bytesPerDemand * served * this.coreShare,
+    };
   }
 
   get highestDemand(): number {
@@ -94,6 +128,108 @@ test('a burst gets a second shard within three checks, and further shards soon a
   node.run(4000);
   assert.ok(node.highestDemand < scalingLimits.splitLoad);
   assert.equal(node.placement.shardsInUse, 8);
+});
+
+test('a quarter of the capacity keeps one shard, although that shard looks busy', () => {
+  const node = new Model(16);
+  node.cost = costs.batching;
+  assert.ok(node.cost(0.25) > scalingLimits.splitLoad);
+  node.offer(0.25);
+  node.run(600_000);
+  assert.deepEqual([node.placement.shardsInUse, node.moves], [1, 0]);
+});
+
+for (const [name, cost] of Object.entries(costs)) {
+  test(`with ${name} costs, a saturating load gets a shard within two seconds, and a quarter of it releases that`, () => {
+    const node = new Model(16);
+    node.cost = cost;
+    node.offer(0.25);
+    node.run(60_000);
+    node.offer(1.1);
+    node.run(2000);
+    assert.equal(node.placement.shardsInUse, 2);
+    const { moves } = node;
+    node.run(600_000);
+    assert.equal(node.moves, moves);
+    node.offer(0.25);
+    node.run(scalingLimits.mergeAfterMs + 5000);
+    assert.equal(node.placement.shardsInUse, 1);
+  });
+
+  test(`with ${name} costs, no steady load with noise makes a shard come and go`, () => {
+    for (let percent = 5; percent <= 300; percent += 5) {
+      const [node, random] = [new Model(8), new SeededRandom(percent)];
+      node.cost = cost;
+      node.noise = () => 0.7 + random.below(61) / 100;
+      node.offer(percent / 100, 16);
+      for (let [seconds, highest] = [0, 1]; seconds < 180; seconds++) {
+        node.run(1000);
+        assert.ok(node.placement.shardsInUse >= highest, `${percent}% after ${seconds} s`);
+        highest = node.placement.shardsInUse;
+      }
+      assert.ok(percent > 50 || node.placement.shardsInUse === 1, `${percent}%`);
+      assert.ok(percent < 110 || node.placement.shardsInUse > 1, `${percent}%`);
+    }
+  });
+}
+
+test('a pause of half a second adds no shard, and neither does waiting for a core', () => {
+  const node = new Model(16);
+  for (let pause = 0; pause < 10; pause++) {
+    node.offer(2);
+    node.run(500);
+    node.offer(0.25);
+    node.run(2000);
+  }
+  node.coreShare = 0.5;
+  node.offer(2);
+  node.run(60_000);
+  assert.deepEqual([node.placement.shardsInUse, node.moves], [1, 0]);
+});
+
+test('a release that other work proves wrong is not repeated', () => {
+  const node = new Model(2);
+  node.cost = costs.batching;
+  node.offer(1.5);
+  node.run(5000);
+  // This work has a tenth of the bytes.
+  node.bytesPerDemand /= 10;
+  node.run(scalingLimits.mergeAfterMs + 10_000);
+  const { moves } = node;
+  node.run(600_000);
+  assert.deepEqual([node.placement.shardsInUse, node.moves], [2, moves]);
+});
+
+test('a shard that groups saturate is reported once, with a value for millrace.shards.min', () => {
+  const node = new Model(7);
+  node.offer(0.2);
+  node.groupDemand = 1;
+  node.run(pinnedLoadLimits.afterMs);
+  assert.equal(node.placement.saturatedShard, undefined);
+  node.run(120_000);
+  assert.equal(node.placement.saturatedShard, 0);
+  const warnings = node.logger.lines.filter(({ level }) => level === 'warn');
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0].message, /^shard 0 has been saturated by groups.* Set millrace\.shards\.min=4 /);
+  node.groupDemand = 0;
+  node.run(pinnedLoadLimits.reportedMs - 10_000);
+  assert.equal(node.placement.saturatedShard, 0);
+  node.run(20_000);
+  assert.equal(node.placement.saturatedShard, undefined);
+});
+
+test('neither short bursts of groups nor one busy partition are reported as pinned load', () => {
+  const node = new Model(7);
+  for (let burst = 0; burst < 5; burst++) {
+    node.groupDemand = 1;
+    node.run(pinnedLoadLimits.afterMs / 2);
+    node.groupDemand = 0;
+    node.run(pinnedLoadLimits.gapMs + 1000);
+  }
+  node.offer(1, 1);
+  node.groupDemand = 0.1;
+  node.run(120_000);
+  assert.equal(node.placement.saturatedShard, undefined);
 });
 
 test('the shard count stays within the limit, and no shard is added for an indivisible load', () => {

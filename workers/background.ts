@@ -126,6 +126,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     };
     this.cleaners ??= poolOf(cleanerLimits.maxThreads, {
       filename: threadModuleUrl('./jobs/clean-log.ts', import.meta.url).href,
+      idleTimeout: cleanerLimits.threadIdleMs,
     });
     const task: CleanLogTask = { root, state, request, port, logLevel: this.logLevel };
     this.cleaners.run(task, { transferList: [port] }).then(

@@ -14,6 +14,10 @@ export const cleanerLimits = {
   writeBytes: mib,
   /** Concurrent compactions per node, regardless of `log.cleaner.threads`. */
   maxThreads: 32,
+  /** An idle cleaner thread ends after this time. A new one must compile its code, which costs as much as cleaning 50 MB. */
+  threadIdleMs: 900_000,
+  /** A cleaner thread frees its buffers after a job if they exceed this size, instead of keeping them while it is idle. */
+  idleBufferBytes: 32 * mib,
   /** After cleaning for this long, a shard pauses for a tick, in which another shard can take the cleaner threads. */
   streakMs: 15_000,
   pauseMs: 1000,

@@ -2,6 +2,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { loggerOf } from '#engine/base/logger.ts';
 import { cleanerLimits } from '#engine/base/partition-limits.ts';
 import { systemClock } from '#engine/io/clock.ts';
+import { collector } from '#engine/io/collect-when-idle.ts';
 import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
 import { RealDisk } from '#engine/io/disk/real-disk.ts';
@@ -64,6 +65,8 @@ export default async function cleanLogJob(task: CleanLogTask): Promise<CleaningR
     return await cleanLog(request, { disk, checksum, compression, throttle, isStopped: () => isStopped, replace });
   } finally {
     port.close();
+    if (process.memoryUsage().arrayBuffers > cleanerLimits.idleBufferBytes)
+      setImmediate(collector(), { type: 'major', execution: 'sync' });
   }
 }
 

@@ -14,12 +14,6 @@ import type { Measure } from '../steps.ts';
 
 export const topicPrefix = 'everyday';
 
-const shapes = {
-  node: { count: 1 },
-  cluster: { count: 3 },
-  'secured cluster': { count: 3, securedPrefix: topicPrefix },
-} as const;
-
 /** Background work starts as soon as it is due, and all groups have one coordinator. */
 const properties = {
   'log.cleaner.backoff.ms': '100',
@@ -27,6 +21,13 @@ const properties = {
   'offsets.topic.num.partitions': '1',
   'auto.leader.rebalance.enable': 'false',
 };
+
+const shapes = {
+  node: { count: 1, properties },
+  'default node': { count: 1, properties: {} },
+  cluster: { count: 3, properties },
+  'secured cluster': { count: 3, properties, securedPrefix: topicPrefix },
+} as const;
 
 export interface LoadStage {
   readonly nodes: LocalNodes;
@@ -43,11 +44,12 @@ export type EverydayLoad = (stage: LoadStage) => Promise<() => Promise<Figures>>
 export class Deployments implements AsyncDisposable {
   private running = new AsyncDisposableStack();
   private shape: keyof typeof shapes | undefined;
+  private shards: number | undefined;
   private sides: { readonly name: 'ours' | 'peer'; readonly nodes: LocalNodes }[] = [];
 
   measure(shape: keyof typeof shapes, load: EverydayLoad): Measure {
     return async (options, progress) => {
-      if (shape !== this.shape) await this.start(shape, options);
+      if (shape !== this.shape || options.shards !== this.shards) await this.start(shape, options);
       await using cleanup = new AsyncDisposableStack();
       const prepared = [];
       for (const { name, nodes } of this.sides) {
@@ -55,7 +57,7 @@ export class Deployments implements AsyncDisposable {
         prepared.push({ name, round: await load({ nodes, admin, options, cleanup }) });
       }
       const rounds = await measuredRounds(prepared, options, progress, ({ round }) => round());
-      return { ...rounds, details: { shape, properties } };
+      return { ...rounds, details: { shape, properties: shapes[shape].properties } };
     };
   }
 
@@ -72,20 +74,22 @@ export class Deployments implements AsyncDisposable {
       const nodes = await LocalNodes.start({
         ...shapes[shape],
         parent: logRoot(options.logRoot),
-        properties: { ...properties, ...propertiesOf(name, options) },
-        home: name === 'peer' ? this.installApache() : undefined,
+        properties: { ...shapes[shape].properties, ...propertiesOf(name, options) },
+        home: name === 'peer' ? installApache(this.running) : undefined,
       });
       this.sides.push({ name, nodes: this.running.use(nodes) });
     }
     this.shape = shape;
+    this.shards = options.shards;
   }
+}
 
-  private installApache(): string {
-    const home = mkdtempSync(join(tmpdir(), 'millrace-peer-'));
-    this.running.defer(() => rmSync(home, { recursive: true }));
-    writeApacheHome(home);
-    return home;
-  }
+/** Returns the directory of the installation, which `cleanup` removes. */
+export function installApache(cleanup: AsyncDisposableStack): string {
+  const home = mkdtempSync(join(tmpdir(), 'millrace-peer-'));
+  cleanup.defer(() => rmSync(home, { recursive: true }));
+  writeApacheHome(home);
+  return home;
 }
 
 /** The CPU time of all nodes while `work` runs, and its duration. */

@@ -8,35 +8,50 @@ import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/se
 import { connectTo } from '#features/common/connect.ts';
 import { checksum } from '#native/checksum.ts';
 import { textValue } from '../harness/load/payloads.ts';
+import { monitorCpu } from '../shards/thread-cpu.ts';
 import { type EverydayLoad, type LoadStage, scaled, timed, topicPrefix } from './deployments.ts';
-import { byName, type EventCodec, EventTopic, eventBatch, randomBelow } from './event-topic.ts';
+import { byName, type EventCodec, EventTopic, eventBatch, firstNode, randomBelow } from './event-topic.ts';
 
-const connectionCount = 8;
 const lowRetention = { 'segment.bytes': `${32 << 20}`, 'retention.bytes': '1' };
 
-async function repeated(stage: LoadStage, send: (client: Client) => Promise<unknown>) {
+export async function repeated(
+  stage: LoadStage,
+  send: (client: Client, index: number) => Promise<unknown>,
+  connectionCount = 8,
+) {
   const { nodes, cleanup, options } = stage;
   const connect = async () => cleanup.use(await connectTo({ bootstrap: nodes.bootstrap }, nodes.security?.clientFile));
   const clients = await Promise.all(Array.from({ length: connectionCount }, connect));
   return async () => {
     const endMs = performance.now() + 1000 * options.seconds;
     let count = 0;
-    const sendAll = async (client: Client) => {
-      for (; performance.now() < endMs; count++) await send(client);
+    const sendAll = async (client: Client, index: number) => {
+      for (; performance.now() < endMs; count++) await send(client, index);
     };
+    const usage = monitorCpu(nodes.pidOf(firstNode)!);
     const { 'broker CPU ms': cpuMs, 'elapsed ms': elapsedMs } = await timed(stage, () =>
       Promise.all(clients.map(sendAll)),
     );
-    return { 'broker CPU µs/request': (1000 * cpuMs) / count, 'requests/s': (1000 * count) / elapsedMs };
+    return {
+      'broker CPU µs/request': (1000 * cpuMs) / count,
+      'busiest thread CPU µs/request': (1e6 * usage().busiestThread) / count,
+      'requests/s': (1000 * count) / elapsedMs,
+    };
   };
 }
 
 /** Each request has one batch for each partition. */
-export function producing(codec: EventCodec, batchCount: number, recordCount: number, configs = {}): EverydayLoad {
+export function producing(
+  codec: EventCodec,
+  batchCount: number,
+  recordCount: number,
+  configs = {},
+  connectionCount?: number,
+): EverydayLoad {
   return async (stage) => {
     const topic = stage.cleanup.use(await EventTopic.create(stage.admin, batchCount, { ...lowRetention, ...configs }));
     const batches = await Promise.all(topic.partitions.map(() => eventBatch(codec, recordCount)));
-    return repeated(stage, (client) => topic.produce(batches, client));
+    return repeated(stage, (client) => topic.produce(batches, client), connectionCount);
   };
 }
 

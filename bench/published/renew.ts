@@ -14,7 +14,7 @@ import { planOf } from '../suite.ts';
 import { originOf, type PublishedRun, publishedDirectory, publishedRuns, readPublished } from './runs.ts';
 
 const usage = `usage: npm run bench -- figures [NAME …] [options]   renews docs/reference/performance.md and the READMEs
-  NAME                only these runs; the default is all of them, in about two hours
+  NAME                only these runs; the default is all but everyday and scaling, in about two hours
   --list              the runs, with their minutes and commands
   --go-on             skips the runs that have a result from this commit and machine
   --disk DIR          a directory on a disk (${tmpdir()})
@@ -50,7 +50,7 @@ export async function figuresCommand(args: readonly string[]): Promise<void> {
   const stored = readPublished(values.to);
   const origin = originOf(reportHeader());
   const chosen = publishedRuns
-    .filter(({ name }) => (names.length > 0 ? names.includes(name) : !values.rest))
+    .filter(({ name, isOnRequest }) => (names.length > 0 ? names.includes(name) : !values.rest && !isOnRequest))
     .filter(({ name }) => !(values['go-on'] && stored.has(name) && originOf(stored.get(name)!) === origin));
   if (values.list) {
     for (const { name, minutes, command } of chosen)

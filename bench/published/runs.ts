@@ -16,6 +16,8 @@ export interface PublishedRun {
   readonly warmSeconds: number;
   /** How long the rounds of each measurement may go on while their ratios are imprecise. */
   readonly maxSeconds: number;
+  /** It has a table of its own, and runs only if it is named. */
+  readonly isOnRequest?: true;
 }
 
 /** Warm-up in seconds. Three JVMs that share two cores need longer to compile their hot code. */
@@ -46,6 +48,8 @@ export const publishedRuns: readonly PublishedRun[] = [
   run('partitions-3', 8, 0, 0, 'main.ts against --no-peer --nodes 3 -- partitions 2000000 --in-use 7000'),
   run('queue', 4, 15, 0, 'queue/main.ts --rounds 8'),
   run('mirror', 7, 30, 0, 'mirror/main.ts --rounds 8'),
+  { ...run('everyday', 35, 8, 0, 'everyday/main.ts'), isOnRequest: true },
+  { ...run('scaling', 10, 10, 0, 'scaling/main.ts'), isOnRequest: true },
 ];
 
 /** The stored report of each run that has one. */

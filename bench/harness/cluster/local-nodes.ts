@@ -37,6 +37,8 @@ export interface LocalOptions {
   readonly properties: Readonly<Record<string, string>>;
   /** An installation of Apache Kafka or Millrace to start instead of this one. */
   readonly home?: string | undefined;
+  /** What differs for single nodes, by their IDs. */
+  readonly ofNode?: Readonly<Record<number, Partial<Pick<LocalOptions, 'home' | 'properties'>>>>;
   /** If set, all listeners use TLS, and ACLs grant the load generator access to topics and groups with this prefix. */
   readonly securedPrefix?: string | undefined;
 }
@@ -46,7 +48,7 @@ export class LocalNodes implements AsyncDisposable {
   readonly security: LocalSecurity | null;
   /** A human-readable description of the setup. */
   readonly setup: string;
-  private readonly command: readonly string[];
+  private readonly homeOf: (id: number) => string | undefined;
   private readonly watchdog: NodeWatchdog;
   private readonly properties: Readonly<Record<string, string>>;
   private readonly children = new Map<number, NodeChild>();
@@ -55,15 +57,14 @@ export class LocalNodes implements AsyncDisposable {
   private prepared: PreparedCluster = { clusterId: '', nodes: [], isOld: false };
   private isDisposed = false;
 
-  private constructor({ parent, properties, home, securedPrefix }: LocalOptions) {
+  private constructor({ parent, properties, home, ofNode, securedPrefix }: LocalOptions) {
     try {
       this.directory = mkdtempSync(join(resolve(parent), 'millrace-bench-'));
     } catch (error) {
       throw new CommandError(`Cannot create a directory in ${parent}: ${(error as Error).message}`);
     }
     this.properties = { ...benchProperties, ...properties };
-    this.command =
-      home === undefined ? [process.execPath, join(installation, 'bin/millrace.js')] : [startScriptOf(home)];
+    this.homeOf = (id) => ofNode?.[id]?.home ?? home;
     this.security = securedPrefix === undefined ? null : new LocalSecurity(this.directory);
     // Only numeric and boolean values are shown, because others may be credentials.
     const overrides = Object.entries(properties).map(([key, value]) =>
@@ -83,7 +84,11 @@ export class LocalNodes implements AsyncDisposable {
     const nodes = new LocalNodes(options);
     try {
       const asked = { brokers: options.count, controllers: 0, basePort: await freePorts(2 * options.count + 1) };
-      const change = (node: LocalNode) => ({ ...nodes.security?.propertiesOf(node), ...nodes.properties });
+      const change = (node: LocalNode) => ({
+        ...nodes.security?.propertiesOf(node),
+        ...nodes.properties,
+        ...options.ofNode?.[node.nodeId]?.properties,
+      });
       nodes.prepared = await prepareCluster({ directory: nodes.directory, clean: false, asked, overrides: [], change });
       await nodes.start(nodes.ids);
       await nodes.security?.grant(nodes.bootstrap, nodes.ids, options.securedPrefix!);
@@ -100,6 +105,10 @@ export class LocalNodes implements AsyncDisposable {
 
   get bootstrap(): string {
     return bootstrapServers(this.prepared.nodes);
+  }
+
+  pidOf(id: number): number | undefined {
+    return this.children.get(id)?.pid;
   }
 
   async start(ids: readonly number[]): Promise<void> {
@@ -198,7 +207,10 @@ export class LocalNodes implements AsyncDisposable {
     };
     // Apache Kafka's start script would otherwise write its logs into the installation.
     const env = { ...process.env, LOG_DIR: join(this.directory, `logs-${id}`) };
-    this.children.set(id, new NodeChild([...this.command, file], events, env));
+    const home = this.homeOf(id);
+    const command =
+      home === undefined ? [process.execPath, join(installation, 'bin/millrace.js')] : [startScriptOf(home)];
+    this.children.set(id, new NodeChild([...command, file], events, env));
     this.updateWatchdog();
     return serving.promise;
   }

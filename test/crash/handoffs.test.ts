@@ -5,7 +5,9 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '#client/client.ts';
 import { ClientConnection } from '#client/connection.ts';
+import { commitOffsets } from '#client/groups.ts';
 import { defaultSettings } from '#client/settings.ts';
+import { withRetries } from '#client/with-retries.ts';
 import { canMoveConnections } from '#engine/coordinator/can-move-connections.ts';
 import { topicNameHashOfString } from '#engine/metadata/columns/placement.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
@@ -14,6 +16,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
+import { brokerConditions } from '#features/health/conditions.ts';
 import { createTopic, readAll } from '../support/clients/calls.ts';
 import { batchOf, produceMessage, versions } from '../support/clients/messages.ts';
 import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
@@ -139,6 +142,30 @@ test('a node starts with one shard, and adds more when that shard is busy', { sk
   });
   assert.ok(placement.shardsInUse >= 2 && placement.handoffs >= 1);
   assert.deepEqual([node.deaths(), node.fatal], [0, []]);
+});
+
+test('status recommends millrace.shards.min when commits saturate the first shard', { skip }, async (t) => {
+  const node = await EmbeddedNode.start(t, {
+    properties: { 'num.io.threads': `${shards}`, 'millrace.shards.min': '1' },
+  });
+  await createTopic(node.port, 'read', 1);
+  await using client = await Client.connect({ bootstrap: `127.0.0.1:${node.port}` });
+  const offsets = [{ topic: 'read', partition: 0, offset: 0, leaderEpoch: -1, metadata: '' }];
+  await withRetries(() => commitOffsets(client, 'readers', offsets));
+  assert.deepEqual(await brokerConditions(client), []);
+  await node.inflict({ shard: 0, kind: 'load', load: 0.9 });
+  await until(async () => {
+    for (let count = 0; count < 20; count++) await commitOffsets(client, 'readers', offsets).then(() => sleep(5));
+    return node.node.placement!.saturatedShard === 0;
+  }, 'the shard is reported');
+  assert.deepEqual(await brokerConditions(client), [
+    {
+      what: 'On broker 1, shard 0 has been saturated by groups, transactions or queues, which cannot move to another shard.',
+      advice: 'Set millrace.shards.min=2 and restart the broker, to spread them over more shards.',
+      broker: 1,
+      isAdvanceNotice: true,
+    },
+  ]);
 });
 
 test('an existing ACL is enforced on a new shard, even during the handoff', { skip }, async (t) => {

@@ -27,7 +27,8 @@ export function textLine(json: string): string {
   const words: string[] = [];
   const stacks: string[] = [];
   for (const [name, value] of Object.entries(fields)) {
-    const stack = stackOf(value);
+    // Other fields may have keys that a client has chosen.
+    const stack = name === 'err' || name === 'error' ? stackOf(value) : null;
     if (stack === null) words.push(` ${name}=${formatValue(value)}`);
     else stacks.push(`  ${stack.replaceAll('\n', '\n  ')}\n`);
   }

@@ -44,11 +44,11 @@ export class EventLog {
     if (!denials.admits('a request was denied', principal, earlier !== undefined && repeats(decision, earlier))) return;
     // A name that is too long for a topic is not kept, which bounds the memory.
     if (name.length < 250) writtenDenials.set(name, [...(earlier ?? []), decision]);
-    denials.write(
-      { principal, client: host, operation, resource, name },
+    const message =
       `Principal = ${principal} is Denied operation = ${constantOf(operation)} from host = ${host} ` +
-        `on resource = ${resource}:LITERAL:${name}`,
-    );
+      `on resource = ${resource}:LITERAL:${name}`;
+    // In the text format, a line break in a client's names would begin a line of the client's choice.
+    denials.write({ principal, client: host, operation, resource, name }, message.replaceAll('\n', '\\n'));
   }
 
   segmentsDeleted(partition: string, segments: number, log: { deletionReason: string; logStartOffset: number }): void {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { textLine } from '#engine/io/text-line.ts';
 import { type AdminChange, EventLog } from '#engine/security/event-log.ts';
 import { ownIdentity } from '#engine/security/identity.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
@@ -45,4 +46,16 @@ test('omitted changes are not formatted, and hide no other kind of change', () =
   assert.match(JSON.stringify(lines[1000]), /0,"50 more"\].*deleted/);
   events.close();
   assert.deepEqual([formatted, omitted()], [1000, 4000]);
+});
+
+test("a line break in a client's names begins no line in the text format", () => {
+  const { lines, deny } = fixture();
+  deny('User:a\nforged', 'orders\nforged');
+  const [{ fields, message }] = lines;
+  assert.match(textLine(JSON.stringify({ ...fields, msg: message })), /^.*LITERAL:orders\\nforged.*\n$/);
+});
+
+test('a config with the name stack hides no other change in the text format', () => {
+  const line = { configs: { stack: '[hidden]', 'log.retention.ms': '1' }, msg: 'configs were changed' };
+  assert.match(textLine(JSON.stringify(line)), /^.*"log.retention.ms":"1".*\n$/);
 });

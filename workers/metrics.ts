@@ -109,11 +109,11 @@ class MetricsThread {
   private async listen(): Promise<void> {
     const { listener, exporter } = this.task;
     const ports: number[] = [];
+    let refusal: string | undefined;
     try {
       if (listener !== null) ports.push(await this.serve(listener, (path) => path === '/metrics'));
     } catch (error) {
-      this.report({ kind: 'refused', message: (error as Error).message });
-      return this.close();
+      refusal = (error as Error).message;
     }
     try {
       // The agent has served its metrics under any path.
@@ -122,7 +122,10 @@ class MetricsThread {
       const message = "metrics are not served on the JMX exporter's address";
       this.report({ kind: 'warning', message, reason: (error as Error).message });
     }
-    this.report({ kind: 'listening', ports });
+    if (refusal === undefined) return this.report({ kind: 'listening', ports });
+    this.report({ kind: 'refused', message: refusal });
+    // Nodes on one host share our default port, but each has its own port for the exporter.
+    if (this.servers.length === 0) this.close();
   }
 
   /** Resolves to the port. */

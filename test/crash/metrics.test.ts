@@ -1,5 +1,6 @@
 /** The metrics and health that a running node reports under load and during failures. */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -394,7 +395,7 @@ test('a port conflict stops the node only if the port was configured explicitly'
       }
     }
   };
-  const [taken] = await freePorts(1);
+  const [taken, exporterPort] = await freePorts(2);
   await hold(taken!);
   const properties = { 'millrace.metrics.listener': `http://127.0.0.1:${taken}` };
   await assert.rejects(startMillrace({ properties }, t), (error: Error) => {
@@ -404,11 +405,15 @@ test('a port conflict stops the node only if the port was configured explicitly'
     return true;
   });
   await hold(9644);
-  const node = await startMillrace({ without: ['millrace.metrics.listener'] }, t);
+  const rules = join(tempDirFor(t), 'exporter.yml');
+  writeFileSync(rules, 'rules: []\n');
+  const env = { KAFKA_OPTS: `-javaagent:/jmx_prometheus_javaagent.jar=127.0.0.1:${exporterPort}:${rules}` };
+  const node = await startMillrace({ without: ['millrace.metrics.listener'], env }, t);
   await eventually(
     () => node.lines.some((line) => /"level":"warn".*the port is in use.*metrics are not served/.test(line)),
     'it says that it does without',
   );
+  assert.match((await getPage(exporterPort!, '/metrics')).text, /^millrace_build_info/m);
   const client = await NodeClient.connect(node.port, t);
   await client.createTopic('t', 1);
   await node.stop();

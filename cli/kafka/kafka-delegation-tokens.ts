@@ -12,7 +12,7 @@ import { requiredBootstrapServer, serversOf } from '../kit/connection-options.ts
 import { thrownText } from '../kit/exception-text.ts';
 import { OptionError, type ParsedOptions, rejectConflictingOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram, requireOneAction } from '../kit/option-program.ts';
-import { connectTool } from '../kit/tool-connection.ts';
+import { connectTool, environmentConfigFor } from '../kit/tool-connection.ts';
 
 const program: OptionProgram = {
   summary:
@@ -22,7 +22,7 @@ const program: OptionProgram = {
     {
       name: 'command-config',
       value: 'file',
-      help: 'A file of client properties. Required, because only authenticated clients can use tokens.',
+      help: 'A file of client properties. Required without env.sh, because only authenticated clients can use tokens.',
     },
     { name: 'create', help: 'Create a token.' },
     { name: 'renew', help: 'Renew a token.' },
@@ -31,9 +31,15 @@ const program: OptionProgram = {
     {
       name: 'owner-principal',
       value: 'User:name',
+      isValueOptional: true,
       help: 'With --create: the owner, if it is another user. With --describe: the owners.',
     },
-    { name: 'renewer-principal', value: 'User:name', help: 'With --create: another user that may renew the token.' },
+    {
+      name: 'renewer-principal',
+      value: 'User:name',
+      isValueOptional: true,
+      help: 'With --create: another user that may renew the token.',
+    },
     {
       name: 'max-life-time-period',
       value: 'ms',
@@ -74,7 +80,10 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   const options = parseOptionProgram(program, parameters);
   const say = linePrinter(stdout);
   const action = requireOneAction(options, actions, '--create, --renew, --expire or --describe');
-  const missing = ['bootstrap-server', 'command-config', ...needed[action]].find((name) => !options.has(name));
+  const hasLogin = environmentConfigFor(options.value('bootstrap-server') ?? '', process.env) !== undefined;
+  const missing = ['bootstrap-server', ...(hasLogin ? [] : ['command-config']), ...needed[action]].find(
+    (name) => !options.has(name),
+  );
   if (missing !== undefined) throw new OptionError(`Missing required argument "[${missing}]"`);
   rejectConflictingOptions(options, action, foreign[action]);
   try {

@@ -89,7 +89,11 @@ export function parseProgram<Name extends string>(program: Program<Name>, parame
     arguments: [...(program.common ?? []), ...own.arguments],
     exclusive: [...(program.exclusive ?? []), ...(own.exclusive ?? [])],
   };
-  const rest = [...parameters.slice(0, at), ...parameters.slice(at + 1)];
+  // A prefix needs to be unique only among the arguments that Java accepts in its place.
+  const rest = [
+    ...inLongForms(program.common ?? [], parameters.slice(0, at)),
+    ...inLongForms(own.arguments, parameters.slice(at + 1)),
+  ];
   return { command, arguments: parseArguments(program.name, all, rest, command) };
 }
 
@@ -133,9 +137,7 @@ export function parseArguments(
   }
   let parsed: ReturnType<typeof parseArgs>;
   try {
-    const end = parameters.includes('--') ? parameters.indexOf('--') : parameters.length;
-    const long = parameters.map((word, at) => (at < end ? inLongForm(known, word) : word));
-    const args = withNegativeNumbers(known, expandMultiValues(known, long));
+    const args = withNegativeNumbers(known, expandMultiValues(known, inLongForms(known, parameters)));
     parsed = parseArgs({ args, options, strict: true, allowPositionals: positional !== undefined });
   } catch (error) {
     throw refuse((error as Error).message);
@@ -157,6 +159,11 @@ export function parseArguments(
 function completed<Name extends string>(names: readonly Name[], text: string): Name | undefined {
   const longer = names.filter((name) => name.startsWith(text));
   return longer.length === 1 && text !== '' ? longer[0] : longer.find((name) => name === text);
+}
+
+function inLongForms(known: readonly Argument[], parameters: readonly string[]): string[] {
+  const end = parameters.includes('--') ? parameters.indexOf('--') : parameters.length;
+  return parameters.map((word, at) => (at < end ? inLongForm(known, word) : word));
 }
 
 /** Rewrites the forms that Java's argparse4j accepts and `parseArgs` does not: `-t=VALUE`, and unique prefixes. */

@@ -21,7 +21,7 @@ export const program: OptionProgram = {
   options: [
     bootstrapServer,
     valueOption('bootstrap-controller', 'host:port', 'Controllers to connect to instead of brokers.'),
-    commandConfig,
+    { ...commandConfig, isValueOptional: true },
     { name: 'add', help: 'Add entries that allow or deny an operation.' },
     { name: 'remove', help: 'Remove the described entries, or all entries of the named resources.' },
     { name: 'list', help: 'Show the entries of the named resources, or all entries.' },
@@ -44,7 +44,7 @@ export const program: OptionProgram = {
     { name: 'producer', help: 'Allow what a producer needs: Write, Describe and Create on the topics.' },
     { name: 'idempotent', help: 'With --producer: also IdempotentWrite on the cluster.' },
     { name: 'consumer', help: 'Allow what a consumer needs: Read and Describe on the topics, and Read on the groups.' },
-    valueOption('principal', 'user', 'With --list: only the entries of this user.'),
+    { ...valueOption('principal', 'user', 'With --list: only the entries of this user.'), isValueOptional: true },
     { name: 'force', help: 'With --remove: do not ask for confirmation.' },
   ],
 };

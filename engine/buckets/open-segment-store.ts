@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { FailureLog } from '../base/failure-log.ts';
 import type { ObjectStore } from '../base/object-store.ts';
 import type { SegmentStore } from '../base/segment-store.ts';
+import { aivenManager, managerKey, s3Backend, tierClassProblem } from '../metadata/config/tier-classes.ts';
 import { AivenLayout, customFieldNames } from './aiven/aiven-layout.ts';
 import { type KeyPair, KeyRing } from './aiven/key-ring.ts';
 import { DirectoryStore } from './directory-store.ts';
@@ -14,54 +15,19 @@ import type { Variables } from './s3/credentials.ts';
 import { S3Client } from './s3/s3-client.ts';
 import { s3Options } from './s3/s3-settings.ts';
 import { S3Store } from './s3/s3-store.ts';
-import { BucketSettings } from './store-settings.ts';
+import { BucketSettings, StoreSettingsError } from './store-settings.ts';
 
-const managerKey = 'remote.log.storage.manager.class.name';
-const aivenManager = 'io.aiven.kafka.tieredstorage.RemoteStorageManager';
-const localManager = 'org.apache.kafka.server.log.remote.storage.LocalTieredStorage';
-const backendPackage = 'io.aiven.kafka.tieredstorage.storage.';
-const s3Backend = `${backendPackage}s3.S3Storage`;
-const directoryBackend = `${backendPackage}filesystem.FileSystemStorage`;
 /** OAEP with SHA3-512 needs 130 bytes in addition to the 32 of a data key. */
 const minKeyBits = 1296;
 
 /** A broker needs a writable directory. A command uses an existing directory, and creates nothing. */
 type DirectoryRequirement = 'writable' | 'existing';
 
-type Backend = (
-  storage: BucketSettings,
-  env: Variables,
-  need: DirectoryRequirement,
-  renewals: FailureLog | undefined,
-) => ObjectStore | Promise<ObjectStore>;
-
-function unsupportedBackend(instead: string): Backend {
-  return (storage) => {
-    throw storage.error('backend.class', `names a store that Millrace does not support. ${instead}`);
-  };
-}
-
-const openS3: Backend = async (storage, env, _, renewals) => {
+async function openS3(storage: BucketSettings, env: Variables, renewals: FailureLog | undefined): Promise<ObjectStore> {
   const options = await s3Options(storage.required('s3.bucket.name'), storage, env);
   const credentials = (hasExpired?: boolean) => options.credentials(hasExpired, renewals);
   return new S3Store(new S3Client({ ...options, credentials }));
-};
-
-/** To add a backend, implement ObjectStore and add an entry here. */
-const backends = new Map<string, Backend>([
-  [s3Backend, openS3],
-  [directoryBackend, (storage, _, need) => openDirectory(storage, 'root', '', need)],
-  [
-    `${backendPackage}gcs.GcsStorage`,
-    unsupportedBackend(`Use ${s3Backend} with s3.endpoint.url=https://storage.googleapis.com and an HMAC key.`),
-  ],
-  [
-    `${backendPackage}azure.AzureBlobStorage`,
-    unsupportedBackend(
-      `Use ${s3Backend} with an S3 gateway in front of the container, or ${directoryBackend} with a mount of it.`,
-    ),
-  ],
-]);
+}
 
 /**
  * `properties` is the broker's complete raw configuration. Sends no request. Errors name the invalid key. `renewals`
@@ -73,14 +39,10 @@ export async function openSegmentStore(
   need: DirectoryRequirement = 'writable',
   renewals?: FailureLog,
 ): Promise<SegmentStore> {
-  const broker = new BucketSettings(properties, '');
+  const problem = tierClassProblem(properties);
+  if (problem !== null) throw new StoreSettingsError(problem);
   const settings = BucketSettings.ofBroker(properties);
-  const manager = broker.text(managerKey);
-  if (manager === aivenManager) return openAiven(settings, env, need, renewals);
-  if (manager !== localManager) {
-    const found = manager === undefined ? 'is not set' : `is ${manager}, and Java classes cannot be loaded`;
-    throw broker.error(managerKey, `${found}. Use ${aivenManager} or ${localManager}.`);
-  }
+  if (properties.get(managerKey)!.trim() === aivenManager) return openAiven(settings, env, need, renewals);
   const deletes = settings.flag('delete.enable') ?? true;
   return new LocalLayout(openDirectory(settings, 'dir', 'kafka-tiered-storage', need), { deletes });
 }
@@ -131,12 +93,11 @@ async function openAiven(
     uploadBytesPerSecond: settings.number('upload.rate.limit.bytes.per.second', 1 << 20, 2 ** 31 - 1),
   };
   const storage = settings.under('storage.');
-  const name = storage.text('backend.class');
-  const backend = backends.get(name ?? '');
-  if (backend === undefined) {
-    throw storage.error('backend.class', `is ${name ?? 'not set'}. Use ${s3Backend} or ${directoryBackend}.`);
-  }
-  return new AivenLayout(await backend(storage, env, need, renewals), options);
+  const isS3 = storage.text('backend.class') === s3Backend;
+  return new AivenLayout(
+    isS3 ? await openS3(storage, env, renewals) : openDirectory(storage, 'root', '', need),
+    options,
+  );
 }
 
 function readKeyRing(settings: BucketSettings): KeyRing {

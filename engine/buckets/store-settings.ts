@@ -1,3 +1,5 @@
+import { managerPrefix } from '../metadata/config/tier-classes.ts';
+
 /** The configuration of a store is wrong. The message names the key, and shows no secret. */
 export class StoreSettingsError extends Error {
   override readonly name = 'StoreSettingsError';
@@ -15,10 +17,7 @@ export class BucketSettings {
 
   /** Selects the remote storage manager's settings from a broker's properties. */
   static ofBroker(properties: ReadonlyMap<string, string>): BucketSettings {
-    return new BucketSettings(
-      properties,
-      properties.get('remote.log.storage.manager.impl.prefix')?.trim() || 'rsm.config.',
-    );
+    return new BucketSettings(properties, managerPrefix(properties));
   }
 
   under(prefix: string): BucketSettings {

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { diskLimits } from '../base/io-limits.ts';
 import { cleanerLimits } from '../base/partition-limits.ts';
 import { availableThreads } from '../io/available-cores.ts';
-import { withProvidedValues } from '../io/config-providers.ts';
 import { javaOptions } from '../io/java-options.ts';
 import { useKrb5Conf } from '../io/kerberos.ts';
 import { threadPoolSize } from '../io/open-files.ts';
+import { serverLogPath } from '../io/server-log.ts';
+import { resolveNodeProperties } from '../io/unsupported-classes.ts';
 import { type BrokerConfig, parseBrokerConfig } from '../metadata/config/broker-config.ts';
 import { builtInNode } from '../metadata/config/built-in-node.ts';
 import { keysOfJavaOptions } from '../metadata/config/java-options.ts';
@@ -48,7 +48,7 @@ export function configOf(properties: ReadonlyMap<string, string>): BrokerConfig 
 /** Call this before any thread starts, because threads read the log destination from the environment. */
 export function chooseLogOutput({ isJson }: Settings): void {
   if (isJson) process.env.MILLRACE_LOG_OUTPUT = 'stderr';
-  process.env.MILLRACE_LOG_FILE = process.env.LOG_DIR ? resolve(process.env.LOG_DIR, 'server.log') : '';
+  process.env.MILLRACE_LOG_FILE = serverLogPath() ?? '';
 }
 
 /** Options of Node that load modules before ours, which may use libuv's pool. */
@@ -76,8 +76,8 @@ export function sizeThreadPool(config: BrokerConfig): void {
 }
 
 function propertiesOf({ file, overrides, port }: CommandLine): Map<string, string> {
-  if (file === undefined) return builtInNode(withProvidedValues(overrides), port);
-  const given = withProvidedValues(new Map([...parseProperties(decodeProperties(readFile(file))), ...overrides]));
+  if (file === undefined) return builtInNode(resolveNodeProperties(overrides), port);
+  const given = resolveNodeProperties(new Map([...parseProperties(decodeProperties(readFile(file))), ...overrides]));
   const ofJava = keysOfJavaOptions(javaOptions(), {
     readFile: (path) => readFile(path).toString(),
     listeners: saslListeners(given.get('listener.security.protocol.map')),

@@ -4,40 +4,24 @@ import { digests } from '../io/digests.ts';
 import { javaOptions } from '../io/java-options.ts';
 import { kerberos } from '../io/kerberos.ts';
 import { fetchToken } from '../io/oauth-token.ts';
+import { unsupportedPlugins } from '../io/unsupported-classes.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
-import { guardProblem, replacementOf, strimziValidator } from '../metadata/config/guard-classes.ts';
+import { strimziValidator } from '../metadata/config/guard-classes.ts';
 import { systemProperties } from '../metadata/config/java-options.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
-import { standardAuthorizer } from '../security/authorizer-settings.ts';
 import { listenerValues, usesSasl } from '../security/protocols.ts';
 import { JaasError } from '../security/sasl/jaas.ts';
 import { nodeClients } from '../security/sasl/node-clients.ts';
 import { saslProblems } from '../security/sasl/sasl-listeners.ts';
-
-const topicBasedManager = 'org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager';
 
 /**
  * Finds unsupported settings that are unsafe to ignore, such as those that would leave a listener unencrypted or an
  * authorizer inactive.
  */
 export function unsupported(config: BrokerConfig): string[] {
-  const found: string[] = [];
-  const { values } = config;
-  const authorizer = values.text('authorizer.class.name');
-  if (authorizer !== '' && authorizer !== standardAuthorizer)
-    found.push(`authorizer.class.name=${authorizer}: only ${standardAuthorizer} is supported in this release`);
-  for (const [key, value] of config.originals) {
-    if (guardProblem(key, value) !== null) found.push(unsupportedClassMessage(key, value));
-  }
-  const manager = 'remote.log.metadata.manager.class.name';
-  const isTiering = config.isBroker && values.boolean('remote.log.storage.system.enable');
-  if (isTiering && values.text(manager) !== topicBasedManager)
-    found.push(
-      `${manager}=${values.text(manager)}: Java classes cannot be loaded; only ${topicBasedManager} is built in`,
-    );
   // Classes come first, because they often explain the other problems.
-  return [...found, ...strimziOverrides(config), ...authenticationProblems(config)];
+  return [...unsupportedPlugins(config.originals), ...strimziOverrides(config), ...authenticationProblems(config)];
 }
 
 /** In Strimzi's handler, variables and system properties override the login module, and may be stricter. */
@@ -49,14 +33,6 @@ function strimziOverrides({ originals }: BrokerConfig): string[] {
   );
   if (overrides.length === 0) return [];
   return [`${overrides.join(', ')}: Strimzi's options are read only from sasl.jaas.config, so move them there`];
-}
-
-/** Apache Kafka does not start either if it cannot load such a class. */
-function unsupportedClassMessage(key: string, value: string): string {
-  return (
-    `${key}=${value}: Java classes cannot be loaded, so this node would not enforce the class's rules. Remove the ` +
-    `key if the cluster can do without it. Instead, ${replacementOf(key)}`
-  );
 }
 
 /** Settings that keep clients from authenticating to this node, or this node from authenticating to others. */

@@ -51,6 +51,22 @@ export function withProvidedValues(texts: ReadonlyMap<string, string>): Map<stri
   });
 }
 
+/** One message for each provider that a variable uses, and whose class is not built in. */
+export function unsupportedProviders(texts: ReadonlyMap<string, string>): string[] {
+  const keys = new Set<string>();
+  replaceVariables(texts, ({ provider }) => {
+    keys.add(`config.providers.${provider}.class`);
+    return '';
+  });
+  return [...keys]
+    .filter((key) => texts.has(key) && !providers.has(texts.get(key)!.trim()))
+    .map(
+      (key) =>
+        `${key}=${texts.get(key)}: Java classes cannot be loaded. Instead, put its values into files or environment ` +
+        `variables, and use one of ${[...providers.keys()].join(', ')}`,
+    );
+}
+
 function sourceOf(texts: ReadonlyMap<string, string>, prefix: string, path: string, read: Reader): Source {
   const provider = providers.get(texts.get(`${prefix}.class`)?.trim() ?? '');
   if (provider === undefined) throw new Error(`${prefix}.class must be one of ${[...providers.keys()].join(', ')}`);

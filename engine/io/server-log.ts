@@ -1,11 +1,16 @@
 /** `server.log` in LOG_DIR, which has the same lines as the node's output. */
 import { appendFileSync, existsSync, fstatSync, mkdirSync, renameSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import type { Logger } from '../base/logger.ts';
 
 const maxFileBytes = 100 * 1024 * 1024;
 const keptFiles = 9;
 const checkIntervalMs = 5000;
+
+/** Null without LOG_DIR. */
+export function serverLogPath(): string | null {
+  return process.env.LOG_DIR ? resolve(process.env.LOG_DIR, 'server.log') : null;
+}
 
 /**
  * Returns a function that appends a line. It opens the file each time, so that every thread follows a rotation, also

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { withProvidedValues } from '#engine/io/config-providers.ts';
+import { resolveNodeProperties } from '#engine/io/unsupported-classes.ts';
 import { type BrokerConfig, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { decodeProperties, PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
@@ -10,7 +11,7 @@ export function readBrokerConfig(path: string, overrides: readonly (readonly [st
   const properties = readPropertiesAsWritten(path);
   for (const [key, value] of overrides) properties.set(key, value);
   try {
-    return parseBrokerConfig(withProvidedValues(properties));
+    return parseBrokerConfig(resolveNodeProperties(properties));
   } catch (error) {
     if (error instanceof ConfigError) throw new CommandError(error.message);
     throw error;

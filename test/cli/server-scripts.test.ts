@@ -55,10 +55,18 @@ test('a daemon that cannot start says why, and nothing is left running', async (
   writeFileSync(join(env.LOG_DIR, 'kafkaServer.out'), '');
   truncateSync(join(env.LOG_DIR, 'kafkaServer.out'), 600_000_000);
   appendFileSync(join(env.LOG_DIR, 'kafkaServer.out'), '\n');
-  const args = ['-daemon', file, '--override', 'authorizer.class.name=some.Authorizer'];
+  const args = [
+    '-daemon',
+    file,
+    '--override',
+    'authorizer.class.name=some.Authorizer',
+    '--override',
+    'client.quota.callback.class=some.Quotas',
+  ];
   const started = await runScript('kafka-server-start.sh', args, { env });
   assert.equal(started.code, 1);
-  assert.match(started.stderr, /authorizer\.class\.name=some\.Authorizer/);
+  for (const text of [started.stderr, readFileSync(join(env.LOG_DIR, 'server.log'), 'utf8')])
+    assert.match(text, /^millrace: authorizer\.class\.name=some\.Authorizer.*\n.*some\.Quotas/);
   const bad = await runScript('kafka-server-start.sh', ['-daemon', file, '--override', 'node.id=x'], { env });
   assert.equal(bad.code, 1);
   assert.match(bad.stderr, /Invalid value x .* Not a number/);

@@ -18,7 +18,7 @@ const watchMs = 1000;
 /** A node may log nothing for a long time while it waits for other nodes. */
 const silentMs = 5000;
 const lookAgainMs = 50;
-/** How much of the log's tail is searched for the last line. */
+/** How much of the log's tail is searched for the reason. */
 const lastBytes = 64 * 1024;
 
 /** Takes the arguments of `kafka-server-start.sh`. Throws CommandError. */
@@ -43,7 +43,7 @@ export async function startDaemon([file, ...rest]: readonly string[]): Promise<v
   });
   const code = await Promise.race([ended, waitUntilStarted(log, sizeBefore)]);
   if (code !== null) {
-    throw new CommandError(`${lastLineOf(log)}\nThe node exited with status ${code}; see ${log}`);
+    throw new CommandError(`${reasonIn(log, sizeBefore)}\nThe node exited with status ${code}; see ${log}`);
   }
   writeFileSync(join(logDirectory, `kafkaServer-${nodeId}.pid`), `${child.pid}\n`);
   child.unref();
@@ -58,14 +58,15 @@ async function waitUntilStarted(log: string, sizeBefore: number): Promise<null> 
   return null;
 }
 
-/** The log only grows, and may be larger than memory. */
-function lastLineOf(path: string): string {
+/** A refusal may have several lines; otherwise the last line gives the reason. The log may be larger than memory. */
+function reasonIn(path: string, sizeBefore: number): string {
   const file = openSync(path, 'r');
   try {
     const { size } = fstatSync(file);
-    const bytes = Buffer.alloc(Math.min(size, lastBytes));
+    const bytes = Buffer.alloc(Math.min(size > sizeBefore ? size - sizeBefore : size, lastBytes));
     const read = readSync(file, bytes, 0, bytes.length, size - bytes.length);
-    return bytes.toString('utf8', 0, read).trimEnd().split('\n').at(-1)!;
+    const lines = bytes.toString('utf8', 0, read).trimEnd().split('\n');
+    return lines.slice(lines.findLastIndex((line) => line.startsWith('millrace: '))).join('\n');
   } finally {
     closeSync(file);
   }

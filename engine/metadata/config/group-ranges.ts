@@ -37,7 +37,7 @@ const openRanges: readonly Range[] = [
   { key: 'group.streams.task.offset.interval.ms', min: 'group.streams.min.task.offset.interval.ms', max: null },
 ];
 
-const builtInAssignors: Readonly<Record<string, readonly string[]>> = {
+export const builtInAssignors: Readonly<Record<string, readonly string[]>> = {
   'group.consumer.assignors': [
     'uniform',
     'range',

@@ -70,7 +70,7 @@ export interface CertificateExpiry {
   readonly controller?: number;
   /** A listener, or another user of certificates, such as a mirror. */
   readonly listener: string;
-  /** `keystore` or `truststore`. */
+  /** `keystore`, `truststore`, or `crl` for a revocation list. */
   readonly store: string;
   readonly subject: string;
   /** In hexadecimal. It distinguishes CAs with the same name. */

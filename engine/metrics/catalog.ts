@@ -282,7 +282,7 @@ millrace_authentications_total | counter | result | SASL authentications and re-
 millrace_connections_refused_total | counter | | Connections closed immediately because of a connection limit.
 millrace_controller_without_vote | gauge | | 1 on a controller that is not a voter, for example after losing its disk, or that waits for lost metadata. The log and millrace status show the fix.
 millrace_peer_failures_total | counter | peer | Failed connections, handshakes and requests to another node or to the identity_provider, and failed renewals of s3_credentials that are still valid. The log names each peer and reason.
-millrace_certificate_expiry_timestamp_seconds | gauge | listener, store, subject, serial | When a certificate in a listener's keystore or truststore expires, in seconds since 1970. The listener of HTTPS is http.
+millrace_certificate_expiry_timestamp_seconds | gauge | listener, store, subject, serial | When a certificate in a listener's keystore or truststore expires, in seconds since 1970. The listener of HTTPS is http. The store crl has the revocation lists, by issuer.
 millrace_metadata_lost | gauge | | 1 on a node whose metadata the cluster has given up, until the file metadata-loss is deleted from its metadata directory.
 millrace_broker_without_controller | gauge | | 1 on a broker that has had no heartbeat response from an active controller for broker.session.timeout.ms.
 millrace_unresponsive_voters | gauge | | Voters that have not fetched from the active controller in the last ten seconds.

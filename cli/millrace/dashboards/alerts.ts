@@ -1,4 +1,4 @@
-import { expiryWarningDays } from '#engine/base/certificate-expiry.ts';
+import { expiryWarningDays, revocationStore, revocationWarningHours } from '#engine/base/certificate-expiry.ts';
 
 export interface Alert {
   readonly name: string;
@@ -150,10 +150,18 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceCertificateExpiring',
     severity: 'warning',
-    expression: `millrace_certificate_expiry_timestamp_seconds - time() < ${expiryWarningDays} * 86400`,
+    expression: `millrace_certificate_expiry_timestamp_seconds{store!="${revocationStore}"} - time() < ${expiryWarningDays} * 86400`,
     forMinutes: 1,
     summary: `The certificate of {{ $labels.subject }} in the {{ $labels.store }} of {{ $labels.listener }} on {{ $labels.instance }} has expired, or will within ${expiryWarningDays} days.`,
     action: 'Replace it, or remove it if it is a CA that is no longer used.',
+  },
+  {
+    name: 'MillraceRevocationListExpiring',
+    severity: 'critical',
+    expression: `millrace_certificate_expiry_timestamp_seconds{store="${revocationStore}"} - time() < ${revocationWarningHours} * 3600`,
+    forMinutes: 1,
+    summary: `The revocation list of {{ $labels.subject }} on {{ $labels.instance }} has expired, or will within ${revocationWarningHours} hours.`,
+    action: "Renew the file in millrace.ssl.crl.location. An expired list locks out all of its CA's clients.",
   },
   {
     name: 'MillraceReplicaStalled',

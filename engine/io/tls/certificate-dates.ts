@@ -1,15 +1,22 @@
 import { X509Certificate } from 'node:crypto';
 import { getCACertificates } from 'node:tls';
+import { revocationStore } from '../../base/certificate-expiry.ts';
 import type { CertificateExpiry, TlsMaterial } from '../../base/tls.ts';
 import { pemBlocks } from './pem.ts';
+import { revocationListExpiry } from './revocation-lists.ts';
 
 const bare = (pem: string): string => pem.replaceAll(/\s/g, '');
 
-/** The certificates that listeners present or trust, except the public CAs that come with Node. */
+/** The certificates that listeners present or trust, except Node's public CAs, and their revocation lists. */
 export function certificateDates(materials: ReadonlyMap<string, TlsMaterial>): CertificateExpiry[] {
   const ofNode = new Set(getCACertificates('bundled').map(bare));
   const found = new Map<string, CertificateExpiry>();
-  for (const [listener, { chain, trusted, asClient }] of materials) {
+  const add = (entry: CertificateExpiry): void => {
+    // These fields are the labels of a metric, so they must be unique.
+    const key = JSON.stringify([entry.listener, entry.store, entry.subject, entry.serial]);
+    if (entry.notAfterMs < (found.get(key)?.notAfterMs ?? Number.POSITIVE_INFINITY)) found.set(key, entry);
+  };
+  for (const [listener, { chain, trusted, asClient, crls = [] }] of materials) {
     const stores = [
       ['keystore', pemBlocks(`${chain ?? ''}${asClient?.chain ?? ''}`).map(({ text }) => text)],
       ['truststore', (trusted ?? []).filter((text) => !ofNode.has(bare(text)))],
@@ -19,12 +26,11 @@ export function certificateDates(materials: ReadonlyMap<string, TlsMaterial>): C
         // A certificate that has only alternative names has no subject.
         const { subject: lines = '', serialNumber: serial, validToDate } = new X509Certificate(text);
         const subject = lines.split('\n').reverse().join(',');
-        const key = JSON.stringify([listener, store, subject, serial]);
-        // These fields are the labels of a metric, so they must be unique.
-        const notAfterMs = Math.min(validToDate.getTime(), found.get(key)?.notAfterMs ?? Number.POSITIVE_INFINITY);
-        found.set(key, { listener, store, subject, serial, notAfterMs });
+        add({ listener, store, subject, serial, notAfterMs: validToDate.getTime() });
       }
     }
+    for (const expiry of crls.flatMap((pem) => revocationListExpiry(pem) ?? []))
+      add({ listener, store: revocationStore, serial: '', ...expiry });
   }
   return [...found.values()];
 }

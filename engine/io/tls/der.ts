@@ -23,6 +23,8 @@ export const tags = {
   printable: 0x13,
   teletex: 0x14,
   ia5: 0x16,
+  utcTime: 0x17,
+  generalizedTime: 0x18,
   universal: 0x1c,
   bmp: 0x1e,
   sequence: 0x30,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '#client/client.ts';
 import { NoResponse } from '#client/errors.ts';
-import { readRevocationLists } from '#engine/io/tls/revocation-lists.ts';
+import { readRevocationLists, revocationListExpiry } from '#engine/io/tls/revocation-lists.ts';
 import { clientSettings } from '#features/common/connect.ts';
 import { findProgram } from '../../support/nodes/find-program.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
@@ -19,7 +19,7 @@ test("Java's demand for revocation checks needs a list", async () => {
   await assert.rejects(readRevocationLists(undefined, demand), /set millrace.ssl.crl.location/);
 });
 
-test('a certificate is refused once the list names it, and a broken list does not admit it again', async (t) => {
+test('a certificate is refused once the list names it, a broken list does not admit it again, and an expired one warns', async (t) => {
   if (findProgram('openssl') === null && !skipForWant(t, 'openssl')) return;
   const certificates = new TestCertificates();
   const at = (name: string) => join(certificates.directory, name);
@@ -55,4 +55,11 @@ test('a certificate is refused once the list names it, and a broken list does no
   writeFileSync(at('list'), 'nothing');
   await until(() => node.output().includes('has no usable revocation list'));
   assert.deepEqual([await isServed(kept), await isServed(revoked)], [true, false]);
+  assert.doesNotMatch(node.output(), /the revocation list of/);
+  writeFileSync(at('list'), openssl(`${ca} -gencrl -crl_lastupdate 200101000000Z -crl_nextupdate 200102030405Z`));
+  const warning = /"warn".*the revocation list of CN=.* expired at 2020-01-02T03:04:05.000Z, after which/;
+  await until(() => warning.test(node.output()));
+  await until(async () => !(await isServed(kept)));
+  const late = openssl(`${ca} -gencrl -crl_nextupdate 20600102030405Z`).toString();
+  assert.equal(revocationListExpiry(late)?.notAfterMs, Date.UTC(2060, 0, 2, 3, 4, 5));
 });

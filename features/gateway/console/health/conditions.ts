@@ -1,7 +1,7 @@
 /** The certificates that brokers report. */
 import type { Client } from '#client/client.ts';
 import { throwIfError } from '#client/errors.ts';
-import { expiryWarnings } from '#engine/base/certificate-expiry.ts';
+import { expiryWarnings, revocationStore } from '#engine/base/certificate-expiry.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeLogDirsResponse } from '#engine/protocol/generated/describe-log-dirs-response.js';
 import { timeoutMs } from '../../../health/disks.ts';
@@ -33,8 +33,11 @@ export function certificateHealth(conditions: readonly BrokerCondition[], wallMs
   const uses = conditions.flatMap(({ node, condition }) =>
     (condition?.certificates ?? []).map((each) => ({ ...each, node })),
   );
-  const all = [...Map.groupBy(uses, ({ serial, subject }) => `${serial} ${subject}`).values()].map((own) => {
-    const [{ subject, notAfterMs }] = own;
+  const all = [
+    ...Map.groupBy(uses, ({ serial, subject, notAfterMs }) => `${serial} ${subject} ${notAfterMs}`).values(),
+  ].map((own) => {
+    const [{ store, notAfterMs }] = own;
+    const subject = `${store === revocationStore ? 'Revocation list of ' : ''}${own[0].subject}`;
     const isDue = expiryWarnings(own, wallMs).length > 0;
     return { subject, notAfterMs, isDue, brokers: [...new Set(own.map(({ node }) => node))] };
   });

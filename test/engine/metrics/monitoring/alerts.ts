@@ -197,6 +197,7 @@ test('each alert fires on its fault, and resolves after the repair', async (t) =
     // These alerts are tested in the other files of this folder.
     'MillraceDeadLettersDropped',
     'MillraceCertificateExpiring',
+    'MillraceRevocationListExpiring',
     'MillraceReplicaStalled',
     'MillraceTierFailing',
     'MillraceTierSegmentsUnlisted',

@@ -9,17 +9,19 @@ import { skipForWant } from '../../../support/nodes/skip.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { phaseMinutes, replay } from './replay.ts';
 
-test('the alerts for an expiring certificate and a stalled replica fire, and then resolve', async (t) => {
+test('the alerts for an expiring certificate or revocation list and a stalled replica fire, and then resolve', async (t) => {
   if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
   const rules = join(tempDirFor(t), 'rules.yml');
   writeFileSync(rules, rulesFile());
   const expiry = 'millrace_certificate_expiry_timestamp_seconds';
   // The replay begins in 1970.
-  const page = (days: number, stalled: number): string =>
-    `# TYPE ${expiry} gauge\n${expiry}{subject="a"} ${days * 86_400}\n` +
+  const page = (days: number, crlHours: number, stalled: number): string =>
+    `# TYPE ${expiry} gauge\n${expiry}{subject="a"} ${days * 86_400}\n${expiry}{store="crl"} ${crlHours * 3600}\n` +
     `# TYPE millrace_stalled_replicas gauge\nmillrace_stalled_replicas ${stalled}\n`;
-  const phases = [page(31, 0), page(29, 3), page(365, 0)].map((text) => ({ 1: new Scrape(text) }));
-  const firing = ['MillraceCertificateExpiring', 'MillraceReplicaStalled'].map((name) => `{alertname="${name}"}`);
+  const phases = [page(31, 24, 0), page(29, 5, 3), page(365, 24, 0)].map((text) => ({ 1: new Scrape(text) }));
+  const firing = ['MillraceCertificateExpiring', 'MillraceRevocationListExpiring', 'MillraceReplicaStalled'].map(
+    (name) => `{alertname="${name}"}`,
+  );
   const expected = [[], firing, []].map((labels, at) => ({
     expression: 'group(ALERTS{alertstate="firing"}) by (alertname)',
     minute: (at + 1) * phaseMinutes - 1,

@@ -9,7 +9,7 @@ import {
   describeCluster,
   onCluster,
 } from '../security/checks/cluster.ts';
-import { checkCreateToken } from '../security/checks/tokens.ts';
+import { checkCreateToken, checkExpireToken } from '../security/checks/tokens.ts';
 import { checkCreatePartitions, checkCreateTopics, checkDeleteTopics } from '../security/checks/topics.ts';
 import type { Decision, DecisionContext } from './decision.ts';
 
@@ -133,8 +133,7 @@ export const decidedApis: readonly DecidedApi[] = [
   },
   {
     key: apiKey.ExpireDelegationToken,
-    // Each token lists the users that may change it.
-    authorize: nothing,
+    authorize: checkedBy(checkExpireToken, needs('Alter', 'Cluster', "to end another user's token at once")),
     load: async () => {
       const { refuseTokenChange } = await import('./apis/39-renew-delegation-token.ts');
       const { expireDelegationToken } = await import('./apis/40-expire-delegation-token.ts');

@@ -38,7 +38,7 @@ interface HeldToken {
 }
 
 /** The token with this HMAC, or an error code if it is not valid or the client may not change it. */
-export function heldToken(context: DecisionContext, hmac: Uint8Array): HeldToken | number {
+export function heldToken(context: DecisionContext, hmac: Uint8Array, mayChangeAny = false): HeldToken | number {
   const { image, tokens, requester, wallMs } = context;
   const code = tokenError(context);
   if (code !== null || tokens === undefined) return code ?? errorCode.DELEGATION_TOKEN_AUTH_DISABLED;
@@ -49,7 +49,7 @@ export function heldToken(context: DecisionContext, hmac: Uint8Array): HeldToken
   if (token === undefined) return errorCode.DELEGATION_TOKEN_NOT_FOUND;
   if (isExpired(token, wallMs)) return errorCode.DELEGATION_TOKEN_EXPIRED;
   const name = principalText(requester);
-  const isAllowed = token.owner === name || token.renewers.includes(name);
+  const isAllowed = mayChangeAny || token.owner === name || token.renewers.includes(name);
   return isAllowed ? { token, tokens } : errorCode.DELEGATION_TOKEN_OWNER_MISMATCH;
 }
 

@@ -1,7 +1,8 @@
-/** `millrace app remove`: deletes a user with its ACLs and quotas, and keeps its topics, groups and schemas. */
+/** `millrace app remove`: deletes a user with its tokens, ACLs and quotas, and keeps its topics, groups and schemas. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deleteAcls, describeAcls } from '#client/acls.ts';
 import type { Client } from '#client/client.ts';
+import { expireToken, tokensOwnedBy } from '#client/delegation-tokens.ts';
 import { allQuotas, changeQuotas } from '#client/quotas.ts';
 import { alterCredentials, describeCredentials } from '#client/scram-credentials.ts';
 import { aclPermission } from '#engine/security/acl-codes.ts';
@@ -45,7 +46,7 @@ export async function removeApp(
   if (options.format === 'json') context.say(JSON.stringify(changesOf(steps), null, 2));
   if (options.dryRun) return planning.note('nothing was changed');
   for (let attempt = 1; (await removalSteps(name, client)).length > 0; attempt++) {
-    if (attempt === settling.attempts) throw new CommandError(`${name} still has a password, ACL or quota.`);
+    if (attempt === settling.attempts) throw new CommandError(`${name} still has a password, token, ACL or quota.`);
     await sleep(settling.pauseMs);
   }
 }
@@ -65,6 +66,11 @@ async function removalSteps(name: string, client: Client): Promise<Step[]> {
   const [user] = await describeCredentials(client, name, { controller: true });
   const acls = await aclsOf(name, client);
   const quotas = (await allQuotas(client)).filter(({ entity }) => entity.user === name);
+  const aclSteps = (type: number): Step[] =>
+    stepsOf(
+      acls.filter(({ permissionType }) => permissionType === type),
+      { changeOf: (acl) => removal('acl', aclText(acl)), send: (some) => deleteAcls(client, some) },
+    );
   return [
     ...(user?.credentials ?? [])
       .flatMap(({ mechanism }) => mechanism ?? [])
@@ -72,15 +78,12 @@ async function removalSteps(name: string, client: Client): Promise<Step[]> {
         changes: [removal('user', name, mechanism.name)],
         execute: () => alterCredentials(client, name, { remove: [mechanism] }),
       })),
-    ...[aclPermission.allow, aclPermission.deny].flatMap((type) =>
-      stepsOf(
-        acls.filter(({ permissionType }) => permissionType === type),
-        {
-          changeOf: (acl) => removal('acl', aclText(acl)),
-          send: (some) => deleteAcls(client, some),
-        },
-      ),
-    ),
+    ...aclSteps(aclPermission.allow),
+    ...((await tokensOwnedBy(client, name)) ?? []).map((token) => ({
+      changes: [removal('token', token.tokenId)],
+      execute: () => expireToken(client, token),
+    })),
+    ...aclSteps(aclPermission.deny),
     ...stepsOf(
       quotas.map(({ entity, limits }) => ({
         entity,
@@ -96,6 +99,8 @@ async function removalSteps(name: string, client: Client): Promise<Step[]> {
 
 async function noteRemainingAccess(name: string, planning: PlanContext): Promise<void> {
   const { client, note } = planning;
+  if ((await tokensOwnedBy(client, name)) === null)
+    note(`any delegation tokens of ${name} stay valid, because this connection may not list tokens`);
   const acls = await aclsOf(name, client);
   if (acls.length === 0) return;
   if ((await mirroredAcls(planning, acls)).size > 0)

@@ -5,7 +5,9 @@ import type {
   DescribeDelegationTokenResponse,
   DescribedDelegationToken,
 } from '../../protocol/generated/describe-delegation-token-response.js';
+import type { ExpireDelegationTokenRequest } from '../../protocol/generated/expire-delegation-token-request.js';
 import type { Init } from '../../protocol/types.ts';
+import { clusterName } from '../acl-codes.ts';
 import { principalText } from '../principal.ts';
 import { checkedBy, needs } from './authorization.ts';
 import type { Check } from './check.ts';
@@ -16,6 +18,14 @@ export const checkCreateToken: Check<CreateDelegationTokenRequest, never> = (req
   const owner = name ? `${type ?? 'User'}:${name}` : principalText(principal);
   if (owner === principalText(principal) || access.allows('CreateTokens', 'User', owner)) return { request };
   return { errorCode: errorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED };
+};
+
+export type CheckedTokenExpiry = ExpireDelegationTokenRequest & { readonly mayRevokeAny?: boolean };
+
+/** Unlike in Apache Kafka, whoever may delete a user's password may also end its tokens at once. */
+export const checkExpireToken: Check<CheckedTokenExpiry, never> = (request, { access }) => {
+  const mayRevokeAny = request.expiryTimePeriodMs < 0n && access.allows('Alter', 'Cluster', clusterName, 'ifAllowed');
+  return { request: { ...request, mayRevokeAny } };
 };
 
 /** Owners and renewers may see their tokens. */

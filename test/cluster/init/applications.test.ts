@@ -1,14 +1,16 @@
 /** Applications with only what `app add` gives them, on a node from `millrace init`. */
 
 import assert from 'node:assert/strict';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { after, test } from 'node:test';
+import { run as tokenTool } from '#cli/kafka/kafka-delegation-tokens.ts';
 import { UnrecoverableError } from '#features/embed/queue.ts';
+import { runOurs } from '../../support/apache/same-command.ts';
 import { freePort } from '../../support/nodes/free-port.ts';
 import { until } from '../../support/nodes/until.ts';
 import { AppFolder, LoopbackCluster } from './loopback-cluster.ts';
 
-const cluster = await LoopbackCluster.start({ after }, ['127.0.0.1']);
+const cluster = await LoopbackCluster.start({ after }, ['127.0.0.1'], '--override delegation.token.secret.key=secret');
 const millrace = cluster.millrace.bind(cluster);
 for (const topic of ['orders', 'salaries']) await millrace(`topic create ${topic}`);
 
@@ -158,4 +160,31 @@ test('apply warns of what weakens the cluster or cannot be used, and export sele
   const { stdout } = await millrace('export --only users,topics --only quotas --format json');
   assert.deepEqual(Object.keys(JSON.parse(stdout)), ['topics', 'quotas', 'users']);
   assert.match((await millrace('export --only topic', 1)).stderr, /no section "topic"\. Choose from brokers, topics/);
+});
+
+test("a removed application's delegation tokens end, and those of others stay", async () => {
+  const tokens = (words: string) =>
+    runOurs(tokenTool, ['--bootstrap-server', process.env.MILLRACE_SERVER!, ...words.split(' ')]);
+  const create = async (user: string, renewer: string) => {
+    await add(user, '--consume orders');
+    const flags = `--max-life-time-period -1 --renewer-principal User:${renewer}`;
+    const { stdout } = await tokens(`--create ${flags} --command-config ${user}/java.properties`);
+    const [id, hmac] = stdout.trim().split('\n').at(-1)!.split(/\s+/);
+    const login = `username="${id}" password="${hmac}" tokenauth="true"`;
+    const settings = readFileSync(`${user}/java.properties`, 'utf8');
+    writeFileSync(`${user}.properties`, settings.replace(/username="[^"]*" password="[^"]*"/, login));
+    await until(async () => (await attempt(user)).code === 0, `the token of ${user} is accepted`);
+    return { id, hmac };
+  };
+  const attempt = (user: string) => cluster.attempt(`topic list --wait 0 --command-config ${user}.properties`);
+  const [leaving, staying] = [await create('leaving', 'nobody'), await create('staying', 'leaving')];
+  const expire = `--expire --hmac ${leaving.hmac} --expiry-time-period`;
+  // An administrator cannot prolong a token, and other users cannot end it.
+  for (const words of [`${expire} 999999`, `${expire} -1 --command-config staying/java.properties`])
+    assert.match((await tokens(words)).stderr, /OwnerMismatch/);
+  assert.ok((await millrace('app remove leaving')).stdout.includes(`- token ${leaving.id}`));
+  assert.match((await attempt('leaving')).stderr, /authenticat/i);
+  assert.equal((await attempt('staying')).code, 0);
+  // Without --command-config, the tool uses env.sh.
+  assert.ok((await tokens('--describe')).stdout.includes(staying.id));
 });

@@ -11,6 +11,7 @@ import { type TestContext, test } from 'node:test';
 import { type Client, connect } from '#client/client.ts';
 import { StartedProgram } from '../packaging/shipped/started-program.ts';
 import { javaFlags } from '../support/apache/apache-kafka.ts';
+import { requireConnect } from '../support/apache/framework-jars.ts';
 import { requireJars } from '../support/apache/maven-jars.ts';
 import { type ClusterNode, startQuorum } from '../support/nodes/cluster.ts';
 import { freePort } from '../support/nodes/free-port.ts';
@@ -19,12 +20,7 @@ import { type Postgres, startPostgres } from '../support/nodes/postgres.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { eventually } from '../support/nodes/until.ts';
 
-const [connectVersion, debeziumVersion] = ['4.3.1', '3.7.1'];
-const artifacts = [
-  ...['runtime', 'mirror', 'file', 'json'].map((name) => `org.apache.kafka:connect-${name}:${connectVersion}`),
-  'org.apache.logging.log4j:log4j-slf4j-impl:2.24.3',
-  'org.apache.logging.log4j:log4j-core:2.24.3',
-];
+const debeziumVersion = '3.7.1';
 const topic = 'shop.public.orders';
 const converter = (name: string): string => `org.apache.kafka.connect.${name}Converter`;
 const bootstrapOf = (nodes: readonly ClusterNode[]): string =>
@@ -135,7 +131,7 @@ function follow(t: TestContext, client: Client, name: string) {
 }
 
 test('Debezium, a sink and MirrorMaker 2 deliver every row of PostgreSQL while brokers are killed', async (t) => {
-  const classpath = requireJars(t, `connect-${connectVersion}`, artifacts);
+  const classpath = requireConnect(t);
   const debezium = requireJars(t, `debezium-postgres-${debeziumVersion}`, [
     `io.debezium:debezium-connector-postgres:${debeziumVersion}.Final`,
   ]);

@@ -10,17 +10,12 @@ import { rebalancesOf } from '#client/groups.ts';
 import { describeStreamsGroup } from '#client/streams-groups.ts';
 import { startBroker } from '#features/embed/index.ts';
 import { javaFlags } from '../support/apache/apache-kafka.ts';
+import { requireStreams } from '../support/apache/framework-jars.ts';
 import { javaProgram } from '../support/apache/java-program.ts';
-import { requireJars } from '../support/apache/maven-jars.ts';
 import { killOnExit } from '../support/nodes/run-command.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
-const artifacts = [
-  'org.apache.kafka:kafka-streams:4.4.0',
-  'org.apache.logging.log4j:log4j-slf4j-impl:2.24.3',
-  'org.apache.logging.log4j:log4j-core:2.24.3',
-];
 const lines = 600;
 const words = ['one', 'two', 'three'];
 
@@ -47,7 +42,7 @@ class WordCount {
 }
 
 test('words are counted once, although the application is killed and started again', async (t) => {
-  const classpath = requireJars(t, 'kafka-streams-4.4.0', artifacts);
+  const classpath = requireStreams(t);
   if (classpath === null) return;
   const topics = { lines: { partitions: 2 }, counts: { partitions: 2 } };
   await using broker = await startBroker({ topics });
@@ -90,7 +85,7 @@ const streamsGroupProperties = {
 };
 
 test('with the streams protocol, tasks warm up on a new instance and counts stay exact after a kill', async (t) => {
-  const classpath = requireJars(t, 'kafka-streams-4.4.0', artifacts);
+  const classpath = requireStreams(t);
   if (classpath === null) return;
   const topics = { lines: { partitions: 2 }, counts: { partitions: 2 } };
   await using broker = await startBroker({ topics, properties: streamsGroupProperties });

@@ -3,35 +3,17 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { alerts } from '#cli/millrace/dashboards/alerts.ts';
 import { requireSandbox } from '../../packaging/shipped/sandbox.ts';
-import { Scrape } from '../../support/nodes/read-metrics.ts';
+import { lossLines, raisedLossMetrics } from '../../support/nodes/loss-signs.ts';
 import { until } from '../../support/nodes/until.ts';
 import { Load } from './load.ts';
 import { block, Site } from './site.ts';
 
-/** The alerts that fire at once report loss or damage, and each needs one of these metrics to be above 0. */
-const lossMetrics = new Set(
-  alerts
-    .filter(({ forMinutes }) => forMinutes === 0)
-    .flatMap(({ expression }) => expression.match(/\b(millrace|kafka)_(?!build_info)\w+/g) ?? []),
-);
-const lossWords =
-  /"level":"?(error|fatal)|\b(lost|(?<!accept-metadata-)loss|lose|damage|corrupt|unclean|stray|set aside|abandon|fork)/i;
 const toolFlags = '--bootstrap-server host1:9092 --command-config cluster/admin/admin.properties';
 
 function falseAlarms(site: Site, number: number, metrics: string): string[] {
-  const page = new Scrape(metrics);
-  assert.ok(lossMetrics.size > 0);
-  for (const name of lossMetrics) assert.ok(metrics.includes(`# TYPE ${name} `), `${name} is exported`);
-  assert.match(site.log(number), /serving on/);
-  const raised = [...lossMetrics].filter((name) => page.sum(name) > 0);
-  // A node logs all of its counters when it stops.
-  const lines = site
-    .log(number)
-    .replace(/"\w+":0\b/g, '')
-    .split('\n');
-  return [...raised, ...lines.filter((line) => lossWords.test(line))].map((text) => `host${number}: ${text}`);
+  const signs = [...raisedLossMetrics(metrics), ...lossLines(site.log(number), /\b(unclean|stray)/i)];
+  return signs.map((text) => `host${number}: ${text}`);
 }
 
 async function reassign(site: Site, replicas: readonly number[]): Promise<void> {

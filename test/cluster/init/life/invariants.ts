@@ -1,24 +1,15 @@
 /** What must hold after each operation. */
 import assert from 'node:assert/strict';
-import { alerts } from '#cli/millrace/dashboards/alerts.ts';
 import type { Client } from '#client/client.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
-import { Scrape } from '../../../support/nodes/read-metrics.ts';
+import { lossLines, raisedLossMetrics } from '../../../support/nodes/loss-signs.ts';
 import { until } from '../../../support/nodes/until.ts';
 import { pick } from '../../../support/samples/seeded-random.ts';
 import type { Deployment, RunningApplication } from './deployment.ts';
 import { numbersBelow } from './workloads.ts';
-
-/** The alerts that fire at once report loss or damage, and each needs one of these metrics to be above 0. */
-const lossMetrics = alerts
-  .filter(({ forMinutes }) => forMinutes === 0)
-  .flatMap(({ expression }) => expression.match(/\b(millrace|kafka)_(?!build_info)\w+/g) ?? []);
-/** A restart resets the metrics, so the logs are checked too. */
-const lossWords =
-  /"level":"?(error|fatal)|\b(lost|(?<!accept-metadata-)loss|lose|damage|corrupt|set aside|abandon|fork)/i;
 
 const topics = ['orders', 'sensors', 'ledger', 'mails', 'dlq.mailers', '_schemas'];
 const allowed: Readonly<Record<string, readonly string[]>> = {
@@ -112,6 +103,7 @@ export class Invariants {
       topic,
       partitions: [{ partition: 0, partitionMaxBytes: 1000 }],
     }));
+    const undeletable = topics.map((topic) => ({ name: topic, partitions: [{ partitionIndex: 0, offset: 0n }] }));
     await using client = await folder.connect();
     for (const { id: node, host } of nodes) {
       const where = `${name} at node ${node}`;
@@ -121,11 +113,13 @@ export class Invariants {
         { node, newestVersion },
       );
       const read = await client.call(apiKey.Fetch, { topics: unreadable }, { node, newestVersion });
+      const deleted = await client.call(apiKey.DeleteRecords, { topics: undeletable, timeoutMs: 30_000 }, { node });
       const results = [
+        ...deleted.topics.flatMap((each) => each.partitions),
         ...written.responses.flatMap((each) => each.partitionResponses),
         ...read.responses.flatMap((each) => each.partitions),
       ];
-      const denials = [...topicData, ...unreadable].map(() => errorCode.TOPIC_AUTHORIZATION_FAILED);
+      const denials = [...undeletable, ...topicData, ...unreadable].map(() => errorCode.TOPIC_AUTHORIZATION_FAILED);
       assert.deepEqual(
         results.map((each) => each.errorCode),
         denials,
@@ -152,27 +146,13 @@ export class Invariants {
 
   private async checkAlerts(): Promise<void> {
     const { cluster, hosts } = this.deployment;
-    assert.ok(lossMetrics.length > 0);
     for (const host of hosts) {
-      const text = await cluster.metrics(host);
-      const page = new Scrape(text);
-      assert.deepEqual(
-        lossMetrics.filter((name) => !text.includes(`# TYPE ${name} `) || page.sum(name) > 0),
-        [],
-        host,
-      );
+      const page = await cluster.metrics(host);
+      assert.deepEqual(raisedLossMetrics(page), [], host);
+      // An added node has two shards only if it has got the settings of the others.
+      assert.match(page, /^millrace_shards_max 2$/m, host);
     }
-    for (const host of cluster.usedHosts) {
-      // A node logs all of its counters when it stops.
-      const lines = cluster
-        .log(host)
-        .replace(/"\w+":0\b/g, '')
-        .split('\n');
-      assert.deepEqual(
-        lines.filter((line) => lossWords.test(line)),
-        [],
-        host,
-      );
-    }
+    // A restart resets the metrics, so the logs are checked too.
+    for (const host of cluster.usedHosts) assert.deepEqual(lossLines(cluster.log(host)), [], host);
   }
 }

@@ -9,16 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '#client/client.ts';
 import { StartedProgram } from '../../../packaging/shipped/started-program.ts';
 import { javaFlags } from '../../../support/apache/apache-kafka.ts';
+import { requireStreams } from '../../../support/apache/framework-jars.ts';
 import { javaProgram } from '../../../support/apache/java-program.ts';
-import { requireJars } from '../../../support/apache/maven-jars.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import type { Migration } from './sources.ts';
 
-const artifacts = [
-  'org.apache.kafka:kafka-streams:4.4.0',
-  'org.apache.logging.log4j:log4j-slf4j-impl:2.24.3',
-  'org.apache.logging.log4j:log4j-core:2.24.3',
-];
 const words = ['one', 'two', 'three'];
 
 /** With caching off, the output contains every intermediate count, which exposes lost or duplicated records. */
@@ -46,7 +41,7 @@ export interface StreamsCase {
 }
 
 export async function movesStreams(t: TestContext, migration: Migration, { protocol, keepsState }: StreamsCase) {
-  const classpath = requireJars(t, 'kafka-streams-4.4.0', artifacts);
+  const classpath = requireStreams(t);
   if (classpath === null) return;
   const { source, local, cluster, from } = migration;
   const id = `app-${protocol}`;

@@ -25,6 +25,7 @@ import * as services from '#engine/metrics/metrics-services.ts';
 import type { MetricsMoment, MetricsSource } from '#engine/metrics/metrics-source.ts';
 import type { MetricsCommand, MetricsTask } from '#engine/metrics/metrics-task.ts';
 import { NodeCells } from '#engine/metrics/node-cells.ts';
+import { readinessOf } from '#engine/metrics/readiness.ts';
 import { noteIntervalMs, RecentSums } from '#engine/metrics/recent-sums.ts';
 import { renderMetrics } from '#engine/metrics/render-metrics.ts';
 import { ShareTotals } from '#engine/metrics/share-activity.ts';
@@ -131,7 +132,7 @@ class MetricsThread {
       host,
       port,
       allowedHosts: this.task.allowedHosts,
-      respond: (path, accept) => (isPage(path) ? this.page(formatFor(accept)) : this.health(path)),
+      respond: (path, accept, query) => (isPage(path) ? this.page(formatFor(accept)) : this.health(path, query)),
       failed: (error) =>
         this.report({ kind: 'failed', message: error instanceof Error ? String(error.stack) : String(error) }),
     });
@@ -171,11 +172,15 @@ class MetricsThread {
       node.getShardField(shard, 'isAlive') === 1 && node.getShardField(shard, 'lateMs') <= limits.lateShardMs;
     const shards = [...this.toShards.keys()].filter(respondsTo);
     const [traffic] = await Promise.all([this.trafficOf(shards), this.task.measuresLag && this.lag.refresh(shards)]);
-    // Drain pending messages first, because they may carry shared memory that rows already refer to.
+    this.drainCommands();
+    return renderMetrics({ ...this.source, traffic }, processStats(this.task.startedAtMs), now());
+  }
+
+  /** Call this before reading rows, because pending messages may carry shared memory that rows already refer to. */
+  private drainCommands(): void {
     for (let next = receiveMessageOnPort(this.port); next !== undefined; next = receiveMessageOnPort(this.port)) {
       this.handleCommand(next.message as MetricsCommand);
     }
-    return renderMetrics({ ...this.source, traffic }, processStats(this.task.startedAtMs), now());
   }
 
   private async trafficOf(shards: readonly number[]): Promise<Map<number, TrafficReport>> {
@@ -191,9 +196,10 @@ class MetricsThread {
     return reports;
   }
 
-  private health(path: string): HttpResponse | undefined {
+  private health(path: string, query: URLSearchParams): HttpResponse | undefined {
     if (path !== '/healthz') return undefined;
-    const health = healthOf(this.source, now());
+    this.drainCommands();
+    const health = (query.has('ready') ? readinessOf : healthOf)(this.source, now());
     const status = health.status === 'ok' ? 200 : 503;
     return { status, contentType: 'application/json; charset=utf-8', body: `${JSON.stringify(health)}\n` };
   }

@@ -20,8 +20,11 @@ export interface PartitionStats {
   replicas: number;
   /** How many of the replicas are being added by a reassignment. */
   adding: number;
+  isReassigning: boolean;
   inSync: number;
   isReplica: boolean;
+  /** Whether this node is in the ISR. */
+  isInSync: boolean;
   isPreferred: boolean;
 }
 
@@ -45,8 +48,10 @@ export class MetadataReader {
     leader: -1,
     replicas: 0,
     adding: 0,
+    isReassigning: false,
     inSync: 0,
     isReplica: false,
+    isInSync: false,
     isPreferred: false,
   };
 
@@ -71,15 +76,18 @@ export class MetadataReader {
     return undefined;
   }
 
-  /** Visits the live partitions. `facts` is valid only during the callback. */
-  forEachPartition(visit: (row: PartitionRow, facts: PartitionStats) => void): void {
+  /** Visits the live partitions, and returns how many were unreadable. `facts` is valid only during the callback. */
+  forEachPartition(visit: (row: PartitionRow, facts: PartitionStats) => void): number {
+    let unreadable = 0;
     this.metadata.partitions.forEachRow((row) => {
       for (let attempt = 0; attempt < tries; attempt++) {
         if (!this.readPartition(row)) continue;
         visit(row, this.facts);
         return;
       }
+      unreadable++;
     });
+    return unreadable;
   }
 
   private readTopic(row: TopicRow): MeasuredTopic | undefined {
@@ -117,15 +125,19 @@ export class MetadataReader {
     const replicas = words[partitionColumn.replicas]!;
     const isr = words[partitionColumn.isr]!;
     const adding = words[partitionColumn.addingReplicas]!;
-    if (!bytes.has(replicas) || !bytes.has(isr) || !bytes.has(adding)) return false;
+    const removing = words[partitionColumn.removingReplicas]!;
+    if (!bytes.has(replicas) || !bytes.has(isr) || !bytes.has(adding) || !bytes.has(removing)) return false;
     facts.topicRow = words[partitionColumn.topicRow]!;
     facts.partition = words[partitionColumn.partition]!;
     facts.leader = words[partitionColumn.leader]!;
     const nodes = this.nodesOf(replicas);
     facts.replicas = nodes.length;
     facts.adding = this.nodesOf(adding).length;
-    facts.inSync = this.nodesOf(isr).length;
-    if (nodes.length > maxReplicas) return false;
+    facts.isReassigning = facts.adding > 0 || this.nodesOf(removing).length > 0;
+    const inSync = this.nodesOf(isr);
+    facts.inSync = inSync.length;
+    if (nodes.length > maxReplicas || inSync.length > maxReplicas) return false;
+    facts.isInSync = inSync.includes(this.nodeId);
     facts.isReplica = nodes.includes(this.nodeId);
     facts.isPreferred = nodes.length === 0 || nodes[0] === facts.leader;
     return partitions.sequenceOf(row) === words[rowWord.sequence];

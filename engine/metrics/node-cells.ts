@@ -46,6 +46,8 @@ const nodeFields = [
   'shardsInUse',
   'handoffs',
   'failedHandoffs',
+  /** Whether the node has been ready since it started. The metrics thread writes this cell, which outlasts it. */
+  'wasReady',
 ] as const;
 
 const shardFields = ['lateMs', 'isAlive', 'deaths', 'load'] as const;

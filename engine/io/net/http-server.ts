@@ -20,8 +20,12 @@ export interface HttpServerOptions {
   readonly port: number;
   /** Additional host names to accept on a loopback address, besides this machine's own. */
   readonly allowedHosts?: readonly string[];
-  /** Handles GET for a path, without its query; undefined if there is no such page. */
-  readonly respond: (path: string, accept: string | undefined) => HttpResponse | Promise<HttpResponse> | undefined;
+  /** Handles GET for a path; undefined if there is no such page. */
+  readonly respond: (
+    path: string,
+    accept: string | undefined,
+    query: URLSearchParams,
+  ) => HttpResponse | Promise<HttpResponse> | undefined;
   /** Called if rendering a page or accepting a connection fails. */
   readonly failed: (error: unknown) => void;
 }
@@ -103,9 +107,9 @@ async function respond(options: HttpServerOptions, request: IncomingMessage, res
     send(response, { status: 421, contentType: plain, body: 'this host name is not allowed\n' });
     return;
   }
-  const [path] = (request.url ?? '').split('?', 1);
+  const [path, query] = (request.url ?? '').split(/\?(.*)/s, 2);
   try {
-    const page = await options.respond(path ?? '', headers.accept);
+    const page = await options.respond(path ?? '', headers.accept, new URLSearchParams(query));
     send(response, page ?? { status: 404, contentType: plain, body: 'no such page\n' });
   } catch (error) {
     options.failed(error);

@@ -15,7 +15,8 @@ async function serve(t: TestContext, body = 'a page\n'): Promise<HttpServer> {
   const server = await serveHttp({
     host: '127.0.0.1',
     port: 0,
-    respond: (path, accept) => {
+    respond: (path, accept, query) => {
+      if (path === '/query') return { status: 200, contentType: 'text/plain', body: [...query.keys()].join() };
       if (path === '/throws') throw new Error('a page that cannot be made');
       if (path !== '/page') return undefined;
       return { status: 200, contentType: 'text/plain', body: accept === 'x/y' ? 'for x/y\n' : body };
@@ -51,6 +52,8 @@ test('serves GET and HEAD, and returns 404, 405 and 500 for bad paths, methods a
   const server = await serve(t);
   assert.deepEqual(await getPage(server.port, '/page'), { status: 200, text: 'a page\n', contentType: 'text/plain' });
   assert.equal((await getPage(server.port, '/page?x=1', 'x/y')).text, 'for x/y\n');
+  assert.equal((await getPage(server.port, '/query?ready&x=?')).text, 'ready,x');
+  assert.equal((await getPage(server.port, '/query')).text, '');
   assert.equal((await getPage(server.port, '/')).status, 404);
   const close = 'Host: localhost\r\nConnection: close\r\n\r\n';
   const head = await exchange(server, `HEAD /page HTTP/1.1\r\n${close}`);

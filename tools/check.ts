@@ -13,6 +13,7 @@ const steps: readonly (readonly [string, readonly string[]])[] = [
   ['node', ['tools/generate/configuration.ts', '--check']],
   ['node', ['tools/generate/metrics.ts', '--check']],
   ['node', ['tools/generate/apis.ts', '--check']],
+  ['node', ['tools/generate/chart.ts', '--check']],
   ['node', ['tools/surface/main.ts']],
   ['node', ['native-bindings/build.ts', '--check']],
   ['node', ['tools/licences.ts']],

@@ -1,58 +1,69 @@
-# A cluster of three nodes, each broker and controller. Further replicas are brokers only. See docs/getting-started/containers.md.
+# Generated from docker/helm/millrace by `node tools/generate/chart.ts`. See docs/getting-started/kubernetes.md.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "millrace"
+  labels: {app.kubernetes.io/name: "millrace"}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: "millrace"}
+---
 apiVersion: v1
 kind: Service
 metadata:
   name: millrace-nodes
-  labels: {app.kubernetes.io/name: millrace}
+  labels: {app.kubernetes.io/name: "millrace"}
 spec:
   clusterIP: None
   # Nodes must find each other before they are ready.
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: millrace}
+  selector: {app.kubernetes.io/name: "millrace"}
   ports:
     - {name: kafka, port: 9092, targetPort: kafka}
     - {name: controller, port: 9093, targetPort: controller}
     - {name: metrics, port: 9644, targetPort: metrics}
 ---
-# Clients begin at millrace:9092. The console, the schema registry and the REST proxy are at millrace:8081.
+# This Service has the ready brokers. The console, the schema registry and the REST proxy are on port 8081.
 apiVersion: v1
 kind: Service
 metadata:
-  name: millrace
-  labels: {app.kubernetes.io/name: millrace}
+  name: "millrace"
+  labels: {app.kubernetes.io/name: "millrace"}
 spec:
-  selector: {app.kubernetes.io/name: millrace}
+  selector: {app.kubernetes.io/name: "millrace"}
   ports:
     - {name: kafka, port: 9092, targetPort: kafka}
     - {name: http, port: 8081, targetPort: http}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
+# Kafka clients begin here. A broker serves them before it is ready, while its replicas catch up.
+apiVersion: v1
+kind: Service
 metadata:
-  name: millrace
-  labels: {app.kubernetes.io/name: millrace}
+  name: millrace-bootstrap
+  labels: {app.kubernetes.io/name: "millrace"}
 spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app.kubernetes.io/name: millrace}
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: "millrace"}
+  ports:
+    - {name: kafka, port: 9092, targetPort: kafka}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: millrace
-  labels: {app.kubernetes.io/name: millrace}
+  name: "millrace"
+  labels: {app.kubernetes.io/name: "millrace"}
 spec:
   serviceName: millrace-nodes
   replicas: 3
-  # No node is ready before two of the first three run.
+  # No node is ready before a majority of the controllers runs.
   podManagementPolicy: Parallel
-  # A node is ready before its replicas have caught up. An update gives them this time before it stops the next node.
   minReadySeconds: 30
   selector:
-    matchLabels: {app.kubernetes.io/name: millrace}
+    matchLabels: {app.kubernetes.io/name: "millrace"}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: millrace}
+      labels: {app.kubernetes.io/name: "millrace"}
     spec:
       automountServiceAccountToken: false
       # A service named kafka would add variables that look like configuration keys.
@@ -71,17 +82,17 @@ spec:
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {app.kubernetes.io/name: millrace}
+            matchLabels: {app.kubernetes.io/name: "millrace"}
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
           # Otherwise a tainted machine counts as one with 0 pods, and no other machine may get a second pod.
           nodeTaintsPolicy: Honor
           labelSelector:
-            matchLabels: {app.kubernetes.io/name: millrace}
+            matchLabels: {app.kubernetes.io/name: "millrace"}
       containers:
         - name: millrace
-          image: millrace
+          image: "millrace"
           command:
             - /bin/sh
             - -c
@@ -115,31 +126,38 @@ spec:
             - {name: KAFKA_CONTROLLER_LISTENER_NAMES, value: CONTROLLER}
             - {name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092"}
             - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD).$(DOMAIN):9092"}
-            - {name: KAFKA_LISTENER_SECURITY_PROTOCOL_MAP, value: "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"}
+            - name: KAFKA_LISTENER_SECURITY_PROTOCOL_MAP
+              value: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
             # A folder of its own keeps the volume's lost+found out of the log directory.
             - {name: KAFKA_LOG_DIRS, value: /var/lib/kafka/data/logs}
-            - {name: KAFKA_DEFAULT_REPLICATION_FACTOR, value: "3"}
-            - {name: KAFKA_MIN_INSYNC_REPLICAS, value: "2"}
             - {name: KAFKA_MILLRACE_METRICS_LISTENER, value: "http://0.0.0.0:9644"}
-            - name: KAFKA_MILLRACE_HTTP_ALLOWED_HOSTS
-              value: millrace,millrace.$(NAMESPACE),millrace.$(NAMESPACE).svc,millrace.$(NAMESPACE).svc.cluster.local
             # Without this key a node has a thread for each core of the machine, however few the pod requests.
             - name: KAFKA_NUM_IO_THREADS
               valueFrom:
                 resourceFieldRef: {resource: requests.cpu}
+            - name: KAFKA_DEFAULT_REPLICATION_FACTOR
+              value: "3"
+            - name: KAFKA_MILLRACE_HTTP_ALLOWED_HOSTS
+              value: "millrace,millrace.$(NAMESPACE),millrace.$(NAMESPACE).svc,millrace.$(NAMESPACE).svc.cluster.local"
+            - name: KAFKA_MIN_INSYNC_REPLICAS
+              value: "2"
           ports:
             - {name: kafka, containerPort: 9092}
-            - {name: controller, containerPort: 9093}
             - {name: http, containerPort: 8081}
+            - {name: controller, containerPort: 9093}
             - {name: metrics, containerPort: 9644}
           # There is no liveness probe: a node that cannot continue ends itself, and a restart does not bring a quorum back.
           readinessProbe:
-            httpGet: {path: /healthz, port: metrics}
+            # With `ready`, a node that has started also waits for its replicas. Images up to 0.7.0 ignore the query.
+            httpGet: {path: "/healthz?ready", port: metrics}
             periodSeconds: 5
             timeoutSeconds: 3
           resources:
-            requests: {cpu: "1", memory: 2Gi}
-            limits: {memory: 2Gi}
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

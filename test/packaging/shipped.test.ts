@@ -3,3 +3,4 @@ import './shipped/single-file.ts';
 import './shipped/image.ts';
 import './shipped/debian-package.ts';
 import './shipped/kubernetes.ts';
+import './shipped/secured-chart.ts';

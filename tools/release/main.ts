@@ -62,9 +62,9 @@ When CI has passed for this commit, type the following, and attach the files to 
 function checkedNotes(): string {
   const notes = notesOf(readSource('CHANGELOG.md'), version);
   if (notes === null) throw new Error(`CHANGELOG.md has no part "## ${version}"`);
-  const ofKubernetes = 'docker/kubernetes/kustomization.yaml';
-  if (!readSource(ofKubernetes).split(/\s+/).includes(version))
-    throw new Error(`${ofKubernetes} names another version`);
+  for (const path of ['docker/kubernetes/kustomization.yaml', 'docker/helm/millrace/Chart.yaml']) {
+    if (!readSource(path).split(/\s+/).includes(version)) throw new Error(`${path} names another version`);
+  }
   if (runProgram('git', ['status', '--porcelain']) !== '')
     throw new Error('the checkout has changes; commit them first');
   if (runProgram('git', ['tag', '--list', `v${version}`]) !== '')

@@ -1,14 +1,22 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { parseAllDocuments } from 'yaml';
 import { manifest } from '#tools/release/target-packages.ts';
 import { readSource } from '#tools/source-files.ts';
 import { requirePythonPackage } from '../../support/clients/python-package.ts';
+import {
+  namespace,
+  objectsIn,
+  ofKind,
+  only,
+  releasedObjects,
+  renderChart,
+  requireHelm,
+  type Service,
+  type StatefulSet,
+} from '../../support/nodes/kubernetes-objects.ts';
 import { runCommand } from '../../support/nodes/run-command.ts';
 import { requireImage, sharedImage } from './built-image.ts';
-import { namespace, Pods, type StatefulSet } from './pods.ts';
-import type { Sandbox } from './sandbox.ts';
+import { Pods, poll } from './pods.ts';
 
 const text = readSource('docker/kubernetes/millrace.yaml');
 const clusterId = 'q1Sh-9_ISia_zwGINzRvyQ';
@@ -17,37 +25,23 @@ const clusterId = 'q1Sh-9_ISia_zwGINzRvyQ';
 const validator = `import sys, yaml, kubernetes_validate
 for each in yaml.safe_load_all(sys.stdin): kubernetes_validate.validate(each, '1.35', strict=True)`;
 
-interface KubernetesObject {
-  readonly kind: string;
-  readonly metadata: { readonly name: string };
-  readonly spec: {
-    readonly selector: { readonly matchLabels?: object };
-    readonly ports?: readonly { readonly targetPort: string }[];
-    readonly publishNotReadyAddresses?: boolean;
-  };
-}
-
-const objects: readonly KubernetesObject[] = parseAllDocuments(text).map((each) => each.toJS());
-const set = objects.find(({ kind }) => kind === 'StatefulSet') as unknown as StatefulSet;
-
-/** Polls slowly, because each check starts processes. */
-function poll(pod: Sandbox, isSo: () => Promise<boolean>, what: string): Promise<void> {
-  return pod.until(async () => (await isSo()) || sleep(500, false), what);
-}
-
-const ready = (pods: Pods, index: number) => poll(pods.pod(index), () => pods.isReady(index), `pod ${index} is ready`);
-
-function allInSync(pod: Sandbox): Promise<void> {
-  const list = 'kafka-topics --bootstrap-server localhost:9092 --describe --under-replicated-partitions';
-  return poll(pod, async () => (await pod.sh(list)) === '', 'all replicas are in sync');
-}
+const objects = objectsIn(text);
+const set = only<StatefulSet>(objects, 'StatefulSet');
+const idMap = { kind: 'ConfigMap', metadata: { name: 'millrace-cluster' }, data: { id: clusterId } };
 
 describe('the Kubernetes manifests', () => {
   test('pass schema validation, which a mistyped key would fail', async (t) => {
     const env = requirePythonPackage(t, 'kubernetes-validate', '1.37.0');
     if (env === null) return;
     const validate = (input: string) => runCommand('python3', ['-c', validator], { env, input });
-    const { code, stderr } = await validate(text);
+    const secured = {
+      controllers: { dedicated: true, storage: { class: 'fast' } },
+      tls: { secretName: 'tls' },
+      sasl: { secretName: 'users' },
+      external: { type: 'NodePort', host: 'kafka.example.com' },
+    };
+    const ofChart = requireHelm(t) ? renderChart(secured).map((each) => JSON.stringify(each)) : [];
+    const { code, stderr } = await validate([text, ...ofChart].join('\n---\n'));
     assert.equal(code, 0, stderr);
     assert.match((await validate(text.replace('minReadySeconds', 'minReady'))).stderr, /'minReady' was unexpected/);
   });
@@ -55,11 +49,14 @@ describe('the Kubernetes manifests', () => {
   test('are consistent with each other, and use this version', () => {
     const { serviceName, template } = set.spec;
     const ports = template.spec.containers[0].ports.map(({ name }) => name);
-    for (const { spec } of objects) {
-      assert.deepEqual(spec.selector.matchLabels ?? spec.selector, template.metadata.labels);
-      for (const { targetPort } of spec.ports ?? []) assert.ok(ports.includes(targetPort), targetPort);
+    const services = ofKind<Service>(objects, 'Service');
+    for (const { spec } of services) {
+      assert.deepEqual(spec.selector, template.metadata.labels);
+      for (const { targetPort } of spec.ports) assert.ok(ports.includes(targetPort), targetPort);
     }
-    assert.ok(objects.find(({ metadata }) => metadata.name === serviceName)?.spec.publishNotReadyAddresses);
+    for (const { spec } of [set, only<StatefulSet>(objects, 'PodDisruptionBudget')])
+      assert.deepEqual(spec.selector.matchLabels, template.metadata.labels);
+    assert.ok(services.find(({ metadata }) => metadata.name === serviceName)?.spec.publishNotReadyAddresses);
     assert.equal(/newTag: (.*)/.exec(readSource('docker/kubernetes/kustomization.yaml'))![1], manifest.version);
   });
 
@@ -72,15 +69,15 @@ describe('the Kubernetes manifests', () => {
     );
   });
 
-  test('form a cluster whose pods stop cleanly, and restart at new addresses with their records', async (t) => {
+  test("update a cluster from 0.7.0's, whose pods stop cleanly, and restart at new addresses with their records", async (t) => {
     if (!requireImage(t)) return;
-    const pods = new Pods(t, sharedImage(), set, { 'millrace-cluster/id': clusterId });
+    const pods = new Pods(t, sharedImage(), [...releasedObjects, idMap]);
     const indexes = Array.from({ length: set.spec.replicas }, (_, index) => index);
     await pods.start(0, 'zone-0');
     await pods.pod(0).prints(/"thread":"coordinator"/);
     assert.equal(await pods.isReady(0), false);
     for (const index of indexes.slice(1)) await pods.start(index, `zone-${index}`);
-    for (const index of indexes) await ready(pods, index);
+    for (const index of indexes) await pods.ready(index);
     const rows = indexes.map(
       (index) => `${index} +millrace-${index}.millrace-nodes.${namespace}.svc +9092 +zone-${index} `,
     );
@@ -94,6 +91,7 @@ describe('the Kubernetes manifests', () => {
     await pods.pod(0).sh('millrace topic create a --partitions 3; echo first | millrace produce a');
 
     // A rolling update starts with the last pod.
+    pods.apply([...objects, idMap]);
     const sent = ['first'];
     for (const index of [2, 1, 0]) {
       const other = pods.pod((index + 1) % 3);
@@ -102,15 +100,16 @@ describe('the Kubernetes manifests', () => {
       sent.push(`without-${index}`);
       await other.sh(`echo ${sent.at(-1)} | millrace produce a`);
       await pods.start(index, `zone-${index}`);
-      await ready(pods, index);
+      await pods.ready(index);
       await pods.pod(index).prints(/"lastStop":"clean"/);
-      await allInSync(other);
+      const list = 'kafka-topics --bootstrap-server localhost:9092 --describe --under-replicated-partitions';
+      assert.equal(await pods.pod(index).sh(list), '');
     }
 
     // After a machine is lost, the quorum and the records depend on the pod that has moved.
     await pods.pod(0).stop('SIGKILL');
     await pods.start(3);
-    await ready(pods, 3);
+    await pods.ready(3);
     await pods.pod(3).prints(/"controllers":""/);
     const read = await pods.pod(3).sh('echo last | millrace produce a; millrace consume a');
     assert.deepEqual(read.trim().split('\n').sort(), [...sent, 'last'].sort());

@@ -1,7 +1,7 @@
 /** Runs a program in its own root and namespaces, like a container engine. Its mounts are removed when it exits. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { findProgram } from '../../support/nodes/find-program.ts';
 import { noCloudCredentials } from '../../support/nodes/no-cloud-credentials.ts';
@@ -55,6 +55,9 @@ function rootMount({ root, writes }: SandboxOptions): string {
   return line('mount', '-t', 'overlay', '-o', `lowerdir=${root},upperdir=${upper},workdir=${work}`, 'overlay', root);
 }
 
+/** The command that creates a mount point for this path. */
+const creatorOf = (path: string): string => (statSync(path).isDirectory() ? 'mkdir' : 'touch');
+
 function scriptOf(command: readonly string[], options: SandboxOptions): string {
   const { root, writes, user, env, cwd, mounts = {}, network, hostname } = options;
   const devices = ['/dev/null', '/dev/urandom'].map((path) => [path, path]);
@@ -67,7 +70,7 @@ function scriptOf(command: readonly string[], options: SandboxOptions): string {
     rootMount(options),
     line('mount', '-t', 'proc', 'proc', join(root, 'proc')),
     ...[...devices, ...Object.entries(mounts)].flatMap(([inside, outside]) => [
-      `${line('test', '-e', join(root, inside))} || ${line('touch', join(root, inside))}`,
+      `${line('test', '-e', join(root, inside))} || ${line(creatorOf(outside), join(root, inside))}`,
       line('mount', '--bind', outside, join(root, inside)),
     ]),
     ...(writes === 'refused' ? [line('mount', '-o', 'remount,bind,ro', root)] : []),

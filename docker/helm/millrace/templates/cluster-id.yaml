@@ -1,0 +1,16 @@
+{{- $name := print .Release.Name "-cluster" }}
+{{- $stored := dig "data" "id" "" (lookup "v1" "ConfigMap" .Release.Namespace $name) }}
+{{- if and $stored .Values.clusterId (ne $stored .Values.clusterId) }}
+  {{- fail (printf "clusterId cannot change. The ConfigMap %s has the ID %s." $name $stored) }}
+{{- end }}
+# The volumes belong to this ID, so it outlasts the release as they do.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels: {app.kubernetes.io/name: {{ quote .Release.Name }}}
+  annotations: {helm.sh/resource-policy: keep}
+immutable: true
+data:
+  {{- /* The last character of a UUID in base64 holds only two bits. */}}
+  id: {{ coalesce $stored .Values.clusterId (print (randAlphaNum 21) "A") | quote }}

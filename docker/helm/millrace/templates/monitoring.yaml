@@ -1,0 +1,28 @@
+{{- if .Values.monitoring.enabled }}
+{{- $name := .Release.Name }}
+{{- $labels := merge (dict "app.kubernetes.io/name" $name) .Values.monitoring.labels | toJson }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ quote $name }}
+  labels: {{ $labels }}
+spec:
+  selector:
+    matchExpressions:
+      - {key: app.kubernetes.io/name, operator: In, values: [{{ quote $name }}, {{ $name }}-controller]}
+  endpoints:
+    # Only the headless Services have this port, so each node is scraped once.
+    - port: metrics
+      # The alerts take a job for a cluster, and an instance for a node, whose address changes at each restart.
+      relabelings:
+        - {action: replace, targetLabel: job, replacement: {{ .Release.Namespace }}/{{ $name }}}
+        - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ quote $name }}
+  labels: {{ $labels }}
+spec:
+  {{- .Files.Get "files/alerts.yaml" | trim | nindent 2 }}
+{{- end }}

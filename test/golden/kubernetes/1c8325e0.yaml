@@ -1,0 +1,157 @@
+# A cluster of three nodes, each broker and controller. Further replicas are brokers only. See docs/getting-started/containers.md.
+apiVersion: v1
+kind: Service
+metadata:
+  name: millrace-nodes
+  labels: {app.kubernetes.io/name: millrace}
+spec:
+  clusterIP: None
+  # Nodes must find each other before they are ready.
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: millrace}
+  ports:
+    - {name: kafka, port: 9092, targetPort: kafka}
+    - {name: controller, port: 9093, targetPort: controller}
+    - {name: metrics, port: 9644, targetPort: metrics}
+---
+# Clients begin at millrace:9092. The console, the schema registry and the REST proxy are at millrace:8081.
+apiVersion: v1
+kind: Service
+metadata:
+  name: millrace
+  labels: {app.kubernetes.io/name: millrace}
+spec:
+  selector: {app.kubernetes.io/name: millrace}
+  ports:
+    - {name: kafka, port: 9092, targetPort: kafka}
+    - {name: http, port: 8081, targetPort: http}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: millrace
+  labels: {app.kubernetes.io/name: millrace}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: millrace}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: millrace
+  labels: {app.kubernetes.io/name: millrace}
+spec:
+  serviceName: millrace-nodes
+  replicas: 3
+  # No node is ready before two of the first three run.
+  podManagementPolicy: Parallel
+  # A node is ready before its replicas have caught up. An update gives them this time before it stops the next node.
+  minReadySeconds: 30
+  selector:
+    matchLabels: {app.kubernetes.io/name: millrace}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: millrace}
+    spec:
+      automountServiceAccountToken: false
+      # A service named kafka would add variables that look like configuration keys.
+      enableServiceLinks: false
+      # At SIGTERM a node hands its leaderships over and flushes its logs.
+      terminationGracePeriodSeconds: 300
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: millrace}
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          # Otherwise a tainted machine counts as one with 0 pods, and no other machine may get a second pod.
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: millrace}
+      containers:
+        - name: millrace
+          image: millrace
+          command:
+            - /bin/sh
+            - -c
+            - |
+              if [ "$KAFKA_NODE_ID" -lt 3 ]; then
+                export KAFKA_PROCESS_ROLES=broker,controller KAFKA_LISTENERS="$KAFKA_LISTENERS,CONTROLLER://:9093"
+              fi
+              if [ -n "$ZONE" ]; then export KAFKA_BROKER_RACK="$ZONE"; fi
+              exec /etc/kafka/docker/run
+          env:
+            - name: CLUSTER_ID
+              valueFrom:
+                configMapKeyRef: {name: millrace-cluster, key: id}
+            - name: POD
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            # Empty unless Kubernetes copies this label from the machine to the pod.
+            - name: ZONE
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
+            - name: KAFKA_NODE_ID
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
+            - {name: DOMAIN, value: "millrace-nodes.$(NAMESPACE).svc"}
+            - {name: KAFKA_PROCESS_ROLES, value: broker}
+            - name: KAFKA_CONTROLLER_QUORUM_VOTERS
+              value: 0@millrace-0.$(DOMAIN):9093,1@millrace-1.$(DOMAIN):9093,2@millrace-2.$(DOMAIN):9093
+            - {name: KAFKA_CONTROLLER_LISTENER_NAMES, value: CONTROLLER}
+            - {name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092"}
+            - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD).$(DOMAIN):9092"}
+            - {name: KAFKA_LISTENER_SECURITY_PROTOCOL_MAP, value: "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"}
+            # A folder of its own keeps the volume's lost+found out of the log directory.
+            - {name: KAFKA_LOG_DIRS, value: /var/lib/kafka/data/logs}
+            - {name: KAFKA_DEFAULT_REPLICATION_FACTOR, value: "3"}
+            - {name: KAFKA_MIN_INSYNC_REPLICAS, value: "2"}
+            - {name: KAFKA_MILLRACE_METRICS_LISTENER, value: "http://0.0.0.0:9644"}
+            - name: KAFKA_MILLRACE_HTTP_ALLOWED_HOSTS
+              value: millrace,millrace.$(NAMESPACE),millrace.$(NAMESPACE).svc,millrace.$(NAMESPACE).svc.cluster.local
+            # Without this key a node has a thread for each core of the machine, however few the pod requests.
+            - name: KAFKA_NUM_IO_THREADS
+              valueFrom:
+                resourceFieldRef: {resource: requests.cpu}
+          ports:
+            - {name: kafka, containerPort: 9092}
+            - {name: controller, containerPort: 9093}
+            - {name: http, containerPort: 8081}
+            - {name: metrics, containerPort: 9644}
+          # There is no liveness probe: a node that cannot continue ends itself, and a restart does not bring a quorum back.
+          readinessProbe:
+            httpGet: {path: /healthz, port: metrics}
+            periodSeconds: 5
+            timeoutSeconds: 3
+          resources:
+            requests: {cpu: "1", memory: 2Gi}
+            limits: {memory: 2Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/kafka/data}
+            - {name: config, mountPath: /opt/kafka/config}
+      volumes:
+        - {name: config, emptyDir: {}}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 100Gi}

@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { containerProperties } from '#cli/millrace/container/container-properties.ts';
+import { rulesFile } from '#cli/millrace/dashboards/alerts.ts';
+import { parseProperties } from '#engine/metadata/config/properties.ts';
+import { manifestFile, renderManifest } from '#tools/generate/chart.ts';
+import { helm } from '#tools/helm.ts';
+import { readSource } from '#tools/source-files.ts';
+import {
+  type Certificate,
+  expanded,
+  type KubernetesObject,
+  objectsIn,
+  ofKind,
+  only,
+  releasedObjects,
+  renderChart,
+  requireHelm,
+  type Service,
+  type StatefulSet,
+  variablesOf,
+} from '../../../support/nodes/kubernetes-objects.ts';
+
+const idMap = { kind: 'ConfigMap', metadata: { name: 'millrace-cluster' }, data: { id: 'q1Sh-9_ISia_zwGINzRvyQ' } };
+const everything = {
+  controllers: { dedicated: true },
+  tls: { issuerRef: { name: 'authority', kind: 'ClusterIssuer' } },
+  sasl: { secretName: 'users' },
+  external: { type: 'LoadBalancer', host: 'kafka-{id}.example.com' },
+  monitoring: { enabled: true, labels: { release: 'prometheus' } },
+};
+
+/** Runs the command of a pod without TLS and SASL up to the image's script, and returns what that would configure. */
+function propertiesOf(objects: readonly KubernetesObject[], ordinal: number): ReadonlyMap<string, string> {
+  const set = only<StatefulSet>(objects, 'StatefulSet');
+  const env = variablesOf(objects, set, ordinal, 'zone-a');
+  const script = expanded(set.spec.template.spec.containers[0].command[2], env);
+  const print = `exec '${process.execPath}' -p 'JSON.stringify(process.env)'`;
+  const { stdout } = spawnSync('/bin/sh', ['-c', script.replace('exec /etc/kafka/docker/run', print)], { env });
+  return parseProperties(containerProperties({ environment: JSON.parse(String(stdout)), warn: assert.fail }, ''));
+}
+
+test('the manifest changes nothing that must stay when it is applied over that of 0.7.0', () => {
+  const objects = objectsIn(readSource(manifestFile));
+  for (const released of releasedObjects) {
+    const current = only(objects, released.kind, released.metadata.name);
+    const withoutPods = ({ spec }: KubernetesObject) => ({ ...spec, template: undefined });
+    assert.deepEqual(withoutPods(current), withoutPods(released));
+  }
+  assert.deepEqual(ofKind(objects, 'ConfigMap'), []);
+  for (const ordinal of [0, 3])
+    assert.deepEqual(propertiesOf([...objects, idMap], ordinal), propertiesOf([...releasedObjects, idMap], ordinal));
+  // An image of 0.7.0 serves only this path, with any query.
+  const [{ readinessProbe }] = only<StatefulSet>(objects, 'StatefulSet').spec.template.spec.containers;
+  assert.equal(readinessProbe.httpGet.path, '/healthz?ready');
+  assert.ok(only<Service>(objects, 'Service', 'millrace-bootstrap').spec.publishNotReadyAddresses);
+});
+
+test('the manifest is current, and the chart passes helm lint', (t) => {
+  if (!requireHelm(t)) return;
+  assert.equal(readSource(manifestFile), renderManifest());
+  for (const values of [{}, everything]) assert.match(helm(['lint', '--strict'], values), / 0 chart\(s\) failed/);
+});
+
+test('properties reach the node as they were written, and override or extend the defaults', (t) => {
+  if (!requireHelm(t)) return;
+  const properties = {
+    'log.retention.bytes': 107_374_182_400,
+    'log.cleaner.min.cleanable.ratio': 0.25,
+    'auto.create.topics.enable': false,
+    'min.insync.replicas': 1,
+    'num.io.threads': 4,
+    'broker.rack': 'own',
+    'millrace.http.listeners': '',
+    'listener.name.my_own.scram-sha-512.x': 'ä "a" \\w $(POD) $$1\n{{ b }}',
+  };
+  const objects = renderChart({ properties: { ...properties, 'millrace.http.allowed.hosts': 'proxy' } });
+  const found = propertiesOf(objects, 0);
+  for (const [key, value] of Object.entries(properties)) assert.equal(found.get(key), String(value), key);
+  assert.match(found.get('millrace.http.allowed.hosts')!, /^millrace,millrace\.streams,.*,proxy$/);
+  assert.match(only(objects, 'ConfigMap').data!.id, /^\w{21}A$/);
+});
+
+test('a single node has one replica of everything, and a node port for its ID', (t) => {
+  if (!requireHelm(t)) return;
+  const external = { type: 'NodePort', host: '192.0.2.1' };
+  const objects = renderChart({ brokers: { count: 1 }, controllers: { count: 1 }, external }, 'no');
+  const found = propertiesOf(objects, 0);
+  const replicas = [...found].filter(([key]) => /replication\.factor|min\.isr|min\.insync/.test(key));
+  assert.deepEqual(
+    replicas.map(([, value]) => value),
+    Array(7).fill('1'),
+  );
+  assert.equal(found.get('controller.quorum.voters'), '0@no-0.no-nodes.streams.svc:9093');
+  assert.equal(only<Service>(objects, 'Service', 'no-0-external').spec.ports[0].nodePort, 30_090);
+  const added = propertiesOf(objects, 2);
+  assert.equal(added.get('process.roles'), 'broker');
+  assert.match(added.get('advertised.listeners')!, /,EXTERNAL:\/\/192\.0\.2\.1:30092$/);
+});
+
+test('a scale-out adds a Service and a name in the certificate, and restarts no pod', (t) => {
+  if (!requireHelm(t)) return;
+  const [before, after] = [3, 4].map((count) => renderChart({ ...everything, brokers: { count } }));
+  const templates = (objects: KubernetesObject[]) =>
+    ofKind<StatefulSet>(objects, 'StatefulSet').map(({ spec }) => spec.template);
+  assert.equal(templates(after).length, 2);
+  assert.deepEqual(templates(after), templates(before));
+  assert.ok(only<Service>(after, 'Service', 'millrace-3-external').spec.publishNotReadyAddresses);
+  const [names, moreNames] = [before, after].map((each) => only<Certificate>(each, 'Certificate').spec.dnsNames);
+  assert.deepEqual(moreNames, [...names, 'kafka-3.example.com']);
+});
+
+test('Prometheus gets our alerts, and one target for each node', (t) => {
+  if (!requireHelm(t)) return;
+  const objects = renderChart(everything);
+  const [monitor, rule] = ['ServiceMonitor', 'PrometheusRule'].map((kind) => only(objects, kind));
+  assert.deepEqual(rule.spec, parse(rulesFile()));
+  for (const { metadata } of [monitor, rule]) assert.equal(metadata.labels!.release, 'prometheus');
+  const { selector, endpoints } = monitor.spec as {
+    selector: { matchExpressions: { key: string; values: string[] }[] };
+    endpoints: { port: string }[];
+  };
+  const [{ key, values }] = selector.matchExpressions;
+  const scraped = ofKind<Service>(objects, 'Service').filter(
+    ({ metadata, spec }) =>
+      values.includes(metadata.labels![key]) && spec.ports.some(({ name }) => name === endpoints[0].port),
+  );
+  assert.deepEqual(
+    scraped.map(({ spec }) => spec.selector),
+    ofKind<StatefulSet>(objects, 'StatefulSet').map(({ spec }) => spec.template.metadata.labels),
+  );
+});
+
+test("the manual's values render together", (t) => {
+  if (!requireHelm(t)) return;
+  const blocks = readSource('docs/getting-started/kubernetes.md').matchAll(/^```yaml values\n(.*?)^```/gms);
+  const objects = renderChart(parse(Array.from(blocks, ([, text]) => text).join('')));
+  for (const name of ['millrace-4-external', 'millrace-controller']) only(objects, 'Service', name);
+  for (const kind of ['Certificate', 'PrometheusRule']) only(objects, kind);
+});
+
+test('values that cannot work are refused with the reason', (t) => {
+  if (!requireHelm(t)) return;
+  const cases: readonly (readonly [object, RegExp])[] = [
+    [{ broker: { count: 3 } }, /broker/],
+    [{ controllers: { count: 2 } }, /controllers.count/],
+    [{ brokers: { count: 1 } }, /For a single node, set both to 1/],
+    [{ external: { type: 'NodePort' } }, /need both external.type and external.host/],
+    [{ external: { type: 'LoadBalancer', host: 'kafka.example.com' } }, /external.host needs \{id\}/],
+    [{ properties: { 'node.id': 1 } }, /The chart determines node.id/],
+    [{ properties: { 'log.retention.ms': 2 ** 60 } }, /log.retention.ms/],
+  ];
+  for (const [values, reason] of cases) assert.throws(() => renderChart(values), reason);
+  assert.throws(() => renderChart({}, 'a.b'), /becomes a host name/);
+});

@@ -55,8 +55,8 @@ function rootMount({ root, writes }: SandboxOptions): string {
   return line('mount', '-t', 'overlay', '-o', `lowerdir=${root},upperdir=${upper},workdir=${work}`, 'overlay', root);
 }
 
-/** The command that creates a mount point for this path. */
-const creatorOf = (path: string): string => (statSync(path).isDirectory() ? 'mkdir' : 'touch');
+/** The command that creates a mount point for this path. Other sandboxes may do so at the same time. */
+const creatorOf = (path: string): string => (statSync(path).isDirectory() ? 'mkdir -p' : 'touch');
 
 function scriptOf(command: readonly string[], options: SandboxOptions): string {
   const { root, writes, user, env, cwd, mounts = {}, network, hostname } = options;
@@ -70,7 +70,7 @@ function scriptOf(command: readonly string[], options: SandboxOptions): string {
     rootMount(options),
     line('mount', '-t', 'proc', 'proc', join(root, 'proc')),
     ...[...devices, ...Object.entries(mounts)].flatMap(([inside, outside]) => [
-      `${line('test', '-e', join(root, inside))} || ${line(creatorOf(outside), join(root, inside))}`,
+      `${line('test', '-e', join(root, inside))} || ${creatorOf(outside)} ${line(join(root, inside))}`,
       line('mount', '--bind', outside, join(root, inside)),
     ]),
     ...(writes === 'refused' ? [line('mount', '-o', 'remount,bind,ro', root)] : []),

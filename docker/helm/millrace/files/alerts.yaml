@@ -118,13 +118,21 @@ groups:
           summary: "{{ $labels.instance }} does not measure the lag of {{ $value }} offsets, so some groups are not monitored."
           description: "Delete unused groups, or raise millrace.metrics.lag.offsets.max and restart the node."
       - alert: MillraceCertificateExpiring
-        expr: "millrace_certificate_expiry_timestamp_seconds - time() < 30 * 86400"
+        expr: "millrace_certificate_expiry_timestamp_seconds{store!=\"crl\"} - time() < 30 * 86400"
         for: 1m
         labels:
           severity: warning
         annotations:
           summary: "The certificate of {{ $labels.subject }} in the {{ $labels.store }} of {{ $labels.listener }} on {{ $labels.instance }} has expired, or will within 30 days."
           description: "Replace it, or remove it if it is a CA that is no longer used."
+      - alert: MillraceRevocationListExpiring
+        expr: "millrace_certificate_expiry_timestamp_seconds{store=\"crl\"} - time() < 6 * 3600"
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The revocation list of {{ $labels.subject }} on {{ $labels.instance }} has expired, or will within 6 hours."
+          description: "Renew the file in millrace.ssl.crl.location. An expired list locks out all of its CA's clients."
       - alert: MillraceReplicaStalled
         expr: "millrace_stalled_replicas > 0"
         for: 5m

@@ -36,7 +36,6 @@ export function addPassword(program: Command, context: Context): void {
       const { lockPlan, readPlan } = await import('../init/plan.ts');
       const { requireReadyFor } = await import('../init/deployed.ts');
       const { writePasswordStep } = await import('../init/node-password.ts');
-      // Ctrl-C while the command waits for the cluster must not leave the lock behind.
       if (!force)
         await context.withClient(command, (client) => requireReadyFor(step, client, directory, readPlan(directory)));
       using _lock = lockPlan(directory);

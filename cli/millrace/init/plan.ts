@@ -1,6 +1,7 @@
 /** The record of a cluster in the administrator's folder, from which nodes are added and certificates renewed. */
 
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import type { Address } from '#client/addresses.ts';
 import { errnoOf } from '#engine/io/disk/errors.ts';
@@ -145,7 +146,12 @@ function existingPlanPath(directory: string): string {
   return path;
 }
 
-/** Keeps two commands from giving out the same node ID, or from writing the same file. Throws CommandError. */
+const endingSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+/**
+ * Keeps two commands from giving out the same node ID, or from writing the same file. A signal releases the lock, and
+ * then ends the process as usual. Throws CommandError.
+ */
 export function lockPlan(directory: string): Disposable {
   const lock = `${existingPlanPath(directory)}.lock`;
   withFileErrors(`Cannot write ${lock}`, () => {
@@ -158,7 +164,18 @@ export function lockPlan(directory: string): Disposable {
       );
     }
   });
-  return { [Symbol.dispose]: () => rmSync(lock, { force: true }) };
+  const release = (): void => {
+    rmSync(lock, { force: true });
+    for (const signal of endingSignals) process.off(signal, end);
+  };
+  const end = (signal: NodeJS.Signals): void => {
+    release();
+    process.kill(process.pid, signal);
+    // The first process of a container survives that signal, and must not go on without the lock.
+    process.exit(128 + constants.signals[signal]);
+  };
+  for (const signal of endingSignals) process.on(signal, end);
+  return { [Symbol.dispose]: release };
 }
 
 /** Throws CommandError. */

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -144,6 +146,22 @@ test('of two simultaneous runs of --add, one is refused, so that no node ID is g
   assert.match(refused[0].reason.message, /Another command is adding nodes .* remove .*cluster\.json\.lock/);
   await succeeds('init', '--add', runs[0].status === 'rejected' ? 'b' : 'c', '-d', directory);
   assert.deepEqual(['b', 'c'].map((host) => propertiesOf(directory, host).get('node.id')).sort(), ['2', '3']);
+});
+
+test('Ctrl-C ends a command that holds the lock, and releases it', async (t) => {
+  const directory = await initialized(t, 'a');
+  const lock = join(directory, 'admin/cluster.json.lock');
+  const script = `const { lockPlan } = await import('${import.meta.resolve('#cli/millrace/init/plan.ts')}');
+    lockPlan(process.argv[1]);
+    console.log('locked');
+    setTimeout(() => {}, 60_000);`;
+  const child = spawn(process.execPath, ['--input-type=module', '--eval', script, directory]);
+  t.after(() => child.kill('SIGKILL'));
+  await once(child.stdout, 'data');
+  assert.ok(existsSync(lock));
+  child.kill('SIGINT');
+  assert.deepEqual(await once(child, 'exit'), [null, 'SIGINT']);
+  assert.ok(!existsSync(lock));
 });
 
 test('init names the limits of small clusters, and the directories that the unit cannot write to', async (t) => {

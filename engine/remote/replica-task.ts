@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts';
+import type { BoundedLog } from '../base/bounded-log.ts';
 import type { Uuid } from '../base/brands.ts';
 import type { Semaphore } from '../base/semaphore.ts';
 import type { Backlog } from '../log/sealed-segments.ts';
@@ -21,6 +22,7 @@ export interface Workers {
   readonly trimmer: Trimmer;
   /** Limits how many logs are opened and inspected concurrently. */
   readonly looks: Semaphore;
+  readonly retentionLog: BoundedLog;
 }
 
 /**
@@ -122,10 +124,12 @@ export class ReplicaTask {
     if (catalog === undefined || start > view.logStartOffset) return start;
     const throughOffset = tieredThrough(catalog, view);
     const offset = retainedFrom(catalog, view, { localOnlyBytes, throughOffset, nowMs: this.parts.clock.wallMs() });
-    if (offset > view.logStartOffset) {
+    const { retentionLog } = this.workers;
+    const message = 'tiered segments have exceeded their retention';
+    if (offset > view.logStartOffset && retentionLog.admits(message, this.partition.topic)) {
       const { retentionMs, retentionBytes } = view.rules;
       const fields = { partition: nameOf(this.partition), logStartOffset: offset, retentionMs, retentionBytes };
-      this.parts.logger.info(fields, 'tiered segments have exceeded their retention');
+      retentionLog.write(fields, message);
     }
     return offset;
   }

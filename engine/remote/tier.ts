@@ -1,3 +1,4 @@
+import { BoundedLog } from '../base/bounded-log.ts';
 import type { Timer } from '../base/clock.ts';
 import { Semaphore } from '../base/semaphore.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
@@ -22,6 +23,8 @@ import { Trimmer } from './trimmer.ts';
 
 /** Changes within this window are handled together. */
 const gatherMs = 100;
+/** For each topic and minute. */
+const maxRetentionLines = 1000;
 
 /** A broker's tiered storage: all that the remote thread does. `links` has one for each shard. */
 export class Tier {
@@ -38,6 +41,7 @@ export class Tier {
   /** Partitions for which work is in progress. There is never more than one task for each. */
   private readonly busy = new Set<string>();
   private timer: Timer | undefined;
+  private logTimer: Timer | undefined;
   private dueMs = Number.POSITIVE_INFINITY;
   private isSurveying = false;
   private isClosed = false;
@@ -61,6 +65,13 @@ export class Tier {
       looks,
       uploader: new SegmentUploader(this.parts, remover),
       trimmer: new Trimmer(this.parts),
+      retentionLog: new BoundedLog({
+        logger,
+        maxLinesPerMinute: maxRetentionLines,
+        afterMinute: (run) => {
+          this.logTimer = clock.schedule(60_000, run);
+        },
+      }),
     };
     this.sweeper = new Sweeper(this.parts, remover);
     const reads = new TierReads(this.parts);
@@ -81,6 +92,8 @@ export class Tier {
   close(): void {
     this.isClosed = true;
     this.timer?.cancel();
+    this.logTimer?.cancel();
+    this.workers.retentionLog.endMinute();
     this.parts.metadata.close();
     for (const link of this.links) link.close();
   }

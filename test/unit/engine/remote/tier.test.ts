@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Uuid } from '#engine/base/brands.ts';
 import { borrowedMetadata } from '#engine/buckets/custom-metadata.ts';
 import { encodeRemoteEvent, finishedEvents } from '#engine/remote/metadata-records.ts';
+import type { Workers } from '#engine/remote/replica-task.ts';
 import { segmentState } from '#engine/remote/segment-metadata.ts';
 import type { BucketFault } from '../../../support/worlds/memory-bucket.ts';
 import { bytesPerOffset, TierWorld } from '../../../support/worlds/tier-world.ts';
@@ -133,6 +134,24 @@ test('time-based retention deletes expired segments, and the segment with the lo
   world.logStartOffset = 35;
   await world.run(1);
   assert.deepEqual([world.ranges, world.logStartOffset], [['30-39'], 35]);
+});
+
+test('the lines about retention are limited, and those that are omitted are counted', async (t) => {
+  const world = await worldWith(3);
+  const message = 'tiered segments have exceeded their retention';
+  const info = t.mock.method(world.logger, 'info');
+  const linesOf = (text: string) => info.mock.calls.filter((call) => call.arguments[1] === text);
+  // As if 999 other partitions of the topic had just expired.
+  const { retentionLog } = Reflect.get(world.tier, 'workers') as Workers;
+  for (let line = 0; line < 999; line++) retentionLog.admits(message, 'orders');
+  for (const offsets of [20, 10]) {
+    world.rules.retentionBytes = offsets * bytesPerOffset;
+    await world.run(1);
+  }
+  assert.deepEqual([world.logStartOffset, linesOf(message).length], [20, 1]);
+  await world.run(60);
+  const [summary] = linesOf('similar log lines were omitted in the last minute');
+  assert.deepEqual(summary.arguments[0], { event: message, source: 'orders', omitted: 1 });
 });
 
 test('remote segments never expire unless cleanup.policy includes delete', async () => {

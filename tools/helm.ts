@@ -8,7 +8,7 @@ export const chartFolder = 'docker/helm/millrace';
 
 /** CI installs Helm here, unless it is on the PATH. */
 const installed = join(repositoryRoot, '.cache/helm/bin/helm');
-const program = existsSync(installed) ? installed : 'helm';
+export const program = existsSync(installed) ? installed : 'helm';
 
 export function hasHelm(): boolean {
   return spawnSync(program, ['version']).error === undefined;

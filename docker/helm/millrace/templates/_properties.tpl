@@ -44,6 +44,17 @@ sasl.jaas.config=${chart:/opt/kafka/config:admin.jaas}
 {{- end }}
 {{- end }}
 
+{{/* The variable for a property's key. */}}
+{{- define "millrace.variable" -}}
+KAFKA_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
+{{- end }}
+
+{{/* Not empty if `env` sets a property. Server-side apply refuses a variable that occurs twice. Takes (list $ KEY). */}}
+{{- define "millrace.isInEnv" -}}
+{{- $variable := include "millrace.variable" (last .) }}
+{{- range (first .).Values.env }}{{ if eq .name $variable }}true{{ end }}{{ end }}
+{{- end }}
+
 {{/* The variables for the chart's default properties and the user's, which override them. */}}
 {{- define "millrace.properties" -}}
 {{- $replicas := min 3 .Values.brokers.count }}
@@ -98,7 +109,9 @@ sasl.jaas.config=${chart:/opt/kafka/config:admin.jaas}
   {{- $_ := set $all $key $text }}
 {{- end }}
 {{- range $key, $value := $all }}
-- name: KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
+{{- if not (include "millrace.isInEnv" (list $ $key)) }}
+- name: {{ include "millrace.variable" $key }}
   value: {{ quote $value }}
+{{- end }}
 {{- end }}
 {{- end }}

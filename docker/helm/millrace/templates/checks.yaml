@@ -18,15 +18,18 @@
 {{- $own = concat $own (list "listeners" "advertised.listeners" "listener.security.protocol.map") }}
 {{- $own = concat $own (list "inter.broker.listener.name" "security.inter.broker.protocol" "controller.listener.names") }}
 {{- range concat $own (list "controller.quorum.voters" "controller.quorum.bootstrap.servers") }}
-  {{- if hasKey $.Values.properties . }}
-    {{- fail (printf "The chart determines %s. Remove it from properties." .) }}
+  {{- if or (hasKey $.Values.properties .) (include "millrace.isInEnv" (list $ .)) }}
+    {{- fail (printf "The chart determines %s. Remove it from properties and env." .) }}
   {{- end }}
 {{- end }}
 {{- /* Other voters would form a second quorum, which knows none of the topics. */}}
+{{- /* The ConfigMap outlasts an uninstallation, as the volumes do. A cluster from the manifest has only its StatefulSet. */}}
+{{- $voters := dig "metadata" "annotations" "millrace/voters" "" (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster")) }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
   {{- range (first .spec.template.spec.containers).env }}
-    {{- if and (eq .name "KAFKA_CONTROLLER_QUORUM_VOTERS") (ne .value (include "millrace.voters" $)) }}
-      {{- fail (printf "controllers.count and controllers.dedicated cannot change. The cluster's voters are %s." .value) }}
-    {{- end }}
+    {{- if eq .name "KAFKA_CONTROLLER_QUORUM_VOTERS" }}{{ $voters = .value }}{{ end }}
   {{- end }}
+{{- end }}
+{{- if and $voters (ne $voters (include "millrace.voters" .)) }}
+  {{- fail (printf "controllers.count and controllers.dedicated cannot change. The cluster's voters are %s. For a new cluster, uninstall this one, and delete its volumes and the ConfigMap %s-cluster." $voters $name) }}
 {{- end }}

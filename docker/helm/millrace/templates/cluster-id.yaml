@@ -9,7 +9,9 @@ kind: ConfigMap
 metadata:
   name: {{ $name }}
   labels: {app.kubernetes.io/name: {{ quote .Release.Name }}}
-  annotations: {helm.sh/resource-policy: keep}
+  annotations:
+    helm.sh/resource-policy: keep
+    millrace/voters: {{ include "millrace.voters" . | quote }}
 immutable: true
 data:
   {{- /* The last character of a UUID in base64 holds only two bits. */}}

@@ -107,7 +107,7 @@ spec:
                 export KAFKA_PROCESS_ROLES=broker,controller KAFKA_LISTENERS="$KAFKA_LISTENERS,CONTROLLER://:9093"
               fi
               {{- end }}
-              {{- if not (hasKey $.Values.properties "broker.rack") }}
+              {{- if not (or (hasKey $.Values.properties "broker.rack") (include "millrace.isInEnv" (list $ "broker.rack"))) }}
               if [ -n "$ZONE" ]; then export KAFKA_BROKER_RACK="$ZONE"; fi
               {{- end }}
               {{- if $isExternal }}
@@ -165,7 +165,7 @@ spec:
             # A folder of its own keeps the volume's lost+found out of the log directory.
             - {name: KAFKA_LOG_DIRS, value: /var/lib/kafka/data/logs}
             - {name: KAFKA_MILLRACE_METRICS_LISTENER, value: "http://0.0.0.0:9644"}
-            {{- if not (hasKey $.Values.properties "num.io.threads") }}
+            {{- if not (or (hasKey $.Values.properties "num.io.threads") (include "millrace.isInEnv" (list $ "num.io.threads"))) }}
             # Without this key a node has a thread for each core of the machine, however few the pod requests.
             - name: KAFKA_NUM_IO_THREADS
               valueFrom:

@@ -8,6 +8,7 @@ import { parseProperties } from '#engine/metadata/config/properties.ts';
 import { manifestFile, renderManifest } from '#tools/generate/chart.ts';
 import { helm } from '#tools/helm.ts';
 import { readSource } from '#tools/source-files.ts';
+import { installerOver } from '../../../support/nodes/kubernetes-api.ts';
 import {
   type Certificate,
   expanded,
@@ -83,6 +84,28 @@ test('properties reach the node as they were written, and override or extend the
   assert.match(only(objects, 'ConfigMap').data!.id, /^\w{21}A$/);
 });
 
+test("a variable in env replaces the chart's, because server-side apply refuses two of one name", (t) => {
+  if (!requireHelm(t)) return;
+  const env = ['MIN_INSYNC_REPLICAS', 'NUM_IO_THREADS', 'BROKER_RACK'].map((name) => ({
+    name: `KAFKA_${name}`,
+    value: '3',
+  }));
+  const objects = renderChart({ env });
+  const [container] = only<StatefulSet>(objects, 'StatefulSet').spec.template.spec.containers;
+  const names = container.env.map(({ name }) => name);
+  assert.deepEqual(names, [...new Set(names)]);
+  const found = propertiesOf(objects, 0);
+  for (const key of ['min.insync.replicas', 'num.io.threads', 'broker.rack']) assert.equal(found.get(key), '3', key);
+});
+
+test('a new installation over kept volumes cannot change the voters', async (t) => {
+  if (!requireHelm(t)) return;
+  const kept = only(renderChart({}), 'ConfigMap');
+  const install = await installerOver(t, kept);
+  assert.equal(only(objectsIn(await install()), 'ConfigMap').data!.id, kept.data!.id);
+  await assert.rejects(install('--set=controllers.dedicated=true'), /cannot change. The cluster's voters are 0@/);
+});
+
 test('a single node has one replica of everything, and a node port for its ID', (t) => {
   if (!requireHelm(t)) return;
   const external = { type: 'NodePort', host: '192.0.2.1' };
@@ -150,6 +173,7 @@ test('values that cannot work are refused with the reason', (t) => {
     [{ external: { type: 'NodePort' } }, /need both external.type and external.host/],
     [{ external: { type: 'LoadBalancer', host: 'kafka.example.com' } }, /external.host needs \{id\}/],
     [{ properties: { 'node.id': 1 } }, /The chart determines node.id/],
+    [{ env: [{ name: 'KAFKA_LOG_DIRS', value: '/tmp' }] }, /The chart determines log.dirs/],
     [{ properties: { 'log.retention.ms': 2 ** 60 } }, /log.retention.ms/],
   ];
   for (const [values, reason] of cases) assert.throws(() => renderChart(values), reason);

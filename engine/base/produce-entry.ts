@@ -22,7 +22,12 @@ export const produceEntry = {
   transactionVersion: 4,
   verifiedAtMs: 5,
   verificationError: 7,
+  /** In a request: a `markerKind`. */
+  marker: 8,
 } as const;
+
+/** Whether a batch is a transaction marker that this node has built. A client's batch never is. */
+export const markerKind = { none: 0, abort: 1, commit: 2 } as const;
 
 /** A descriptor has 16 words, and nine are left for an entry. */
 export const produceEntryWords = 9;

@@ -119,12 +119,8 @@ export interface BrokerServices {
     request: TransactionRequest,
     onResponse: (response: TransactionResponse | undefined) => void,
   ): void;
-  /** Writes transaction markers to partitions of one shard: one code for each; undefined if the shard died. */
-  writeMarkers(
-    owner: ThreadIndex,
-    items: readonly MarkerItem[],
-    onResponse: (codes: readonly number[] | undefined) => void,
-  ): void;
+  /** Writes transaction markers to partitions of one shard: one code for each, when all are committed or have failed. */
+  writeMarkers(owner: ThreadIndex, items: readonly MarkerItem[], onResponse: (codes: readonly number[]) => void): void;
   /** The share coordinators, of this node and of others. */
   readonly shareState: ShareStateService;
   /** Sends a request to another broker, in the newest version that both know. Null: there was no response. */

@@ -18,12 +18,6 @@ export type TransactionResponse<A extends TransactionApi = TransactionApi> =
   | { readonly errorCode: 0; readonly reply: TransactionReplies[A] }
   | { readonly errorCode: number; readonly reply: null };
 
-/** Markers for one shard's partitions. Once they are committed, the response has an error code for each, in order. */
-export interface MarkerRequest {
-  readonly kind: 'markers';
-  readonly items: readonly MarkerItem[];
-}
-
 /** A marker that ends one producer's transaction in a partition. */
 export interface MarkerItem extends PartitionItem {
   readonly producerId: bigint;

@@ -50,6 +50,7 @@ export function createTransactions(parts: CoordinatorParts): ShardTransactions {
     openBrokerCalls: shard.openBrokerCalls,
     groups: shard.groups,
     requests: () => shard.requests,
+    produce: () => shard.produce,
     cluster,
   });
 }

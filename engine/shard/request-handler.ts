@@ -12,7 +12,7 @@ export function requestHandler(shard: Shard, produceRouter: ProduceRouter, share
     if (request.kind === 'groups') return shard.groups.ask(request, respond);
     if (request.kind === 'share') return shard.shares.respond(request, respond);
     if (request.kind === 'shareState') return shard.shareState.machines.ask(request, respond);
-    if (request.kind === 'transactions') return shard.transactions.respond(request, respond);
+    if (request.kind === 'transactions') return shard.transactions.machines.ask(request, respond);
     if (isScrubRequest(request)) return shard.scrubbing.respond(request, respond);
     if (request.kind === 'barrier') produceRouter.whenSent(() => respond(true));
     else shard.handoffs.requests.respond(request, respond);

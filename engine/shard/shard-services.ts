@@ -50,6 +50,7 @@ export interface ServiceParts {
   readonly resourceConfigs: ResourceConfigTable;
   readonly access: ShardAccess;
   readonly calls: BrokerCalls | undefined;
+  readonly writeMarkers: BrokerServices['writeMarkers'];
   readonly shareState: BrokerServices['shareState'];
   readonly credentials: CredentialTable;
   readonly monitoring: MonitoringServices;
@@ -108,6 +109,7 @@ export function shardServices(parts: ServiceParts): BrokerServices {
     quotas: parts.access.quotas,
     producerIds: createProducerIds(parts),
     fail,
+    writeMarkers: parts.writeMarkers,
     shareState: parts.shareState,
     callBroker: (node, codecs, request, onResponse) => {
       if (parts.calls === undefined) onResponse(null);
@@ -158,7 +160,7 @@ function requestsToOwners({
   requests,
 }: ServiceParts): Pick<
   BrokerServices,
-  'askPartition' | 'askWakeList' | 'askScrubber' | 'askStrayLogs' | 'askGroups' | 'askTransactions' | 'writeMarkers'
+  'askPartition' | 'askWakeList' | 'askScrubber' | 'askStrayLogs' | 'askGroups' | 'askTransactions'
 > {
   return {
     askPartition: (owner, request, onResponse) => {
@@ -171,9 +173,6 @@ function requestsToOwners({
     askGroups: (owner, request, onResponse) => requests.ask(owner, request, onResponse),
     askTransactions: (owner, request, onResponse) => {
       requests.ask(owner, request, onResponse);
-    },
-    writeMarkers: (owner, items, onResponse) => {
-      requests.ask(owner, { kind: 'markers', items }, onResponse);
     },
   };
 }

@@ -87,7 +87,7 @@ export class Shard {
   readonly waiters: Waiters;
   readonly connections: Connections;
   private readonly produceRouter: ProduceRouter;
-  private readonly produce: RoutedProduce;
+  readonly produce: RoutedProduce;
   readonly handoffs: ShardHandoffs;
   readonly fetch: DelayedFetches;
   readonly maintenance: PartitionMaintenance;
@@ -172,7 +172,7 @@ export class Shard {
     this.waiters = waiters;
     this.ingress = new ShardIngress(this.mesh.arena, self, budget, this.metrics, waiters);
     const fetchMemory = new ShardFetchMemory(this.mesh.arena, self, budget, this.shortage, waiters, this.slices.later);
-    this.produceRouter = new ProduceRouter(this.mesh, this.replicas, waiters);
+    this.produceRouter = new ProduceRouter(this.mesh, this.replicas, this.transactions.appender, waiters);
     const { placement } = this.metadata;
     this.produce = new RoutedProduce(this.produceRouter, placement, clock);
     this.fetch = this.createFetches(fetchMemory);
@@ -388,7 +388,7 @@ export class Shard {
   }
 
   private createHandoffs(): ShardHandoffs {
-    const { replicas, requests, transactions } = this;
+    const { replicas, requests } = this;
     return new ShardHandoffs({
       self: this.mesh.self,
       nodeId: this.start.nodeId,
@@ -396,10 +396,7 @@ export class Shard {
       replicas,
       requests,
       isShared: (row) => this.shares.has(row),
-      respondLocally: (request, respond) =>
-        request.kind === 'markers'
-          ? transactions.respond(request, respond)
-          : respondToPartitionRequest(replicas, request, respond),
+      respondLocally: (request, respond) => respondToPartitionRequest(replicas, request, respond),
     });
   }
 
@@ -437,6 +434,7 @@ export class Shard {
       access,
       trafficSample: this.handoffs.sample,
       calls: this.transactions.calls,
+      writeMarkers: this.transactions.writeMarkers,
       shareState: this.shareState.client,
       monitoring: this.monitoring,
       shares: this.shares.services,

@@ -1,6 +1,5 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { countdown } from '../../base/countdown.ts';
-import { errorCode } from '../../protocol/errors.ts';
 import { locatePartition } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
 import type { MarkerItem } from '../transaction-requests.ts';
@@ -51,7 +50,7 @@ export const handleWriteTxnMarkers: HandlerOf<'WriteTxnMarkers'> = (request, _co
   for (const [owner, placed] of byOwner) {
     const items = placed.map(({ item }) => item);
     services.writeMarkers(owner, items, (codes) => {
-      for (const [index, { onResponse }] of placed.entries()) onResponse(codes?.[index] ?? errorCode.REQUEST_TIMED_OUT);
+      for (const [index, { onResponse }] of placed.entries()) onResponse(codes[index]);
       one();
     });
   }

@@ -2,13 +2,10 @@ import type { ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { handoffLimits } from '../../base/shard-limits.ts';
 import type { PartitionRequest } from '../../broker/partition-requests.ts';
-import type { MarkerRequest } from '../../broker/transaction-requests.ts';
 import { topicNameHashOfString } from '../../metadata/columns/placement.ts';
 import type { ShardPlacement, Slot } from '../../metadata/columns/shard-placement.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 
-/** A request that has one result for each of its partitions. */
-export type ItemRequest = PartitionRequest | MarkerRequest;
 type ResponseCallback = (responses: unknown) => void;
 
 export interface RoutedRequestsOptions {
@@ -16,7 +13,7 @@ export interface RoutedRequestsOptions {
   readonly placement: ShardPlacement;
   readonly clock: Clock;
   readonly requests: ShardRequests;
-  respondLocally(request: ItemRequest, respond: ResponseCallback): void;
+  respondLocally(request: PartitionRequest, respond: ResponseCallback): void;
 }
 
 /**
@@ -36,7 +33,7 @@ export class RoutedRequests {
     return [...this.pending].flat();
   }
 
-  respond(request: ItemRequest, respond: ResponseCallback): void {
+  respond(request: PartitionRequest, respond: ResponseCallback): void {
     const { placement, clock, self } = this.options;
     const slots = request.items.map((item) =>
       'row' in item
@@ -75,14 +72,14 @@ export class RoutedRequests {
     }
   }
 
-  private forwardToOwners(request: ItemRequest, owners: readonly ThreadIndex[], respond: ResponseCallback): void {
+  private forwardToOwners(request: PartitionRequest, owners: readonly ThreadIndex[], respond: ResponseCallback): void {
     const byOwner = Map.groupBy(owners.keys(), (index) => owners[index]!);
     const responses: unknown[] = new Array(owners.length);
     let left = byOwner.size;
     let hasOwnerDied = false;
     for (const [owner, indexes] of byOwner) {
       const items = indexes.map((index) => request.items[index]);
-      this.options.requests.ask(owner, { ...request, items } as ItemRequest, (given) => {
+      this.options.requests.ask(owner, { ...request, items } as PartitionRequest, (given) => {
         if (given === undefined) hasOwnerDied = true;
         else for (const [at, index] of indexes.entries()) responses[index] = given[at];
         if (--left === 0) respond(hasOwnerDied ? undefined : responses);

@@ -6,7 +6,7 @@ import type {
   WakeListQuery,
   WakeListResult,
 } from '../../broker/partition-requests.ts';
-import type { MarkerRequest, TransactionRequest, TransactionResponse } from '../../broker/transaction-requests.ts';
+import type { TransactionRequest, TransactionResponse } from '../../broker/transaction-requests.ts';
 import type { ScrubbedSegment } from '../../log/scrub/verification.ts';
 import type { FetchStrayResponse } from '../../protocol/generated/offset-for-leader-epoch-response.js';
 import type { ShardLoad } from '../../protocol/load-report.ts';
@@ -30,7 +30,6 @@ export type ShardRequest =
   | WakeListQuery
   | GroupRequest
   | TransactionRequest
-  | MarkerRequest
   | ShareStateRequest
   | SharePartitionRequest
   | MonitoringRequest
@@ -44,7 +43,6 @@ interface ShardResponses extends PartitionResponses {
   readonly wakeList: WakeListResult;
   readonly groups: GroupResponse;
   readonly transactions: TransactionResponse;
-  readonly markers: readonly number[];
   readonly shareState: MachineResponse<readonly StateResult[]>;
   readonly barrier: true;
   readonly scrub: ScrubStatus | null;

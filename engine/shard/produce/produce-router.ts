@@ -1,6 +1,6 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { limits } from '../../base/limits.ts';
-import { type ProduceDetail, produceEntry, produceEntryWords } from '../../base/produce-entry.ts';
+import { markerKind, type ProduceDetail, produceEntry, produceEntryWords } from '../../base/produce-entry.ts';
 import { getTime, getWide } from '../../base/words.ts';
 import type { ProduceCall, ProducePort } from '../../broker/ports.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -17,6 +17,11 @@ import { allLeft, ManyResults, noWait, OneResult, type ResultSender } from './pr
 /** Appends to this thread's partitions. */
 export interface LocalAppends {
   append(row: number, topicGeneration: number, append: Append): void;
+}
+
+/** Appends transaction markers to this thread's partitions. */
+export interface LocalMarkers {
+  append(row: number, topicGeneration: number, marker: Append, isCommit: boolean): void;
 }
 
 /** The sender's record of a request to another thread. */
@@ -60,14 +65,16 @@ const produceWord = { acks: descriptorWord.connection, timeoutMs: descriptorWord
 export class ProduceRouter implements ProducePort, ResultSender {
   private readonly mesh: Mesh;
   private readonly local: LocalAppends;
+  private readonly markers: LocalMarkers;
   private readonly waiters: Waiters;
   /** The request that is being sent in pieces. */
   private inPieces: ProduceInPieces | undefined;
 
-  constructor(mesh: Mesh, local: LocalAppends, waiters: Waiters) {
+  constructor(mesh: Mesh, local: LocalAppends, markers: LocalMarkers, waiters: Waiters) {
     this.mesh = mesh;
     this.waiters = waiters;
     this.local = local;
+    this.markers = markers;
     mesh.handle(kind.produceOne, (link, words, position) => this.appendOne(link, words, position));
     mesh.handle(kind.produceMany, (link, words, position) => this.appendMany(link, words, position));
     mesh.handle(kind.produceDone, (link, words, position) => this.complete(link, words, position));
@@ -94,8 +101,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
         index,
         call.timeoutMs,
       );
-      readVerification(append, words, at);
-      this.local.append(words[at + produceEntry.row]!, words[at + produceEntry.topicGeneration]!, append);
+      this.appendHere(append, words, at);
     }
     return true;
   }
@@ -228,8 +234,7 @@ export class ProduceRouter implements ProducePort, ResultSender {
       0,
       words[position + produceWord.timeoutMs]!,
     );
-    readVerification(append, words, entry);
-    this.local.append(words[entry + produceEntry.row]!, words[entry + produceEntry.topicGeneration]!, append);
+    this.appendHere(append, words, entry);
   }
 
   private appendMany(link: MeshLink, words: Int32Array, position: number): void {
@@ -251,9 +256,19 @@ export class ProduceRouter implements ProducePort, ResultSender {
         index,
         timeoutMs,
       );
-      readVerification(append, listWords, at);
-      this.local.append(listWords[at + produceEntry.row]!, listWords[at + produceEntry.topicGeneration]!, append);
+      this.appendHere(append, listWords, at);
     }
+  }
+
+  private appendHere(append: Append, words: Int32Array | readonly number[], at: number): void {
+    append.transactionVersion = words[at + produceEntry.transactionVersion]!;
+    append.verifiedAtMs = getTime(words, at + produceEntry.verifiedAtMs);
+    append.verificationError = words[at + produceEntry.verificationError];
+    const row = words[at + produceEntry.row]!;
+    const topicGeneration = words[at + produceEntry.topicGeneration]!;
+    const marker = words[at + produceEntry.marker];
+    if (marker === markerKind.none) this.local.append(row, topicGeneration, append);
+    else this.markers.append(row, topicGeneration, append, marker === markerKind.commit);
   }
 
   /** Writes a completion. Per-entry `details` are attached in one of this thread's chunks, if one is free. */
@@ -324,12 +339,6 @@ export class ProduceRouter implements ProducePort, ResultSender {
   }
 }
 
-function readVerification(append: Append, words: Int32Array | readonly number[], at: number): void {
-  append.transactionVersion = words[at + produceEntry.transactionVersion]!;
-  append.verifiedAtMs = getTime(words, at + produceEntry.verifiedAtMs);
-  append.verificationError = words[at + produceEntry.verificationError];
-}
-
 function copyEntry(from: readonly number[], at: number, to: Int32Array, position: number): void {
   to[position] = from[at]!;
   to[position + 1] = from[at + 1]!;
@@ -339,6 +348,7 @@ function copyEntry(from: readonly number[], at: number, to: Int32Array, position
   to[position + produceEntry.verifiedAtMs] = from[at + produceEntry.verifiedAtMs]!;
   to[position + produceEntry.verifiedAtMs + 1] = from[at + produceEntry.verifiedAtMs + 1]!;
   to[position + produceEntry.verificationError] = from[at + produceEntry.verificationError];
+  to[position + produceEntry.marker] = from[at + produceEntry.marker];
 }
 
 function finishEntry(

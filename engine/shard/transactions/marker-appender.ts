@@ -3,10 +3,10 @@ import type { Clock } from '../../base/clock.ts';
 import type { Checksum } from '../../base/codec.ts';
 import { countdown } from '../../base/countdown.ts';
 import type { MarkerItem } from '../../broker/transaction-requests.ts';
-import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
-import { controlRecordType, endTxnMarkerValue } from '../../protocol/records/control-records.ts';
+import { batchProducerId } from '../../protocol/records/batch-view.ts';
 import { Append, type AppendSink } from '../../replica/append.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import { markerBatch } from './marker-call.ts';
 
 export interface MarkerAppenderOptions {
   readonly replicas: ShardReplicas;
@@ -17,7 +17,7 @@ export interface MarkerAppenderOptions {
   ended(row: PartitionRow, producerId: bigint, isCommit: boolean): void;
 }
 
-/** Writes transaction markers to partitions that this shard owns. */
+/** Appends transaction markers to partitions that this shard owns. */
 export class MarkerAppender {
   private readonly options: MarkerAppenderOptions;
 
@@ -25,32 +25,39 @@ export class MarkerAppender {
     this.options = options;
   }
 
-  /** Responds with one error code for each marker, when all are committed or rejected. */
+  /** Appends at once, and responds with one error code for each marker when all are committed or rejected. */
   write(items: readonly MarkerItem[], respond: (codes: readonly number[]) => void): void {
     const codes: number[] = new Array(items.length).fill(0);
     const oneDone = countdown(items.length, () => respond(codes));
     const completed = (index: number, code: number): void => {
       codes[index] = code;
-      const { row, producerId, isCommit } = items[index]!;
-      if (code === 0) this.options.ended(row, producerId, isCommit);
       oneDone();
     };
     const sink: AppendSink = { written: () => {}, completed };
     items.forEach((item, index) => {
-      const batch = this.batchOf(item);
-      const append = new Append(batch, 0, batch.length, -1, sink, index);
-      append.origin = 'coordinator';
-      append.transactionVersion = item.transactionVersion;
-      append.verifiedAtMs = this.options.sharedMs();
-      this.options.replicas.append(item.row, item.topicGeneration, append);
+      const batch = markerBatch(item, this.options);
+      const marker = new Append(batch, 0, batch.length, -1, sink, index);
+      marker.transactionVersion = item.transactionVersion;
+      this.append(item.row, item.topicGeneration, marker, item.isCommit);
     });
   }
 
-  private batchOf({ producerId, producerEpoch, isCommit, coordinatorEpoch }: MarkerItem): Uint8Array {
-    const { clock, checksum } = this.options;
-    const type = isCommit ? controlRecordType.commit : controlRecordType.abort;
-    return new BatchBuilder({ producerId, producerEpoch, isTransactional: true, isControl: true })
-      .appendControl(clock.wallMs(), type, endTxnMarkerValue(coordinatorEpoch))
-      .build(checksum);
+  /** A marker waits for the replicas without a timeout. */
+  append(row: PartitionRow, topicGeneration: number, marker: Append, isCommit: boolean): void {
+    const { replicas, sharedMs, ended } = this.options;
+    const { bytes, from, length, sink, tag } = marker;
+    const producerId = batchProducerId(bytes, from);
+    const ending: AppendSink = {
+      written: (_tag, baseOffset, timeMs) => sink.written(tag, baseOffset, timeMs),
+      completed: (_tag, code, baseOffset, timeMs, detail, wasWritten) => {
+        if (code === 0) ended(row, producerId, isCommit);
+        sink.completed(tag, code, baseOffset, timeMs, detail, wasWritten);
+      },
+    };
+    const append = new Append(bytes, from, length, -1, ending, tag);
+    append.origin = 'coordinator';
+    append.transactionVersion = marker.transactionVersion;
+    append.verifiedAtMs = sharedMs();
+    replicas.append(row, topicGeneration, append);
   }
 }

@@ -1,7 +1,7 @@
 import type { NodeId, PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { transactionLimits } from '../../base/coordinator-limits.ts';
-import type { MarkerItem, MarkerRequest } from '../../broker/transaction-requests.ts';
+import type { MarkerItem } from '../../broker/transaction-requests.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../../protocol/generated/write-txn-markers-request.js';
@@ -19,7 +19,7 @@ export interface MarkerWriterOptions {
   readonly metadata: SharedMetadata;
   /** Undefined on a single node. */
   readonly calls: BrokerCalls | undefined;
-  ask(owner: ThreadIndex, request: MarkerRequest, onResponse: (codes: readonly number[] | undefined) => void): void;
+  writeHere(owner: ThreadIndex, items: readonly MarkerItem[], onResponse: (codes: readonly number[]) => void): void;
 }
 
 /** A marker that a partition does not have yet. */
@@ -122,11 +122,9 @@ export class MarkerWriter {
       else elsewhere.push({ missing, leader });
     }
     for (const [owner, markers] of Map.groupBy(here, (marker) => marker.owner)) {
-      const request: MarkerRequest = { kind: 'markers', items: markers.map(({ item }) => item) };
-      this.options.ask(owner, request, (codes) => {
-        for (const [index, { missing }] of markers.entries()) {
-          this.onResponse(missing, codes?.[index] ?? errorCode.REQUEST_TIMED_OUT);
-        }
+      const items = markers.map(({ item }) => item);
+      this.options.writeHere(owner, items, (codes) => {
+        for (const [index, { missing }] of markers.entries()) this.onResponse(missing, codes[index]);
       });
     }
     for (const [leader, markers] of Map.groupBy(elsewhere, (marker) => marker.leader)) {

@@ -1,15 +1,15 @@
-import type { ThreadIndex } from '../../base/brands.ts';
-import type { MarkerRequest, TransactionRequest } from '../../broker/transaction-requests.ts';
+import type { ProducePort } from '../../broker/ports.ts';
+import type { BrokerServices } from '../../broker/services.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 import type { BrokerCalls, OpenBrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
-import type { ShardResponse } from '../partitions/shard-requests.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';
 import type { TopicMachinesOptions } from '../topic-machines/topic-machines.ts';
 import { HangingTransactions } from './hanging-transactions.ts';
 import { MarkerAppender } from './marker-appender.ts';
+import { MarkerCall } from './marker-call.ts';
 import { MarkerWriter } from './marker-writer.ts';
 import { createTransactionMachines, type TransactionMachines } from './transaction-machines.ts';
 import { TransactionSearch } from './transaction-search.ts';
@@ -22,6 +22,7 @@ export interface ShardTransactionsOptions {
   readonly openBrokerCalls: OpenBrokerCalls;
   readonly groups: GroupMachines;
   readonly requests: () => ShardRequests;
+  readonly produce: () => ProducePort;
   cluster(): ClusterView;
 }
 
@@ -30,8 +31,9 @@ export class ShardTransactions {
   readonly machines: TransactionMachines;
   /** Undefined on a single node. */
   readonly calls: BrokerCalls | undefined;
+  readonly appender: MarkerAppender;
+  readonly writeMarkers: BrokerServices['writeMarkers'];
   private readonly markers: MarkerWriter;
-  private readonly appender: MarkerAppender;
   private readonly hanging: HangingTransactions;
 
   constructor(options: ShardTransactionsOptions) {
@@ -39,14 +41,19 @@ export class ShardTransactions {
     const { clock, defer, checksum, sharedMs } = environment;
     const { nodeId } = start;
     this.calls = openBrokerCalls('txn');
-    const ask = (
-      owner: ThreadIndex,
-      request: MarkerRequest,
-      onResponse: (codes: readonly number[] | undefined) => void,
-    ): void => {
-      requests().ask(owner, request, onResponse);
+    this.writeMarkers = (owner, items, onResponse) => {
+      const call = new MarkerCall(owner, items, environment, onResponse);
+      const send = (): void => void options.produce().start(call, send);
+      send();
     };
-    this.markers = new MarkerWriter({ nodeId, clock, defer, metadata, calls: this.calls, ask });
+    this.markers = new MarkerWriter({
+      nodeId,
+      clock,
+      defer,
+      metadata,
+      calls: this.calls,
+      writeHere: this.writeMarkers,
+    });
     this.machines = createTransactionMachines({ ...machines, markers: this.markers, cluster });
     this.appender = new MarkerAppender({
       replicas: machines.replicas,
@@ -70,15 +77,6 @@ export class ShardTransactions {
       longestMs: () => machines.config.number('transaction.max.timeout.ms'),
       write: (items, onResponse) => this.appender.write(items, onResponse),
     });
-  }
-
-  respond(
-    request: TransactionRequest | MarkerRequest,
-    respond: (response: ShardResponse<TransactionRequest | MarkerRequest>) => void,
-  ): (() => void) | undefined {
-    if (request.kind === 'transactions') return this.machines.ask(request, respond);
-    this.appender.write(request.items, respond);
-    return undefined;
   }
 
   /** Call this after every published image. Partitions anywhere may have new leaders. */

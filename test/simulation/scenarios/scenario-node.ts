@@ -151,7 +151,7 @@ export class ScenarioNode {
       defer: (run) => void clock.schedule(0, run),
       metadata,
       calls: { call, close: () => {} } as unknown as ConstructorParameters<typeof MarkerWriter>[0]['calls'],
-      ask: (_owner, { items }, onResponse) => appender.write(items, onResponse),
+      writeHere: (_owner, items, onResponse) => appender.write(items, onResponse),
     });
     this.#transactions = createTransactionMachines({ ...machines, markers: this.#markers, cluster: () => cluster });
     const services = scenarioServices({

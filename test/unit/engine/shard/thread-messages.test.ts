@@ -105,12 +105,12 @@ test('a transaction over 10 partitions sends each other shard one message with r
   const transact = await transactionalProducer(t, group, client);
   messages();
   await transact();
-  assert.equal(messages().control, 10);
+  assert.equal(messages().control, 4);
   for (let count = 1; count < firstThreshold; count++) await transact();
   assert.equal(counts()[owner], 1);
   messages();
   await transact();
-  assert.deepEqual(messages(), { produceMany: 3, produceDone: 3, control: 6, chunkReturn: 6 });
+  assert.deepEqual(messages(), { produceMany: 6, produceDone: 6 });
   assert.deepEqual(await list(group, client, 10, 1), new Array(10).fill(2 * (firstThreshold + 1)));
 });
 

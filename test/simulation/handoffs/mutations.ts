@@ -26,10 +26,10 @@ export const handoffMutations: readonly Mutation[] = [
     withHandoffs: true,
   },
   {
-    name: 'offsets are read in place from a row that is not listed',
+    name: 'a stale offset is returned for a row that is not listed',
     file: 'engine/broker/handlers/02-list-offsets.ts',
     from: 'services.runtime.listed.read(row, leaderEpoch, kind, listed);',
-    to: "(services.runtime.listed.read(row, leaderEpoch, kind, listed) || (kind === 'highWatermark' && (listed.offset = services.runtime.highWatermark(row)) > 0));",
+    to: "(services.runtime.listed.read(row, leaderEpoch, kind, listed) || (kind !== 'logStartOffset' && listed.offset > 0));",
     seeds: 50,
     withHandoffs: true,
   },

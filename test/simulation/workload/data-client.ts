@@ -109,7 +109,7 @@ export class DataClient {
   listOffset(
     to: number,
     name: string,
-    partition: ListOffsetsPartition,
+    partition: Omit<ListOffsetsPartition, 'unknownTaggedFields'>,
     readCommitted: boolean,
     onResponse: (offset: number | null) => void,
   ): void {

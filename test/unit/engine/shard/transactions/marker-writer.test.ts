@@ -93,7 +93,7 @@ function responsesAwaited(transactionVersion: number): number[] {
     metadata: new SharedMetadata(metadata.describe()),
     defer: (run) => run(),
     calls: { call } as unknown as BrokerCalls,
-    ask: () => assert.fail('no marker is for this broker'),
+    writeHere: () => assert.fail('no marker is for this broker'),
   });
   let isOver = false;
   const markers = { transactionalId: 'id', producerId: 1n, epoch: 3, isCommit: true, transactionVersion };

@@ -22,7 +22,8 @@ export const coordinatorAffinityLimits = {
   thresholdFactor: 8,
   /** What a call to another shard subtracts, so that more than two thirds of the calls must go to one. */
   otherCallWeight: 2,
-  /** What a Produce request subtracts, plus one for each `bytesPerCall` of its size. */
-  produceWeight: 0.5,
+  /** What a request without a call subtracts. */
+  otherRequestWeight: 0.5,
+  /** A Produce request also subtracts one for this many of its bytes. */
   bytesPerCall: 64 * 1024,
 } as const;

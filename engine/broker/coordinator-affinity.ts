@@ -20,6 +20,8 @@ export class CoordinatorAffinity {
   private hasProduced: boolean;
   private shard = -1;
   private score = 0;
+  /** Whether the latest request has called a coordinator. */
+  private hasCalled = false;
 
   constructor(self: number, moved?: MovedAffinity) {
     this.self = self;
@@ -27,8 +29,15 @@ export class CoordinatorAffinity {
     this.hasProduced = moved?.hasProduced ?? false;
   }
 
-  /** A request has called a coordinator on this shard. */
+  /** A request starts, which shows whether the one before it needed a coordinator. */
+  requested(): void {
+    if (this.score > 0 && !this.hasCalled) this.lower(limits.otherRequestWeight);
+    this.hasCalled = false;
+  }
+
+  /** A request has called a coordinator on `shard`. */
   called(shard: number): void {
+    this.hasCalled = true;
     if (this.score === 0) this.shard = shard;
     if (shard === this.shard) this.score = Math.min(this.score + 1, this.threshold);
     else this.lower(limits.otherCallWeight);
@@ -36,7 +45,7 @@ export class CoordinatorAffinity {
 
   produced(bytes: number): void {
     this.hasProduced = true;
-    if (this.score > 0) this.lower(limits.produceWeight + bytes / limits.bytesPerCall);
+    if (this.score > 0) this.lower(bytes / limits.bytesPerCall);
   }
 
   /** A connection that fetches records follows those instead (`FetchAffinity`). */

@@ -102,7 +102,9 @@ export class Dispatcher {
     const request = new Request(exchange, connection.peer, api, version, correlationId, clientId, reader.position);
     if (connection.peer.hasArrived === false) this.options.lostClients?.started(request);
     const { quotas, trafficSample } = this.options;
-    if (trafficSample?.isRecording === true && connection.peer.coordinator?.isBound !== true)
+    const { coordinator } = connection.peer;
+    coordinator?.requested();
+    if (trafficSample?.isRecording === true && coordinator?.isBound !== true)
       trafficSample.note(connection.peer.id, -1, 0);
     const resume = (): void => connection.proceed();
     return quotas?.has('request_percentage') === true

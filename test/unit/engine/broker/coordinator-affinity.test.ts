@@ -9,14 +9,23 @@ function destinationOf(affinity: CoordinatorAffinity, work: (affinity: Coordinat
   return affinity.elsewhere;
 }
 
+const noCall = -1;
+
+/** One request for each shard. */
 const calls =
   (...shards: number[]) =>
   (affinity: CoordinatorAffinity): void => {
-    for (const shard of shards) affinity.called(shard);
+    for (const shard of shards) {
+      affinity.requested();
+      if (shard !== noCall) affinity.called(shard);
+    }
   };
 
 const transaction = (produceCount: number, bytes: number) => (affinity: CoordinatorAffinity) => {
-  for (let count = 0; count < produceCount; count++) affinity.produced(bytes);
+  for (let count = 0; count < produceCount; count++) {
+    affinity.requested();
+    affinity.produced(bytes);
+  }
   calls(2, 2)(affinity);
 };
 
@@ -25,6 +34,13 @@ test('a connection follows a coordinator that gets more than two thirds of its c
     destinationOf(new CoordinatorAffinity(0), work),
   );
   assert.deepEqual(destinations, [2, 2, -1, -1, -1]);
+});
+
+test('a connection whose requests mostly need no coordinator neither follows one nor is bound to it', () => {
+  const [elsewhere, here] = [new CoordinatorAffinity(0), new CoordinatorAffinity(2)];
+  for (const affinity of [elsewhere, here]) assert.equal(destinationOf(affinity, calls(2, noCall, noCall, noCall)), -1);
+  assert.equal(here.isBound, false);
+  assert.equal(destinationOf(elsewhere, calls(2, noCall)), 2);
 });
 
 test('a producer follows its transaction coordinator unless its records are most of its work', () => {

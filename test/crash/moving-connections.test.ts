@@ -4,10 +4,12 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClientConnection } from '#client/connection.ts';
 import { defaultSettings } from '#client/settings.ts';
+import { coordinatorAffinityLimits } from '#engine/base/move-limits.ts';
 import { canMoveConnections } from '#engine/coordinator/can-move-connections.ts';
 import { TlsClient } from '#engine/io/net/tls-client.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { createTopic } from '../support/clients/calls.ts';
 import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
@@ -130,4 +132,24 @@ test('connections move between threads', { skip }, async (t) => {
     assert.deepEqual(resourcesInUse(await node.quietStats()), before);
     assert.deepEqual([node.deaths(), node.fatal], [0, []]);
   });
+});
+
+test('connections that send heartbeats of one group gather on one shard', { skip }, async (t) => {
+  const { node, open } = await startNode(t);
+  const clients = await Promise.all(Array.from({ length: 2 * shards }, () => open('SSL')));
+  t.after(() => Promise.all(clients.map((client) => client.close())));
+  const isFound = async (): Promise<boolean> =>
+    (await clients[0].call(apiKey.FindCoordinator, 2, { key: 'g' })).errorCode === 0;
+  await until(isFound, 'the group has a coordinator');
+  const counts = async (): Promise<number[]> => (await node.stats()).map(({ connections }) => connections);
+  assert.ok(!(await counts()).includes(clients.length));
+  const heartbeat = { groupId: 'g', generationId: 1, memberId: 'unknown' };
+  const isLoaded = async (): Promise<boolean> =>
+    (await clients[0].call(apiKey.Heartbeat, 3, heartbeat)).errorCode === errorCode.UNKNOWN_MEMBER_ID;
+  await until(isLoaded, 'the coordinator is loaded');
+  for (let count = 0; count <= coordinatorAffinityLimits.firstThreshold; count++) {
+    const responses = await Promise.all(clients.map((client) => client.call(apiKey.Heartbeat, 3, heartbeat)));
+    assert.deepEqual(new Set(responses.map((each) => each.errorCode)), new Set([errorCode.UNKNOWN_MEMBER_ID]));
+  }
+  await until(async () => (await counts()).includes(clients.length), 'all connections are on one shard');
 });

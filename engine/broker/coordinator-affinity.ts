@@ -48,8 +48,8 @@ export class CoordinatorAffinity {
     if (this.score > 0) this.lower(bytes / limits.bytesPerCall);
   }
 
-  /** A connection that fetches records follows those instead (`FetchAffinity`). */
-  fetched(): void {
+  /** For a connection that fetches records and follows those instead (`FetchAffinity`), or that has failed to move. */
+  stopFollowing(): void {
     this.threshold = Number.POSITIVE_INFINITY;
   }
 

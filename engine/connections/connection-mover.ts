@@ -137,7 +137,7 @@ export class ConnectionMover {
     const taken = connection.detach();
     if (taken === null) {
       peer.home = undefined;
-      peer.coordinator = undefined;
+      peer.coordinator?.stopFollowing();
       this.cancel(connection);
       return;
     }

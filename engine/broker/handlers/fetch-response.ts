@@ -68,7 +68,7 @@ function countIncluded(request: Request, services: BrokerServices, reader: Fetch
     request.peer.home?.note(partition.shard, records.lengthBytes);
     if (isCopied(records)) copiedBytes += records.lengthBytes;
   }
-  if (bytes > 0) request.peer.coordinator?.fetched();
+  if (bytes > 0) request.peer.coordinator?.stopFollowing();
   services.metrics.add('copiedFetchBytes', copiedBytes);
   if (reader.replicaId >= 0) services.metrics.add('replicatedBytes', bytes);
   services.metrics.countError(request.api.key, 0);

@@ -52,7 +52,7 @@ test('a producer follows its transaction coordinator unless its records are most
 
 test('a connection that has fetched records never follows a coordinator, and is not bound to one', () => {
   const affinity = new CoordinatorAffinity(0);
-  affinity.fetched();
+  affinity.stopFollowing();
   assert.equal(destinationOf(affinity, calls(2)), -1);
   const moved = new CoordinatorAffinity(1, affinity.afterMove(false));
   assert.deepEqual([destinationOf(moved, calls(1)), moved.isBound], [-1, false]);

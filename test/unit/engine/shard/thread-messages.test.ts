@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { coordinatorAffinityLimits } from '#engine/base/move-limits.ts';
+import { noConnection } from '#engine/broker/traffic-sample.ts';
 import { transactionTopic } from '#engine/broker/transaction-requests.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { EndTxnResponse } from '#engine/protocol/generated/end-txn-response.js';
@@ -136,7 +137,9 @@ test('connections that are bound to a coordinator count neither for balancing no
   const sampledCount = async (): Promise<number> => {
     handoffs.sample.isRecording = true;
     await commit(group, client, 'g');
-    return handoffs.sample.take().size;
+    const sampled = handoffs.sample.take();
+    assert.ok(sampled.has(noConnection), 'a commit always counts as work that cannot move');
+    return sampled.size - 1;
   };
   assert.deepEqual([await sampledCount(), connections.isOverShare(4)], [1, true]);
   for (let count = 0; count < firstThreshold; count++) await commit(group, client, 'g');
@@ -145,4 +148,21 @@ test('connections that are bound to a coordinator count neither for balancing no
   assert.equal(connections.isOverShare(4), false);
   connect(owner);
   assert.equal(connections.isOverShare(4), true);
+});
+
+test('a connection whose socket could not be detached stays, and can still be moved by a command', async () => {
+  const { group, connect, counts } = setUp();
+  const owner = ownerOf(group, 'g');
+  const [from, to] = [(owner + 1) % 4, (owner + 2) % 4];
+  const client = connect(from);
+  // For example, the process has no file descriptor left.
+  client.canMove = false;
+  for (let count = 0; count < firstThreshold; count++) await commit(group, client, 'g');
+  client.canMove = true;
+  await commit(group, client, 'g');
+  assert.equal(counts().indexOf(1), from);
+  group.shards[from]!.connections.move(to, 'all');
+  await group.settle();
+  await commit(group, client, 'g');
+  assert.equal(counts().indexOf(1), to);
 });

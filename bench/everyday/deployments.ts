@@ -49,14 +49,17 @@ export class Deployments implements AsyncDisposable {
 
   measure(shape: keyof typeof shapes, load: EverydayLoad): Measure {
     return async (options, progress) => {
-      if (shape !== this.shape || options.shards !== this.shards) await this.start(shape, options);
+      const isFirst = shape !== this.shape || options.shards !== this.shards;
+      if (isFirst) await this.start(shape, options);
       await using cleanup = new AsyncDisposableStack();
       const prepared = [];
       for (const { name, nodes } of this.sides) {
         const admin = cleanup.use(await connectTo({ bootstrap: nodes.bootstrap }, nodes.security?.adminFile));
         prepared.push({ name, round: await load({ nodes, admin, options, cleanup }) });
       }
-      const rounds = await measuredRounds(prepared, options, progress, ({ round }) => round());
+      const rounds = await measuredRounds(prepared, isFirst ? forNewNodes(options) : options, progress, ({ round }) =>
+        round(),
+      );
       return { ...rounds, details: { shape, properties: shapes[shape].properties } };
     };
   }
@@ -82,6 +85,11 @@ export class Deployments implements AsyncDisposable {
     this.shape = shape;
     this.shards = options.shards;
   }
+}
+
+/** A new JVM must also compile the code that all loads share. */
+export function forNewNodes(options: Options): Options {
+  return { ...options, warmSeconds: 4 * options.warmSeconds };
 }
 
 /** Returns the directory of the installation, which `cleanup` removes. */

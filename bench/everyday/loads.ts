@@ -2,7 +2,7 @@
 import { runShare } from '../share/share.ts';
 import type { Measure } from '../steps.ts';
 import { compaction, coordinatorLoad, offsetsCompaction, reassignment, retention } from './chores.ts';
-import type { Deployments } from './deployments.ts';
+import { type Deployments, forNewNodes } from './deployments.ts';
 import { fetching, largeRecords, manyAcls, producing } from './requests.ts';
 
 const codecs = ['lz4', 'zstd', 'snappy', 'gzip'] as const;
@@ -18,7 +18,7 @@ export function everydayLoads(deployments: Deployments): Record<string, Measure>
     [`compact-${codec}-small`, onNode(compaction(codec, 30_000, 3))],
   ]);
   return {
-    'share-group': (options, progress) => runShare('share', options, progress),
+    'share-group': (options, progress) => runShare('share', forNewNodes(options), progress),
     'produce-lz4': onNode(producing('lz4', 4, 200)),
     'log-append-time': onNode(producing('lz4', 16, 45, { 'message.timestamp.type': 'LogAppendTime' })),
     ...Object.fromEntries(recompressions),

@@ -21,22 +21,25 @@ export const scalingLimits = {
   windowIdleShare: 0.02,
   /** At this load, another thread is started in advance. */
   prestartLoad: 0.45,
-  /** A shard hands off part of its work when it has had this saturation in `splitChecks` checks in a row. */
+  /** A shard is saturated at this saturation and this load. With less load, it is stalled, or hardly gets a core. */
   splitSaturation: 0.7,
-  splitChecks: 3,
-  /** Below this load, a saturated shard waits for a core, and another thread would not help. */
-  splitLoad: 0.75,
+  splitLoad: 0.3,
+  /** A shard hands off part of its work when it has used this much CPU time and has been saturated throughout. */
+  splitCpuMs: 750,
   /** An active shard below this load takes over that work instead of a new shard. */
   spareLoad: 0.2,
   /** When no shard can be added, a busy one gives half of the difference to a shard whose load is this much lower. */
   unevenLoad: 0.3,
-  /** A shard is retired when its load plus another shard's has been below this for `mergeAfterMs`. */
+  /**
+   * A shard is retired after `mergeAfterMs` in which none was saturated, and the node's traffic, or the load of the two
+   * shards that merge, was below this fraction of that which needed the shard.
+   */
+  mergeShare: 0.5,
+  mergeAfterMs: 30_000,
+  /** Slots that a retired shard has kept go to another shard if their combined load is below this. */
   mergeLoad: 0.5,
-  /** Or when no shard has been saturated, and the traffic has been below this fraction of that which needed the shard. */
-  mergeTrafficShare: 0.5,
   /** The weight of each check in the average of the traffic. */
   trafficWeight: 0.25,
-  mergeAfterMs: 30_000,
   /** The cooldown after a handoff, which lets the shard's load reflect the change. */
   settleMs: 750,
   /** The cooldown if nothing could be handed off. */

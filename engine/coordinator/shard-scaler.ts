@@ -1,6 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { ThreadIndex } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
+import { limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import { handoffLimits, scalingLimits } from '../base/shard-limits.ts';
 import type { ShardPlacement, Slot } from '../metadata/columns/shard-placement.ts';
@@ -31,9 +32,11 @@ interface Sampling {
   readonly share: number;
   readonly flows: Map<ThreadIndex, readonly Flow[]>;
   readonly shards: number;
-  /** The traffic of the node, which has saturated the busy shard. */
-  readonly bytesPerSecond: number;
+  readonly demand: Demand;
 }
+
+/** The load of a saturated shard, and the traffic of the whole node at that time. */
+type Demand = Pick<ShardUsage, 'load' | 'bytesPerSecond'>;
 
 /**
  * Uses as few shards as the load needs (docs/decisions/0008). It is idle, samples traffic, or hands work off.
@@ -53,12 +56,12 @@ export class ShardScaler {
   private wantedShards = 0;
   /** For each shard, the earliest time at which it may take part in another split. */
   private readonly cooldownUntilMs: number[] = [];
-  /** For each shard, in how many checks in a row it has been saturated. */
-  private saturatedChecks: readonly number[] = [];
+  /** For each shard, the CPU time that it has used since it was last not saturated. */
+  private saturatedCpuMs: readonly number[] = [];
   /** The traffic of the node, averaged over the last checks. */
   private bytesPerSecond = 0;
-  /** For each added shard, the traffic of the node when it was added. */
-  private readonly addedAtBytesPerSecond: number[] = [];
+  /** For each added shard, the demand that needed it. */
+  private readonly addedFor: Demand[] = [];
   /** The time since which the load has been low enough to merge the last active shard into another. */
   private lowLoadSinceMs = Number.POSITIVE_INFINITY;
   /** Shards that are no longer in use but have kept slots, with the time of the next try. */
@@ -78,8 +81,8 @@ export class ShardScaler {
     const loads = usages.map(({ load }) => load);
     const bytesPerSecond = usages.reduce((sum, usage) => sum + usage.bytesPerSecond, 0);
     const nowMs = clock.monotonicMs();
-    this.saturatedChecks = usages.map((usage, shard) =>
-      isSaturated(usage) ? (this.saturatedChecks[shard] ?? 0) + 1 : 0,
+    this.saturatedCpuMs = usages.map((usage, shard) =>
+      isSaturated(usage) ? (this.saturatedCpuMs[shard] ?? 0) + usage.load * limits.pulseIntervalMs : 0,
     );
     this.bytesPerSecond += scalingLimits.trafficWeight * (bytesPerSecond - this.bytesPerSecond);
     this.pinnedLoad.expire();
@@ -118,10 +121,12 @@ export class ShardScaler {
   private prestart(loads: readonly number[]): void {
     const { placement, maxShards, startShard } = this.options;
     const inUse = loads.slice(0, placement.shardsInUse);
-    const busy = loads.filter((load) => load >= scalingLimits.prestartLoad).length;
+    const busy = loads.filter(
+      (load, shard) => load >= scalingLimits.prestartLoad || this.saturatedCpuMs[shard] > 0,
+    ).length;
     const spare = inUse.filter((load) => load < scalingLimits.spareLoad).length;
     const wanted = Math.min(maxShards, inUse.length + busy - spare);
-    const isUrgent = loads.some((load) => load >= scalingLimits.splitLoad);
+    const isUrgent = this.saturatedCpuMs.some((cpuMs) => cpuMs > 0);
     const isWanted = wanted > loads.length && (isUrgent || this.wantedShards > loads.length);
     this.wantedShards = wanted;
     if (!isWanted || this.isStarting) return;
@@ -134,7 +139,7 @@ export class ShardScaler {
     const { shardsInUse } = placement;
     const eligible = [...loads.keys()].filter((shard) => nowMs >= (this.cooldownUntilMs[shard] ?? 0));
     eligible.sort((a, b) => loads[a]! - loads[b]!);
-    const from = eligible.findLast((shard) => this.saturatedChecks[shard] >= scalingLimits.splitChecks);
+    const from = eligible.findLast((shard) => this.saturatedCpuMs[shard] >= scalingLimits.splitCpuMs);
     if (from === undefined) return false;
     const spare = eligible.find((shard) => shard < shardsInUse && loads[shard] < scalingLimits.spareLoad);
     const isEvenedOut = spare === undefined && shardsInUse === maxShards;
@@ -142,12 +147,19 @@ export class ShardScaler {
     const difference = isEvenedOut ? loads[from] - loads[to] : loads[from];
     if (to === from || to === loads.length || difference < scalingLimits.unevenLoad) return false;
     const share = difference / 2 / loads[from];
-    this.state = { from, to, share, flows: new Map(), shards: loads.length, bytesPerSecond };
+    this.state = {
+      from,
+      to,
+      share,
+      flows: new Map(),
+      shards: loads.length,
+      demand: { load: loads[from], bytesPerSecond },
+    };
     for (const shard of loads.keys()) sampleTraffic(shard);
     return true;
   }
 
-  private applySplit({ from, to, share, flows, bytesPerSecond }: Sampling): void {
+  private applySplit({ from, to, share, flows, demand }: Sampling): void {
     const { placement, clock, logger, moveConnections } = this.options;
     this.pinnedLoad.sampled(from, flows);
     const split = planSplit(flows, from, (slot) => placement.ownerOf(slot), share);
@@ -156,7 +168,7 @@ export class ShardScaler {
       this.state = 'idle';
       return;
     }
-    if (to === placement.shardsInUse) this.addedAtBytesPerSecond[placement.shardsInUse++] = bytesPerSecond;
+    if (to === placement.shardsInUse) this.addedFor[placement.shardsInUse++] = demand;
     this.undrained.delete(to);
     this.lowLoadSinceMs = Number.POSITIVE_INFINITY;
     const connections = split.connections.length;
@@ -174,7 +186,7 @@ export class ShardScaler {
   private merge(loads: readonly number[], nowMs: number): void {
     const { placement, logger } = this.options;
     const last = placement.shardsInUse - 1;
-    const to = last < placement.homeShards ? undefined : partnerOf(last, loads, last, this.isSurplus(last));
+    const to = last < placement.homeShards ? undefined : partnerOf(last, loads, last, this.maxMergedLoadOf(last));
     this.lowLoadSinceMs = to === undefined ? Number.POSITIVE_INFINITY : Math.min(this.lowLoadSinceMs, nowMs);
     if (to === undefined || nowMs - this.lowLoadSinceMs < scalingLimits.mergeAfterMs) {
       this.retryUndrained(loads, nowMs);
@@ -186,15 +198,18 @@ export class ShardScaler {
     this.drain(last, to);
   }
 
-  /** Whether the node has far less traffic than when it needed this shard, and no requests queue. */
-  private isSurplus(shard: ThreadIndex): boolean {
-    const isQuiet = this.saturatedChecks.every((count) => count < scalingLimits.splitChecks);
-    return isQuiet && this.bytesPerSecond < scalingLimits.mergeTrafficShare * this.addedAtBytesPerSecond[shard];
+  /** The combined load below which an added shard may be merged into another. */
+  private maxMergedLoadOf(shard: ThreadIndex): number {
+    const { mergeShare, splitCpuMs } = scalingLimits;
+    const { load, bytesPerSecond } = this.addedFor[shard];
+    if (this.saturatedCpuMs.some((cpuMs) => cpuMs >= splitCpuMs)) return 0;
+    return this.bytesPerSecond < mergeShare * bytesPerSecond ? Number.POSITIVE_INFINITY : mergeShare * load;
   }
 
   private retryUndrained(loads: readonly number[], nowMs: number): void {
     for (const [from, dueMs] of this.undrained) {
-      const to = nowMs < dueMs ? undefined : partnerOf(from, loads, this.options.placement.shardsInUse);
+      const to =
+        nowMs < dueMs ? undefined : partnerOf(from, loads, this.options.placement.shardsInUse, scalingLimits.mergeLoad);
       if (to === undefined) continue;
       this.drain(from, to);
       return;
@@ -234,13 +249,13 @@ function isSaturated({ load, saturation }: ShardUsage): boolean {
   return saturation >= scalingLimits.splitSaturation && load >= scalingLimits.splitLoad;
 }
 
-/** The least busy of the first `count` shards, if it can take all the work of `shard`. */
+/** The least busy of the first `count` shards, if its load and that of `shard` together are below `maxLoad`. */
 function partnerOf(
   shard: ThreadIndex,
   loads: readonly number[],
   count: number,
-  isSurplus = false,
+  maxLoad: number,
 ): ThreadIndex | undefined {
   const min = Math.min(...loads.slice(0, count));
-  return isSurplus || min + loads[shard]! < scalingLimits.mergeLoad ? loads.indexOf(min) : undefined;
+  return min + loads[shard]! < maxLoad ? loads.indexOf(min) : undefined;
 }

@@ -13,6 +13,7 @@ import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 const checkIntervalMs = 250;
 const threadStartMs = 200;
+const busyLoad = 0.75;
 
 /** The CPU load for a fraction of a shard's capacity. */
 const costs = {
@@ -126,14 +127,14 @@ test('a burst gets a second shard within three checks, and further shards soon a
   node.run(3 * checkIntervalMs);
   assert.equal(node.placement.shardsInUse, 2);
   node.run(4000);
-  assert.ok(node.highestDemand < scalingLimits.splitLoad);
+  assert.ok(node.highestDemand < busyLoad);
   assert.equal(node.placement.shardsInUse, 8);
 });
 
 test('a quarter of the capacity keeps one shard, although that shard looks busy', () => {
   const node = new Model(16);
   node.cost = costs.batching;
-  assert.ok(node.cost(0.25) > scalingLimits.splitLoad);
+  assert.ok(node.cost(0.25) > busyLoad);
   node.offer(0.25);
   node.run(600_000);
   assert.deepEqual([node.placement.shardsInUse, node.moves], [1, 0]);
@@ -173,7 +174,7 @@ for (const [name, cost] of Object.entries(costs)) {
   });
 }
 
-test('a pause of half a second adds no shard, and neither does waiting for a core', () => {
+test('a pause of half a second adds no shard, and neither does a thread that hardly gets a core', () => {
   const node = new Model(16);
   for (let pause = 0; pause < 10; pause++) {
     node.offer(2);
@@ -181,10 +182,21 @@ test('a pause of half a second adds no shard, and neither does waiting for a cor
     node.offer(0.25);
     node.run(2000);
   }
-  node.coreShare = 0.5;
+  node.coreShare = 0.2;
   node.offer(2);
   node.run(60_000);
   assert.deepEqual([node.placement.shardsInUse, node.moves], [1, 0]);
+});
+
+test('a saturated shard that gets half of a core also gets another within two seconds, and keeps it', () => {
+  const node = new Model(2);
+  node.coreShare = 0.48;
+  node.offer(0.49);
+  node.run(2000);
+  assert.equal(node.placement.shardsInUse, 2);
+  const { moves } = node;
+  node.run(600_000);
+  assert.equal(node.moves, moves);
 });
 
 test('a release that other work proves wrong is not repeated', () => {
@@ -250,7 +262,7 @@ test('a saturated shard sheds load to a moderately loaded one when no shard can 
   node.demands = node.demands.map((demand, id) => demand * (node.placement.ownerOf(id) === 0 ? 2 : 0.6));
   assert.ok(node.demandOn(0) >= 0.95 && node.demandOn(1) > scalingLimits.spareLoad);
   node.run(5000);
-  assert.ok(node.highestDemand < scalingLimits.splitLoad);
+  assert.ok(node.highestDemand < busyLoad);
 });
 
 test('shards are released when the load ends, but not during a short pause', () => {

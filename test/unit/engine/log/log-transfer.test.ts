@@ -26,6 +26,7 @@ const leftOutOfLog = {
   'a log under repair is not handed off': ['repairCount', 'corruption'],
   'read only when the log is opened': ['hadDelayFile'],
   'the metadata log is not handed off': ['startsAtSnapshot'],
+  'set when the new owner lists its offsets': ['beforeStartChange'],
 };
 
 const leftOutOfSegment = {

@@ -24,6 +24,7 @@ const withoutUse = [
   'engine/metadata/config/synonyms.ts',
   'engine/metadata/config/validate.ts',
   'engine/coordinator/supported.ts',
+  'engine/io/unsupported-classes.ts',
 ];
 
 /** Whether a key appears in the source as a string literal, or is built from two, as in `group.consumer.${key}`. */

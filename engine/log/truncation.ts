@@ -119,7 +119,9 @@ function removeAll(state: LogState, offset: number, baseOffset: number, done: Fi
   // If a file already shows the offset, it stays, so that the offset is on disk at every moment.
   const kept =
     needsFirstSegment(state) && stray === null ? removed.findIndex((each) => each.baseOffset === baseOffset) : -1;
-  const dropped = kept < 0 ? removed : [...removed.slice(0, kept), ...removed.slice(kept + 1).reverse()];
+  // Segments after the offset go newest first. Otherwise an interruption would leave later records without earlier ones.
+  const earlier = removed.filter((each) => each.baseOffset < baseOffset);
+  const dropped = [...earlier, ...removed.slice(kept < 0 ? earlier.length : kept + 1).reverse()];
   return inOrder(
     [
       (next) => eachInOrder(dropped, (segment, each) => dropSegment(state, segment, stray, each), next),

@@ -17,7 +17,8 @@ const partitions = 2;
 /** Batches are identified by their timestamps, which start at this value. */
 const firstMark = 1_700_000_000_000;
 const steps = 60;
-const seeds = freshSeeds(4);
+/** With seed 32, a log directory fails halfway through the truncation of a whole log. */
+const seeds = [...new Set([32, ...freshSeeds(4)])];
 
 interface Acknowledged {
   readonly partition: number;

@@ -22,7 +22,7 @@ export const checkCreateToken: Check<CreateDelegationTokenRequest, never> = (req
 
 export type CheckedTokenExpiry = ExpireDelegationTokenRequest & { readonly mayRevokeAny?: boolean };
 
-/** Unlike in Apache Kafka, whoever may delete a user's password may also end its tokens at once. */
+/** Unlike in Apache Kafka, a principal with Alter on the cluster may also expire any user's token at once. */
 export const checkExpireToken: Check<CheckedTokenExpiry, never> = (request, { access }) => {
   const mayRevokeAny = request.expiryTimePeriodMs < 0n && access.allows('Alter', 'Cluster', clusterName, 'ifAllowed');
   return { request: { ...request, mayRevokeAny } };

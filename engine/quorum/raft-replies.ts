@@ -2,10 +2,12 @@ import { assert } from '../base/assert.ts';
 import type { Offset } from '../base/brands.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import { splitBatches } from '../protocol/records/split-batches.ts';
-import type { RaftResponse, ReplicatedBatch } from '../raft/types.ts';
+import type { FetchResponse, RaftResponse, ReplicatedBatch } from '../raft/types.ts';
 import type { RaftLog } from './raft-log.ts';
 import { replicatedBatch } from './raft-records.ts';
 import type { SnapshotManager } from './snapshot-manager.ts';
+
+type SnapshotSource = Pick<SnapshotManager, 'serve' | 'latest'>;
 
 interface Reply {
   readonly respond: (response: RaftResponse) => void;
@@ -16,14 +18,14 @@ interface Reply {
 /** The requests of other replicas that Raft has not responded to yet. It adds the records or snapshot bytes to responses. */
 export class RaftReplies {
   private readonly log: RaftLog;
-  private readonly snapshotManager: SnapshotManager;
+  private readonly snapshotManager: SnapshotSource;
   private readonly fail: (error: unknown) => void;
   private readonly replies = new Map<number, Reply>();
   private nextId = 1;
 
-  constructor(log: RaftLog, keeper: SnapshotManager, fail: (error: unknown) => void) {
+  constructor(log: RaftLog, snapshotManager: SnapshotSource, fail: (error: unknown) => void) {
     this.log = log;
-    this.snapshotManager = keeper;
+    this.snapshotManager = snapshotManager;
     this.fail = fail;
   }
 
@@ -49,7 +51,17 @@ export class RaftReplies {
       } catch (broken) {
         return this.fail(broken);
       }
-      respond({ ...response, batches });
+      respond(batches.length > 0 ? { ...response, batches } : this.withoutRecords(response, readFrom));
     });
+  }
+
+  /**
+   * The records were removed while they were being read, by a snapshot or by a truncation under the next leader. An
+   * empty response would tell a replica that compares its log that this leader never had them.
+   */
+  private withoutRecords(response: FetchResponse, readFrom: Offset): FetchResponse {
+    const snapshot = this.snapshotManager.latest;
+    const isInSnapshot = snapshot !== null && readFrom < snapshot.offset;
+    return isInSnapshot ? { ...response, snapshot } : { ...response, error: 'not-leader' };
   }
 }

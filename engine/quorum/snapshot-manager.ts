@@ -78,6 +78,10 @@ export class SnapshotManager {
     this.#lastMs = options.clock.monotonicMs();
   }
 
+  get latest(): SnapshotId | null {
+    return this.#storage.snapshots.latest;
+  }
+
   stop(): void {
     this.#isStopped = true;
   }

@@ -34,6 +34,7 @@ export function loseContact(role: Follower): void {
 /** Handles the response to a fetch of the search's next sample. Nothing is truncated before the search has ended. */
 export function compareSample(core: RaftCore, role: Follower, search: ForkSearch<LogSample>, response: FetchResponse) {
   const sample = search.next!;
+  if (omitsCommittedRecords(sample, response)) return;
   const match = matchOf(sample, response);
   // The first leader of a reused epoch wrote the sample, even if the second one's snapshot hides the difference.
   search.record(match === 'unknown' && sample.epoch === core.reusedEpoch ? 'forked' : match);
@@ -52,6 +53,11 @@ function insertEndOfEpoch(
 ): void {
   const sample = log.sampleBefore(Math.min(absent.before.offset, diverging?.offset ?? absent.before.offset));
   if (sample !== undefined && sample.before.offset > (search.next?.before.offset ?? -1)) search.insert(sample);
+}
+
+/** A leader of 0.7.0 or older sends nothing if it deletes a segment while reading it. The sample is then fetched again. */
+function omitsCommittedRecords(sample: LogSample, { snapshot, diverging, batches, highWatermark }: FetchResponse) {
+  return snapshot === null && diverging === null && batches.length === 0 && highWatermark > sample.before.offset;
 }
 
 function matchOf(sample: LogSample, { snapshot, batches, epoch }: FetchResponse): BatchMatch {

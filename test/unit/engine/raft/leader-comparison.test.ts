@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { RaftResponse } from '#engine/raft/types.ts';
 import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { MemoryLog } from './memory-log.ts';
 import { Cluster, type Node, seededRandom, textOf } from './raft-cluster.ts';
@@ -294,4 +295,23 @@ test('a broker that has refused a controller of a later epoch follows the real o
   write('remounted', 1);
   assert.equal(broker.obstacle, null);
   assert.deepEqual(contentOf(broker), contentOf(controller));
+});
+
+test('a voter fetches its sample again if the leader omits records that it has committed', (t) => {
+  const { cluster, write } = withVolumes(1, [1, 2, 3]);
+  const leader = write('real', 3);
+  const follower = cluster.node((leader.id % 3) + 1);
+  follower.crash();
+  write('more', 3);
+  const send = cluster.sendResponse.bind(cluster);
+  let omittedCount = 0;
+  t.mock.method(cluster, 'sendResponse', (from: Node, id: number, response: RaftResponse) => {
+    const omits = response.kind === 'fetch' && response.batches.length > 0 && omittedCount++ === 0;
+    send(from, id, omits ? { ...response, batches: [] } : response);
+  });
+  startWithCheckpoint(follower, follower.log.end().offset);
+  cluster.advance(1000);
+  assert.ok(omittedCount > 0);
+  assert.equal(follower.obstacle, null);
+  assert.deepEqual(contentOf(follower), contentOf(leader));
 });

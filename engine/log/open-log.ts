@@ -182,6 +182,7 @@ class LogLoader {
         (next) => removeLeftovers(state, this.#files.leftovers, next),
         (next) => eachInOrder(this.#files.swaps, (offset, each) => this.#finishSwap(offset, each), next),
         (next) => finishSwaps(state, this.#files.lateSwaps.map(withoutSwap), next),
+        (next) => this.#listAfterSwaps(next),
         (next) => this.#findSegments(next),
         (next) => this.#loadEpochs(next),
         (next) => this.#findLogEnd(next),
@@ -249,6 +250,18 @@ class LogLoader {
     });
   }
 
+  /** A completed swap can add or remove the transaction index of a segment. */
+  #listAfterSwaps(done: Finished): void {
+    const { disk, directory } = this.#state;
+    const { swaps, lateSwaps } = this.#files;
+    if (swaps.length + lateSwaps.length === 0) done(null);
+    else
+      disk.list(directory, (error, entries) => {
+        if (error === null) this.#files = { ...this.#files, names: classifyFiles(entries).names };
+        done(error);
+      });
+  }
+
   #findSegments(done: Finished): void {
     const state = this.#state;
     const nowMs = state.environment.clock.wallMs();
@@ -259,10 +272,7 @@ class LogLoader {
         const segment = newSegment(state, baseOffset, nowMs);
         segment.indexes = null;
         segment.timeCheck = 'unchecked';
-        const aborts = offsetFileName(baseOffset, fileSuffix.transactionIndex);
-        const { names } = this.#files;
-        // The listing may predate the rename of a cleaned segment's `.swap` index.
-        segment.mayHaveAborts = names.has(aborts) || names.has(aborts + fileSuffix.swap);
+        segment.mayHaveAborts = this.#files.names.has(offsetFileName(baseOffset, fileSuffix.transactionIndex));
         state.segments.push(segment);
         state.disk.size(segment.file.path, (error, sizeBytes) => {
           if (error !== null) return next(error);

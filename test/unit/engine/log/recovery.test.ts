@@ -287,6 +287,23 @@ test('temporary files from deletion and cleaning are removed, and an interrupted
   );
 });
 
+test('a segment has the transaction index that is left after an interrupted swap', async () => {
+  const { fixture, files } = await filledLog();
+  const [, second] = logNames(files);
+  const aborts = second.replace('.log', '.txnindex');
+  const entry = new Uint8Array(34);
+  const interruptions = {
+    'the swap is abandoned': { [`${second}.cleaned`]: files[second], [`${aborts}.swap`]: entry },
+    'the swap file is torn': { [`${second}.swap`]: files[second].subarray(0, -1), [`${aborts}.swap`]: entry },
+    'only the old segment had aborts': { [`${second}.swap`]: files[second], [aborts]: entry },
+  };
+  for (const [name, extra] of Object.entries(interruptions)) {
+    const { log, disk } = await opened(fixture, { ...files, ...extra }, true, 30);
+    assert.equal(disk.contents()[aborts], undefined, name);
+    for (let offset = 0; offset < 30; offset++) assert.notEqual(await readFrom(log, offset), 'out-of-range', name);
+  }
+});
+
 test('an incomplete swap file replaces nothing while the old segments exist', async () => {
   const { fixture, files } = await filledLog();
   const [, second, third] = logNames(files);

@@ -50,7 +50,8 @@ export class NodeClock implements Clock {
   }
 
   schedule(delayMs: number, fire: () => void): Timer {
-    const dueMs = this.monotonicMs() + Math.max(0, delayMs);
+    // A delay that is only a rounding error would not advance the time, so its caller would wait again for ever.
+    const dueMs = this.monotonicMs() + (delayMs > 0 ? Math.max(roundingMs, delayMs) : 0);
     let isCancelled = false;
     let waiting: Timer | null = null;
     const wait = (): void => {

@@ -23,7 +23,7 @@ export class FileNode {
   readonly durable: GrowingBytes;
   /** The modification time, if the disk has a clock. */
   modifiedMs = -1;
-  /** A write has replaced some of the content, instead of extending it. */
+  /** Another program has changed the content, or a write has replaced some of it instead of extending it. */
   wasOverwritten = false;
   /** In the order of the calls. */
   changes: DataChange[] = [];

@@ -1,9 +1,9 @@
 #!/bin/sh
 # Runs in Debian, and copies into a new root what the image needs of it: Bash and BusyBox, as apache/kafka has them, the
-# libraries of these and of Node, and MIT's Kerberos library. system.sh ROOT
+# libraries of these and of Node, liblz4, and MIT's Kerberos library. system.sh ROOT
 set -eu
 root="$1"
-packages="base-files bash busybox libatomic1 libc6 libgcc-s1 libstdc++6 libtinfo6"
+packages="base-files bash busybox libatomic1 libc6 libgcc-s1 liblz4-1 libstdc++6 libtinfo6"
 packages="$packages libcom-err2 libgssapi-krb5-2 libk5crypto3 libkeyutils1 libkrb5-3 libkrb5support0"
 
 if ! dpkg-query --status $packages >/dev/null 2>&1; then
@@ -29,7 +29,7 @@ for name in $(busybox --list); do [ -e "bin/$name" ] || ln -s busybox "bin/$name
 
 for library in $(ldd /bin/bash /bin/busybox | grep -o '/lib[^ ]*' | sort -u); do copy "$library"; done
 libraries="$(dirname "$(ldd /bin/bash | grep -o '/[^ ]*/libc\.so\.6')")"
-for name in libatomic.so.1 libdl.so.2 libgcc_s.so.1 libm.so.6 libpthread.so.0 librt.so.1 libstdc++.so.6; do
+for name in libatomic.so.1 libdl.so.2 libgcc_s.so.1 liblz4.so.1 libm.so.6 libpthread.so.0 librt.so.1 libstdc++.so.6; do
   copy "$libraries/$name"
 done
 kerberos="$libraries/libgssapi_krb5.so.2"

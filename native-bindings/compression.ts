@@ -10,9 +10,16 @@ import {
   compressionCodec,
 } from '#engine/base/codec.ts';
 import { batchLimits } from '#engine/base/limits.ts';
-import { lazyNative } from './load-native.ts';
 import { lz4CompressFrame, lz4DecompressFrame, walkLz4Frame, withLz4HeaderSum } from './lz4-frame.ts';
-import { type Decoder, type Encoder, nativeDecoder, nativeEncoder } from './native-codecs.ts';
+import {
+  addonEncoder,
+  compressInPool,
+  type Decoder,
+  type Encoder,
+  lz4FastLevel,
+  nativeDecoder,
+  packageEncoder,
+} from './native-codecs.ts';
 import { snappyCompressBlock } from './snappy-plain.ts';
 import { xerialCompress, xerialDecompress } from './xerial.ts';
 import { gzipCompress, gzipDecompress, zstdCompress, zstdDecompress } from './zlib-codecs.ts';
@@ -27,14 +34,8 @@ interface CodecDefinition {
 }
 
 const { none, gzip, snappy, lz4, zstd } = compressionCodec;
-/** This level selects the fast compressor, as in Apache Kafka. The others are slower, but compress better. */
-const lz4FastLevel = 9;
 /** Starting an encoder costs about as much as compressing this many bytes. */
 const setupBytes = 2048;
-/** The package's main entry ignores the level; its bindings do not. */
-const zstdPackage = lazyNative<{ compress(bytes: Uint8Array, level: number): Promise<Uint8Array> }>(
-  '@mongodb-js/zstd/bindings.js',
-);
 
 const definitions: Readonly<Record<CompressionCodec, CodecDefinition>> = {
   [none]: { decode: withinLimit, encode: (bytes) => bytes, defaultLevel: 0, costPerByte: () => 1 },
@@ -54,7 +55,7 @@ const definitions: Readonly<Record<CompressionCodec, CodecDefinition>> = {
     decode: (bytes, maxBytes) => lz4DecompressFrame(bytes, walkLz4Frame(bytes), maxBytes),
     encode: (bytes, level) => lz4CompressFrame(bytes, level === lz4FastLevel ? undefined : level),
     defaultLevel: lz4FastLevel,
-    costPerByte: () => 2,
+    costPerByte: (level) => (level === lz4FastLevel ? 2 : level < lz4FastLevel ? 30 : 1000),
   },
   [zstd]: {
     decode: zstdDecompress,
@@ -74,11 +75,13 @@ const scratch = new CodecBuffer();
 
 function makeCompression(usesNative: boolean): Compression {
   const decoders = Object.values(compressionCodec).map((codec) => (usesNative ? nativeDecoder(codec) : null));
-  const encoders: (Encoder | null | undefined)[] = [definitions[none].encode];
+  const encoders = Object.values(compressionCodec).map((codec) => (usesNative ? addonEncoder(codec) : null));
+  const packageEncoders: (Encoder | null | undefined)[] = [definitions[none].encode];
   const encoderOf = (codec: CompressionCodec, level: number): Encoder | null => {
-    if (!usesNative || (codec === lz4 && level !== lz4FastLevel)) return null;
-    if (encoders[codec] === undefined) encoders[codec] = nativeEncoder(codec);
-    return encoders[codec];
+    if (!usesNative || encoders[codec] !== null) return encoders[codec];
+    if (codec === lz4 && level !== lz4FastLevel) return null;
+    if (packageEncoders[codec] === undefined) packageEncoders[codec] = packageEncoder(codec);
+    return packageEncoders[codec];
   };
   const made: Compression = {
     decompress(codec, bytes, maxBytes, buffer) {
@@ -108,10 +111,9 @@ function makeCompression(usesNative: boolean): Compression {
     },
 
     async compress(codec, bytes, level = definitions[codec].defaultLevel) {
-      const isOffloaded =
-        usesNative && codec === zstd && made.costOf(codec, bytes.length, level) > batchLimits.inlineCompressionCost;
-      const pool = isOffloaded ? zstdPackage?.load() : null;
-      return pool ? await pool.compress(bytes, level) : made.compressSync(codec, bytes, level);
+      const isExpensive = usesNative && made.costOf(codec, bytes.length, level) > batchLimits.inlineCompressionCost;
+      return await ((isExpensive ? compressInPool(codec, bytes, level) : null) ??
+        made.compressSync(codec, bytes, level));
     },
   };
   return made;

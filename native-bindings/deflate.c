@@ -1,8 +1,10 @@
 /*
  * Compresses with the gzip and zstd libraries that are linked into Node. node:zlib creates a context for each call, which
- * costs more than compressing a small batch, so each thread keeps its contexts here.
+ * costs more than compressing a small batch, so each thread keeps its contexts here. Node has no LZ4, so that library is
+ * the system's.
  */
 #define NAPI_VERSION 8
+#include <dlfcn.h>
 #include <string.h>
 
 #include "addon.h"
@@ -32,6 +34,10 @@ __attribute__((weak)) extern size_t ZSTD_CCtx_setCParams(void *, ZstdParameters)
 __attribute__((weak)) extern size_t ZSTD_compress2(void *, void *into, size_t capacity, const void *from, size_t length);
 
 #define FAILED -1
+/* This level selects the fast compressor, as in Apache Kafka. */
+#define LZ4_FAST_LEVEL 9
+#define LZ4_BLOCK_BYTES 65536
+#define LZ4_UNCOMPRESSED_BIT 0x80000000u
 /* A large batch at a high level needs hundreds of megabytes, which the thread must not keep. */
 #define MAX_KEPT_CONTEXT_BYTES (16 << 20)
 
@@ -40,6 +46,9 @@ typedef struct {
   bool has_gzip;
   int gzip_level;
   void *zstd;
+  void *lz4_library;
+  int (*lz4_fast)(const uint8_t *from, uint8_t *into, int length, int capacity);
+  int (*lz4_high)(const uint8_t *from, uint8_t *into, int length, int capacity, int level);
 } Encoders;
 
 static bool can_gzip(void) { return deflateInit2_ != NULL && deflateReset != NULL && deflate != NULL && deflateEnd != NULL; }
@@ -47,6 +56,18 @@ static bool can_gzip(void) { return deflateInit2_ != NULL && deflateReset != NUL
 static bool can_zstd(void) {
   return ZSTD_createCCtx != NULL && ZSTD_freeCCtx != NULL && ZSTD_sizeof_CCtx != NULL && ZSTD_getCParams != NULL &&
          ZSTD_CCtx_setCParams != NULL && ZSTD_compress2 != NULL && ZSTD_isError != NULL;
+}
+
+static void load_lz4(Encoders *encoders) {
+  if ((encoders->lz4_library = dlopen("liblz4.so.1", RTLD_NOW | RTLD_LOCAL)) == NULL) return;
+  *(void **)&encoders->lz4_fast = dlsym(encoders->lz4_library, "LZ4_compress_default");
+  *(void **)&encoders->lz4_high = dlsym(encoders->lz4_library, "LZ4_compress_HC");
+}
+
+/* One bit for each available codec. */
+static int codecs_of(const Encoders *encoders) {
+  bool can_lz4 = encoders->lz4_fast != NULL && encoders->lz4_high != NULL;
+  return can_gzip() << GZIP | can_lz4 << LZ4 | can_zstd() << ZSTD;
 }
 
 static bool begin_gzip(Encoders *encoders, int level) {
@@ -81,6 +102,35 @@ static int64_t zstd(Encoders *encoders, int level, const uint8_t *from, size_t l
   return ZSTD_isError(written) ? FAILED : (int64_t)written;
 }
 
+static uint8_t *put_uint32(uint8_t *to, uint32_t value) {
+  for (int shift = 0; shift < 32; shift += 8) *to++ = (uint8_t)(value >> shift);
+  return to;
+}
+
+/* Writes one frame of independent 64 KB blocks without checksums, like Kafka's Java client. */
+static int64_t lz4(Encoders *encoders, int level, const uint8_t *from, size_t length, uint8_t *into, size_t capacity) {
+  static const uint8_t header[] = {0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82};
+  if (capacity < sizeof header + 4) return FAILED;
+  memcpy(into, header, sizeof header);
+  uint8_t *to = into + sizeof header;
+  for (size_t at = 0; at < length; at += LZ4_BLOCK_BYTES) {
+    int size = length - at < LZ4_BLOCK_BYTES ? (int)(length - at) : LZ4_BLOCK_BYTES;
+    /* The block's length and the end mark take four bytes each. */
+    int room = (int)(capacity - (size_t)(to - into)) - 8;
+    if (room < size) return FAILED;
+    int written = level == LZ4_FAST_LEVEL ? encoders->lz4_fast(from + at, to + 4, size, room)
+                                          : encoders->lz4_high(from + at, to + 4, size, room, level);
+    if (written > 0 && written < size) {
+      to = put_uint32(to, (uint32_t)written) + written;
+    } else {
+      to = put_uint32(to, (uint32_t)size | LZ4_UNCOMPRESSED_BIT);
+      memcpy(to, from + at, (size_t)size);
+      to += size;
+    }
+  }
+  return put_uint32(to, 0) - into;
+}
+
 /* deflate(codec, level, bytes, into): returns the number of bytes written, or FAILED. */
 static napi_value call_deflate(napi_env env, napi_callback_info info) {
   napi_value given[4];
@@ -90,9 +140,9 @@ static napi_value call_deflate(napi_env env, napi_callback_info info) {
   if (napi_get_cb_info(env, info, &count, given, NULL, &encoders) != napi_ok || count < 4 ||
       napi_get_value_int32(env, given[0], &codec) != napi_ok || napi_get_value_int32(env, given[1], &level) != napi_ok ||
       !read_bytes(env, given[2], &from, &length) || !read_bytes(env, given[3], &into, &capacity) || length > INT32_MAX ||
-      capacity > INT32_MAX || !(codec == GZIP ? can_gzip() : codec == ZSTD && can_zstd()))
+      capacity > INT32_MAX || codec < GZIP || codec > ZSTD || (codecs_of(encoders) >> codec & 1) == 0)
     return refuse(env, "deflate takes an available codec, a level and two Uint8Arrays");
-  return number(env, (codec == GZIP ? gzip : zstd)(encoders, level, from, length, into, capacity));
+  return number(env, (codec == GZIP ? gzip : codec == LZ4 ? lz4 : zstd)(encoders, level, from, length, into, capacity));
 }
 
 static void free_encoders(napi_env env, void *data, void *hint) {
@@ -100,14 +150,15 @@ static void free_encoders(napi_env env, void *data, void *hint) {
   (void)env, (void)hint;
   if (encoders->has_gzip) deflateEnd(&encoders->gzip);
   if (encoders->zstd != NULL) ZSTD_freeCCtx(encoders->zstd);
+  if (encoders->lz4_library != NULL) dlclose(encoders->lz4_library);
   free(encoders);
 }
 
 NAPI_MODULE_INIT() {
   Encoders *encoders = calloc(1, sizeof *encoders);
   if (encoders == NULL || napi_set_instance_data(env, encoders, free_encoders, NULL) != napi_ok) return NULL;
-  /* One bit for each available codec. */
-  napi_value codecs = number(env, (can_gzip() ? 1 << GZIP : 0) | (can_zstd() ? 1 << ZSTD : 0));
+  load_lz4(encoders);
+  napi_value codecs = number(env, codecs_of(encoders));
   bool is_exported = export_function(env, exports, "deflate", call_deflate, encoders) &&
                      napi_set_named_property(env, exports, "codecs", codecs) == napi_ok;
   return is_exported ? exports : NULL;

@@ -10,7 +10,10 @@ export type Decoder = (bytes: Uint8Array, maxBytes: number, buffer: CodecBuffer)
 export type Encoder = (bytes: Uint8Array, level: number, buffer: CodecBuffer) => Uint8Array;
 
 interface CodecAddon {
-  /** One bit for each codec. gzip and zstd use the libraries that Node is linked with, if their symbols are visible. */
+  /**
+   * One bit for each codec. gzip and zstd use the libraries that Node is linked with, if their symbols are visible. The
+   * encoder of LZ4 uses the system's liblz4, if that is installed.
+   */
   readonly codecs: number;
 }
 
@@ -22,8 +25,17 @@ const deflater = loadPrebuilt<
   CodecAddon & { deflate(codec: number, level: number, bytes: Uint8Array, into: Uint8Array): number }
 >('deflate');
 const snappyPackage = lazyNative<{ compressSync(bytes: Uint8Array, options: object): Uint8Array }>('snappy');
-const lz4Package = lazyNative<{ compressFrameSync(bytes: Uint8Array): Uint8Array }>('lz4-napi');
+const lz4Package = lazyNative<{
+  compressFrame(bytes: Uint8Array): Promise<Uint8Array>;
+  compressFrameSync(bytes: Uint8Array): Uint8Array;
+}>('lz4-napi');
+/** The package's main entry ignores the level; its bindings do not. */
+const zstdPackage = lazyNative<{ compress(bytes: Uint8Array, level: number): Promise<Uint8Array> }>(
+  '@mongodb-js/zstd/bindings.js',
+);
 
+/** This level selects the fast compressor, as in Apache Kafka. The others are slower, but compress better. */
+export const lz4FastLevel = 9;
 const tooLarge = -2;
 const maxAddonBytes = 2 ** 31 - 1;
 /** Declared sizes are not trusted, so the output gets this many times more room after each attempt that overflows. */
@@ -51,8 +63,8 @@ export function nativeDecoder(codec: CompressionCodec): Decoder | null {
   };
 }
 
-/** Loads the codec's package, if it has one. The encoder of LZ4 has only the default level. */
-export function nativeEncoder(codec: CompressionCodec): Encoder | null {
+/** Loads the codec's package, if it has one. Packages compress at the default level only. */
+export function packageEncoder(codec: CompressionCodec): Encoder | null {
   if (codec === compressionCodec.snappy) {
     const snappy = snappyPackage?.load() ?? null;
     return (
@@ -60,13 +72,21 @@ export function nativeEncoder(codec: CompressionCodec): Encoder | null {
       ((bytes, _, buffer) => xerialCompress(bytes, (block) => snappy.compressSync(block, snappyOptions), buffer))
     );
   }
-  if (codec === compressionCodec.lz4) {
-    const lz4 = lz4Package?.load() ?? null;
-    return lz4 && ((bytes) => lz4.compressFrameSync(bytes));
-  }
+  const lz4 = codec === compressionCodec.lz4 ? (lz4Package?.load() ?? null) : null;
+  return lz4 && ((bytes) => lz4.compressFrameSync(bytes));
+}
+
+/** Compresses in libuv's pool. Returns null if no package can do that for this codec and level. */
+export function compressInPool(codec: CompressionCodec, bytes: Uint8Array, level: number): Promise<Uint8Array> | null {
+  if (codec === compressionCodec.zstd) return zstdPackage?.load()?.compress(bytes, level) ?? null;
+  if (codec === compressionCodec.lz4 && level === lz4FastLevel) return lz4Package?.load()?.compressFrame(bytes) ?? null;
+  return null;
+}
+
+export function addonEncoder(codec: CompressionCodec): Encoder | null {
   if (deflater === null || !has(deflater, codec)) return null;
   return (bytes, level, buffer) => {
-    // This exceeds the bounds of both libraries for input that cannot be compressed.
+    // This exceeds the bounds of all three libraries for input that cannot be compressed.
     const room = buffer.atLeast(bytes.length + (bytes.length >>> 3) + 128);
     const length = deflater.deflate(codec, level, bytes, room);
     if (length < 0) throw new RangeError(`${nameOf(codec)} cannot compress ${bytes.length} bytes at level ${level}`);

@@ -52,7 +52,7 @@ export interface Compression {
   decompressBounded(codec: CompressionCodec, bytes: Uint8Array, buffer?: CodecBuffer): Uint8Array;
   /** Compresses in the framing of Kafka's own clients (xerial blocks for snappy, LZ4 frames, gzip, zstd frames). */
   compressSync(codec: CompressionCodec, bytes: Uint8Array, level: number | undefined, buffer?: CodecBuffer): Uint8Array;
-  /** Like `compressSync`, but expensive zstd batches are compressed in libuv's pool. */
+  /** Like `compressSync`, but expensive zstd and LZ4 batches are compressed in libuv's pool. */
   compress(codec: CompressionCodec, bytes: Uint8Array, level: number | undefined): Promise<Uint8Array>;
   /**
    * Estimates the time that `compressSync` takes, as the number of bytes that could be decompressed meanwhile: about one

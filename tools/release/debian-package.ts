@@ -55,7 +55,7 @@ Architecture: ${processors[processor]}
 Maintainer: ${maintainer}
 Installed-Size: ${Math.ceil(bytes / 1024)}
 Depends: libc6 (>= 2.28), libstdc++6, libgcc-s1, libatomic1, passwd
-Recommends: libgssapi-krb5-2
+Recommends: libgssapi-krb5-2, liblz4-1
 Section: net
 Priority: optional
 Description: Apache Kafka broker and KRaft controller

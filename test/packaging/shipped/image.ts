@@ -40,6 +40,8 @@ describe('the image', () => {
     );
     const addon = `/opt/kafka/native-bindings/prebuilt/linux-${process.arch}-glibc/kerberos.node`;
     assert.equal(await first.sh(`node -p 'require("${addon}").loadFailure'; touch $KRB5RCACHEDIR/x`), '\n');
+    const deflate = addon.replace('kerberos', 'deflate');
+    assert.equal(await first.sh(`node -p 'require("${deflate}").codecs.toString(2)'`), '11010\n', 'zstd, LZ4 and gzip');
     await first.until(async () => (await first.exec(check)).code === 0, 'the health check passes');
     await first.sh('kafka-topics --bootstrap-server localhost:9092 --create --topic a; echo kept | millrace produce a');
     // The exit of PID 1 may kill this command too, so its status is ignored.

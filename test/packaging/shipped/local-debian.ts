@@ -4,7 +4,18 @@ import { dirname, join } from 'node:path';
 import { runProgram } from '#tools/release/run-program.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 
-const always = ['base-files', 'bash', 'coreutils', 'dash', 'dpkg', 'grep', 'libatomic1', 'libc-bin', 'libstdc++6'];
+const always = [
+  'base-files',
+  'bash',
+  'coreutils',
+  'dash',
+  'dpkg',
+  'grep',
+  'libatomic1',
+  'libc-bin',
+  'liblz4-1',
+  'libstdc++6',
+];
 const notNeeded = /^\/usr\/share\/(?:man\/|locale\/|info\/|doc\/[^/]+\/(?!copyright$))|\/gconv\//;
 
 export function makeLocalDebian(further: readonly string[]): string {

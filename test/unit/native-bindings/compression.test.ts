@@ -49,7 +49,7 @@ test('the packages of the codecs are installed, and are used', async (t) => {
   const require = createRequire(import.meta.url);
   const calls = [
     t.mock.method(require('snappy'), 'compressSync'),
-    t.mock.method(require('lz4-napi'), 'compressFrameSync'),
+    t.mock.method(require('lz4-napi'), 'compressFrame'),
     t.mock.method(require('@mongodb-js/zstd/bindings.js'), 'compress'),
   ];
   for (const name of codecs)

@@ -14,7 +14,8 @@ import {
 import { batchLimits } from '#engine/base/limits.ts';
 import { staleNatives } from '#native/build.ts';
 import { compression, plainCompression } from '#native/compression.ts';
-import { nativeDecoder, nativeEncoder } from '#native/native-codecs.ts';
+import { walkLz4Frame } from '#native/lz4-frame.ts';
+import { addonEncoder, nativeDecoder, packageEncoder } from '#native/native-codecs.ts';
 import { xxhash32 } from '#native/xxhash32.ts';
 import { skipWithoutPrebuilt } from '../../support/nodes/prebuilt.ts';
 import { bombs } from '../../support/samples/bombs.ts';
@@ -22,6 +23,7 @@ import fc from '../../support/samples/fast-check.ts';
 import { freshRuns } from '../../support/samples/seeds.ts';
 
 const limitBytes = batchLimits.nativeInlineInflateBytes;
+const hasLiblz4 = addonEncoder(compressionCodec.lz4) !== null;
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
 
 /** Has no spare room, so that AddressSanitizer notices a write beyond the limit. */
@@ -258,11 +260,12 @@ test('without inflate.c, small batches are decompressed in TypeScript', async ()
 });
 
 describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
-  const { gzip, zstd } = compressionCodec;
+  const { gzip, lz4, zstd } = compressionCodec;
 
   test('deflate.c changes levels between batches, and has room for incompressible ones', () => {
     const settings = fc.oneof(
       fc.tuple(fc.constant(gzip), fc.integer({ min: -1, max: 9 })),
+      ...(hasLiblz4 ? [fc.tuple(fc.constant(lz4), fc.constantFrom(1, 3, 9, 12, 17))] : []),
       fc.tuple(fc.constant(zstd), fc.constantFrom(-131_072, -1, 0, 1, 3, 9, 22)),
     );
     const contents = fc.oneof(
@@ -271,7 +274,7 @@ describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
     );
     fc.assert(
       fc.property(settings, contents, ([codec, level], bytes) => {
-        const deflated = nativeEncoder(codec)!(new Uint8Array(bytes), level, exact);
+        const deflated = addonEncoder(codec)!(new Uint8Array(bytes), level, exact);
         assert.equal(Buffer.compare(plainCompression.decompress(codec, deflated, bytes.length), bytes), 0);
       }),
       freshRuns(100),
@@ -281,6 +284,32 @@ describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
       /gzip cannot compress 1 bytes at level 99/,
     );
     assert.equal(compression.decompress(gzip, compression.compressSync(gzip, new Uint8Array(1), 1), 1).length, 1);
+  });
+
+  test("the system's liblz4 writes blocks of 64 KB, and stores those that it cannot compress", (t) => {
+    if (!hasLiblz4 && process.env.MILLRACE_REQUIRE_PEERS !== '1') return t.skip('liblz4 is not installed');
+    const bytes = Buffer.concat([Buffer.alloc(65_536, 'offset '), randomBytes(65_536), Buffer.alloc(100)]);
+    const frame = addonEncoder(lz4)!(new Uint8Array(bytes), 9, exact);
+    assert.deepEqual(
+      walkLz4Frame(frame).blocks.map(({ isCompressed }) => isCompressed),
+      [true, false, true],
+    );
+    assert.ok(bytes.equals(plainCompression.decompress(lz4, frame, bytes.length)));
+    assert.ok(frame.length <= packageEncoder(lz4)!(bytes, 9, exact).length);
+    assert.deepEqual(compression.compressSync(lz4, bytes, undefined), frame);
+    const short = { atLeast: () => new Uint8Array(frame.length - 1) } as unknown as CodecBuffer;
+    assert.throws(() => addonEncoder(lz4)!(bytes, 9, short), /lz4 cannot compress/);
+  });
+
+  test('lz4-napi, which replaces a missing liblz4, writes frames that both decoders read', () => {
+    fc.assert(
+      fc.property(repetitive, (bytes) => {
+        const frame = packageEncoder(lz4)!(bytes, 9, exact);
+        for (const each of [compression, plainCompression])
+          assert.ok(bytes.equals(each.decompress(lz4, frame, bytes.length)));
+      }),
+      freshRuns(30),
+    );
   });
 
   test('a reused context compresses as well as a new stream', async () => {

@@ -34,6 +34,8 @@ async function startNode() {
   setFlagsFromString('--min-inlining-frequency=0.05');
   // Request allocations are short-lived. If V8 pretenured them, they would keep young objects alive.
   setFlagsFromString('--no-allocation-site-pretenuring');
+  // Otherwise a class with #private fields and more than 12 in all gets slow instances, once all earlier ones are freed.
+  setFlagsFromString('--fast-properties-soft-limit=128');
 
   const root = join(import.meta.dirname, '..');
   const isFresh = isBundled(root, 'broker');

@@ -50,15 +50,15 @@ export class RecordCursor {
   headerValueAt = 0;
   /** -1 for null. */
   headerValueLength = -1;
-  #position = 0;
-  #end = 0;
-  #count = 0;
-  #headersLeft = 0;
-  #headerPosition = 0;
-  #baseOffset = 0;
-  #baseTimestamp = 0;
-  #appendTimestamp = 0;
-  #isLogAppendTime = false;
+  private position = 0;
+  private end = 0;
+  private count = 0;
+  private headersLeft = 0;
+  private headerPosition = 0;
+  private baseOffset = 0;
+  private baseTimestamp = 0;
+  private appendTimestamp = 0;
+  private isLogAppendTime = false;
 
   /** Opens an uncompressed batch, whose declared size must be within the buffer. */
   openBatch(bytes: Uint8Array, at: number): void {
@@ -72,84 +72,84 @@ export class RecordCursor {
 
   openRecords(header: Uint8Array, headerAt: number, records: Uint8Array, start: number, end: number): void {
     this.bytes = records;
-    this.#position = start;
-    this.#end = end;
-    this.#count = batchRecordCount(header, headerAt);
-    this.#baseOffset = batchBaseOffset(header, headerAt);
-    this.#baseTimestamp = batchBaseTimestamp(header, headerAt);
-    this.#isLogAppendTime = batchIsLogAppendTime(header, headerAt);
-    this.#appendTimestamp = batchMaxTimestamp(header, headerAt);
+    this.position = start;
+    this.end = end;
+    this.count = batchRecordCount(header, headerAt);
+    this.baseOffset = batchBaseOffset(header, headerAt);
+    this.baseTimestamp = batchBaseTimestamp(header, headerAt);
+    this.isLogAppendTime = batchIsLogAppendTime(header, headerAt);
+    this.appendTimestamp = batchMaxTimestamp(header, headerAt);
     this.index = -1;
     this.fault = null;
-    this.#headersLeft = 0;
+    this.headersLeft = 0;
   }
 
   /** The current record's offset. */
   get offset(): number {
-    return this.#baseOffset + this.offsetDelta;
+    return this.baseOffset + this.offsetDelta;
   }
 
   /** The current record's timestamp in milliseconds: the batch's log append time if set, otherwise the create time. */
   get timestampMs(): number {
-    return this.#isLogAppendTime ? this.#appendTimestamp : this.#baseTimestamp + this.timestampDelta;
+    return this.isLogAppendTime ? this.appendTimestamp : this.baseTimestamp + this.timestampDelta;
   }
 
   /** Moves to the next record. False after the last one, and at a fault. */
   next(): boolean {
     if (this.fault !== null) return false;
-    if (this.index + 1 >= this.#count) {
-      if (this.#position !== this.#end) this.fault = 'bytes follow the last record';
+    if (this.index + 1 >= this.count) {
+      if (this.position !== this.end) this.fault = 'bytes follow the last record';
       return false;
     }
-    this.recordAt = this.#position;
-    const length = this.#readVarint();
-    const start = this.#position;
+    this.recordAt = this.position;
+    const length = this.readVarint();
+    const start = this.position;
     // A record has at least attributes, four varints and a header count.
-    if (!(length >= 6) || length > this.#end - start) return this.#fail('record length');
+    if (!(length >= 6) || length > this.end - start) return this.fail('record length');
     this.recordEnd = start + length;
-    this.attributes = this.bytes[this.#position++];
-    this.timestampDelta = this.#readVarlong();
-    this.offsetDelta = this.#readVarint();
-    this.keyLength = this.#readVarint();
-    this.keyAt = this.#position;
-    if (!this.#skip(this.keyLength)) return this.#fail('key length');
-    this.valueLength = this.#readVarint();
-    this.valueAt = this.#position;
-    if (!this.#skip(this.valueLength)) return this.#fail('value length');
-    this.headerCount = this.#readVarint();
-    this.headersAt = this.#position;
-    if (!(this.headerCount >= 0) || this.#position > this.recordEnd) return this.#fail('header count');
-    if (Number.isNaN(this.timestampDelta) || Number.isNaN(this.offsetDelta)) return this.#fail('varint');
-    if (this.headerCount === 0 && this.#position !== this.recordEnd) return this.#fail('record length');
+    this.attributes = this.bytes[this.position++];
+    this.timestampDelta = this.readVarlong();
+    this.offsetDelta = this.readVarint();
+    this.keyLength = this.readVarint();
+    this.keyAt = this.position;
+    if (!this.skip(this.keyLength)) return this.fail('key length');
+    this.valueLength = this.readVarint();
+    this.valueAt = this.position;
+    if (!this.skip(this.valueLength)) return this.fail('value length');
+    this.headerCount = this.readVarint();
+    this.headersAt = this.position;
+    if (!(this.headerCount >= 0) || this.position > this.recordEnd) return this.fail('header count');
+    if (Number.isNaN(this.timestampDelta) || Number.isNaN(this.offsetDelta)) return this.fail('varint');
+    if (this.headerCount === 0 && this.position !== this.recordEnd) return this.fail('record length');
     this.index++;
-    this.#headersLeft = this.headerCount;
-    this.#headerPosition = this.headersAt;
-    this.#position = this.recordEnd;
+    this.headersLeft = this.headerCount;
+    this.headerPosition = this.headersAt;
+    this.position = this.recordEnd;
     return true;
   }
 
   /** Moves to the current record's next header. False after the last one, and at a fault. */
   nextHeader(): boolean {
-    if (this.fault !== null || this.#headersLeft === 0) return false;
-    const after = this.#position;
-    this.#position = this.#headerPosition;
-    this.headerKeyLength = this.#readVarint();
-    this.headerKeyAt = this.#position;
-    if (!(this.headerKeyLength >= 0) || !this.#skip(this.headerKeyLength)) return this.#fail('header key length');
-    this.headerValueLength = this.#readVarint();
-    this.headerValueAt = this.#position;
-    if (!this.#skip(this.headerValueLength)) return this.#fail('header value length');
-    this.#headersLeft--;
-    if (this.#headersLeft === 0 && this.#position !== this.recordEnd) return this.#fail('record length');
-    this.#headerPosition = this.#position;
-    this.#position = after;
+    if (this.fault !== null || this.headersLeft === 0) return false;
+    const after = this.position;
+    this.position = this.headerPosition;
+    this.headerKeyLength = this.readVarint();
+    this.headerKeyAt = this.position;
+    if (!(this.headerKeyLength >= 0) || !this.skip(this.headerKeyLength)) return this.fail('header key length');
+    this.headerValueLength = this.readVarint();
+    this.headerValueAt = this.position;
+    if (!this.skip(this.headerValueLength)) return this.fail('header value length');
+    this.headersLeft--;
+    if (this.headersLeft === 0 && this.position !== this.recordEnd) return this.fail('record length');
+    this.headerPosition = this.position;
+    this.position = after;
     return true;
   }
 
   /** The next call of `nextHeader` moves to the current record's first header again. */
   rewindHeaders(): void {
-    this.#headersLeft = this.headerCount;
-    this.#headerPosition = this.headersAt;
+    this.headersLeft = this.headerCount;
+    this.headerPosition = this.headersAt;
   }
 
   /** A copy of the current key; null for null. For callers off the hot path. */
@@ -162,45 +162,45 @@ export class RecordCursor {
     return this.valueLength < 0 ? null : this.bytes.slice(this.valueAt, this.valueAt + this.valueLength);
   }
 
-  #fail(what: string): false {
+  private fail(what: string): false {
     this.fault = `invalid ${what} in record ${this.index + 1}`;
     return false;
   }
 
   /** A negative length is null: nothing to skip. */
-  #skip(length: number): boolean {
-    if (!(length > 0)) return !Number.isNaN(length) && this.#position <= this.recordEnd;
-    this.#position += length;
-    return this.#position <= this.recordEnd;
+  private skip(length: number): boolean {
+    if (!(length > 0)) return !Number.isNaN(length) && this.position <= this.recordEnd;
+    this.position += length;
+    return this.position <= this.recordEnd;
   }
 
-  #readVarint(): number {
+  private readVarint(): number {
     const bytes = this.bytes;
-    let position = this.#position;
+    let position = this.position;
     let value = 0;
     for (let shift = 0; shift < 35; shift += 7) {
-      if (position >= this.#end) return broken;
+      if (position >= this.end) return broken;
       const byte = bytes[position++];
       value |= (byte & 0x7f) << shift;
       if (byte < 0x80) {
-        this.#position = position;
+        this.position = position;
         return (value >>> 1) ^ -(value & 1);
       }
     }
     return broken;
   }
 
-  #readVarlong(): number {
+  private readVarlong(): number {
     const bytes = this.bytes;
-    let position = this.#position;
+    let position = this.position;
     let value = 0;
     let scale = 1;
     for (let count = 0; count < 10; count++) {
-      if (position >= this.#end) return broken;
+      if (position >= this.end) return broken;
       const byte = bytes[position++];
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
-        this.#position = position;
+        this.position = position;
         return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
       }
       scale *= 0x80;

@@ -1,5 +1,6 @@
 /** A broker's background work. Each round prepares it, starts it with one request, and waits for its result. */
 import { globSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TopicPartition } from '#client/cluster.ts';
 import { electLeaders } from '#client/elect-leaders.ts';
@@ -25,26 +26,35 @@ async function poll(what: string, isDone: () => boolean | Promise<boolean>, inte
 const segmentsOf = ({ nodes }: LoadStage, topic: string): string[] =>
   globSync(`${nodes.directory}/node-${firstNode}/${topic}-*/*.log`);
 
-/** Turns on the compaction of a topic whose segments have been rolled, and waits until they have shrunk. */
+/**
+ * Turns on the compaction of a topic whose segments have been rolled, and waits until each partition has shrunk. With
+ * several partitions, the measurement begins after the first, to leave out the wait for the cleaner's next check.
+ */
 async function compact(stage: LoadStage, topic: string) {
-  const files = segmentsOf(stage, topic);
-  const sizeOf = () => files.reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0);
-  const sizeBytes = sizeOf();
+  const sizeOf = (files: readonly string[]) =>
+    files.reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0);
+  const logs = [...Map.groupBy(segmentsOf(stage, topic), dirname).values()].map((files) => ({
+    files,
+    sizeBytes: sizeOf(files),
+  }));
+  const cleanedCount = () => logs.filter(({ files, sizeBytes }) => sizeOf(files) < 0.75 * sizeBytes).length;
+  const untilCleaned = (count: number) => poll(`the compaction of ${topic}`, () => cleanedCount() >= count, 10);
+  const begin = () => configureTopic(stage.admin, topic, { 'cleanup.policy': 'compact' });
   await sleep(settlingMs);
-  return timed(stage, async () => {
-    await configureTopic(stage.admin, topic, { 'cleanup.policy': 'compact' });
-    await poll(`the compaction of ${topic}`, () => sizeOf() < 0.75 * sizeBytes);
-  });
+  if (logs.length === 1) return timed(stage, () => begin().then(() => untilCleaned(1)));
+  await begin();
+  await untilCleaned(1);
+  return timed(stage, () => untilCleaned(logs.length));
 }
 
-/** One segment has three records for each key, on average. */
+/** Each of three partitions has one segment, with three records for each key, on average. */
 export function compaction(codec: EventCodec, batchCount: number, recordCount: number): EverydayLoad {
   return async (stage) => {
     const length = scaled(stage, batchCount);
     const old = () => eventBatch(codec, recordCount, (length * recordCount) / 3, Date.now() - 2 * dayMs);
     const batches = await Promise.all(Array.from({ length }, old));
     return async () => {
-      await using topic = await EventTopic.create(stage.admin, 1, { 'segment.ms': `${dayMs}` });
+      await using topic = await EventTopic.create(stage.admin, 3, { 'segment.ms': `${dayMs}` });
       await topic.fill(batches);
       // Its timestamp rolls the segment.
       await topic.produce([await eventBatch(codec, 1)]);

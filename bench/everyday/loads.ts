@@ -14,8 +14,8 @@ export function everydayLoads(deployments: Deployments): Record<string, Measure>
     [`recompress-${codec}-large`, onNode(producing('none', 4, 200, { 'compression.type': codec }))],
   ]);
   const compactions = (['none', ...codecs] as const).flatMap((codec) => [
-    [`compact-${codec}-large`, onNode(compaction(codec, 7000, 45))],
-    [`compact-${codec}-small`, onNode(compaction(codec, 30_000, 3))],
+    [`compact-${codec}-large`, onNode(compaction(codec, 3500, 45))],
+    [`compact-${codec}-small`, onNode(compaction(codec, 15_000, 3))],
   ]);
   return {
     'share-group': (options, progress) => runShare('share', forNewNodes(options), progress),

@@ -1,4 +1,4 @@
-/** The only differences from a recording that are allowed. docs/reference/compatibility.md describes them for users. */
+/** The only differences from a recording that are allowed. CHANGELOG.md describes them for users. */
 import type { Outcome } from './outcome.ts';
 
 interface Correction {

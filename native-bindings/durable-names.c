@@ -162,6 +162,18 @@ static int run_write_files(struct task *task) {
   return outcome;
 }
 
+/* The input has the names of files in the directory, each followed by a zero byte. */
+static int run_remove_files(struct task *task) {
+  int outcome = 0;
+  task->bytes[task->length] = '\0';
+  for (const char *name = task->bytes; name < task->bytes + task->length; name += strlen(name) + 1) {
+    char path[PATH_MAX];
+    int failed = snprintf(path, sizeof path, "%s/%s", task->path, name) >= PATH_MAX ? ENAMETOOLONG : unlink(path) < 0 ? errno : 0;
+    if (outcome == 0 && failed != ENOENT) outcome = failed;
+  }
+  return outcome;
+}
+
 static int remove_entries(DIR *directory) {
   struct dirent *entry;
   int outcome = 0;
@@ -293,6 +305,7 @@ static struct function functions[] = {
     {"syncFile", run_sync_file, 0},
     {"evictFiles", run_evict_files, 0},
     {"removeDirectory", run_remove_directory, 0},
+    {"removeFiles", run_remove_files, 1},
     {"replaceFile", run_replace_file, 1},
     {"writeFiles", run_write_files, 1},
 };

@@ -13,6 +13,8 @@ export interface DurableNames {
   evictFiles(path: string): Promise<number>;
   /** Removes the directory and its contents; a missing one counts as removed. */
   removeDirectory(path: string): Promise<number>;
+  /** `names` has a zero byte after each name. Missing files count as removed, and the result is the first failure. */
+  removeFiles(directory: string, names: Uint8Array): Promise<number>;
   /**
    * Uses a temporary file named `path` plus `.tmp`. The bytes are copied before the function returns. The new name is
    * durable only with `syncsDirectory`.

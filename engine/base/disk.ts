@@ -86,6 +86,8 @@ export interface Disk {
   rename(from: string, to: string, done: Done<void>): void;
   /** Removes a file if it exists. */
   remove(path: string, done: Done<void>, inBackground?: boolean): void;
+  /** Removes those of the directory's files that exist, in order. It continues after a failure, and reports the first. */
+  removeFiles(directory: string, names: readonly string[], done: Done<void>, inBackground?: boolean): void;
   /** Durably creates a directory and its parents, unless they exist. */
   makeDirectory(path: string, done: Done<void>): void;
   /** Removes a directory recursively if it exists, in the background. */

@@ -379,6 +379,9 @@ export const logLimits = {
   epochFileBytes: 16 * mib,
   /** How many segments of one log are flushed, or renamed for their removal, in parallel. */
   segmentsAtOnce: 8,
+  /** Deleted segments of at most this size are removed together, up to this many in one operation. */
+  smallSegmentBytes: mib,
+  smallSegmentsAtOnce: 32,
   /** How many segments one flush covers before it yields to retention and other operations on the log. */
   segmentsPerFlush: 64,
   /** The byte limit for a background flush, which always covers at least one segment. */

@@ -18,6 +18,10 @@ class BackgroundDisk extends DiskView {
   override remove(path: string, done: Done<void>): void {
     this.disk.remove(path, done, true);
   }
+
+  override removeFiles(directory: string, names: readonly string[], done: Done<void>): void {
+    this.disk.removeFiles(directory, names, done, true);
+  }
 }
 
 /**

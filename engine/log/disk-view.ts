@@ -1,4 +1,5 @@
 import type { DirectoryEntry, Disk, DiskFile, Done } from '../base/disk.ts';
+import { removeEach } from '../base/remove-each.ts';
 
 /** Passes every operation on to a disk. Subclasses change some of them. */
 export abstract class DiskView implements Disk {
@@ -80,6 +81,10 @@ export abstract class DiskView implements Disk {
 
   remove(path: string, done: Done<void>, inBackground?: boolean): void {
     this.disk.remove(path, done, inBackground);
+  }
+
+  removeFiles(directory: string, names: readonly string[], done: Done<void>, inBackground?: boolean): void {
+    removeEach(this, directory, names, done, inBackground);
   }
 
   makeDirectory(path: string, done: Done<void>): void {

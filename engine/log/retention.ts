@@ -254,10 +254,8 @@ function deleteSegments(state: LogState, deletable: readonly Segment[], done: Fi
       next(null);
     };
   };
-  for (const segment of deletable) {
-    state.loadedIndexes.forget(segment);
-    forgetSnapshot(state, segment);
-  }
+  for (const segment of deletable) state.loadedIndexes.forget(segment);
+  forgetSnapshots(state, deletable);
   const renameRecords = (segment: Segment, next: Finished) => {
     const path = segment.path(fileSuffix.log);
     segment.whenFree(() => state.disk.rename(path, path + fileSuffix.deleted, notingFailure(next)));
@@ -266,15 +264,16 @@ function deleteSegments(state: LogState, deletable: readonly Segment[], done: Fi
     const suffixes = auxiliarySuffixes.filter(
       (suffix) => segment.mayHaveAborts || suffix !== fileSuffix.transactionIndex,
     );
-    const removeOne = (suffix: string, each: Finished) => disk.remove(segment.path(suffix), notingFailure(each));
-    eachInOrder(suffixes, removeOne, () => {
+    const names = suffixes.map((suffix) => offsetFileName(segment.baseOffset, suffix));
+    const close = () => {
       segment.indexes = null;
       state.disk.close(segment.file, notingFailure(next));
-    });
+    };
+    disk.removeFiles(state.directory, names, notingFailure(close));
   };
   const finish = () => {
-    const names = deletable.map(({ baseOffset }) => offsetFileName(baseOffset, fileSuffix.log + fileSuffix.deleted));
-    state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, names));
+    const groups = removalGroups(deletable);
+    state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, groups));
     done(failure);
   };
   eachInOrder(deletable, renameRecords, () =>
@@ -283,6 +282,21 @@ function deleteSegments(state: LogState, deletable: readonly Segment[], done: Fi
       disk.syncDirectory(state.directory, notingFailure(finish)),
     ),
   );
+}
+
+/** The names of the renamed `.log` files. Small ones share an operation, which costs more than removing one of them. */
+function removalGroups(segments: readonly Segment[]): string[][] {
+  const groups: string[][] = [];
+  let room = 0;
+  for (const { baseOffset, sizeBytes } of segments) {
+    if (room === 0) {
+      groups.push([]);
+      room = logLimits.smallSegmentsAtOnce;
+    }
+    groups.at(-1)!.push(offsetFileName(baseOffset, fileSuffix.log + fileSuffix.deleted));
+    room = sizeBytes > logLimits.smallSegmentBytes ? 0 : room - 1;
+  }
+  return groups;
 }
 
 function isAbsent(error: LogFailure): boolean {
@@ -295,13 +309,14 @@ function isAbsent(error: LogFailure): boolean {
 export function retireSegment(state: LogState, segment: Segment, andSnapshot: boolean, done: Finished) {
   segment.isGone = true;
   state.loadedIndexes.forget(segment);
-  if (andSnapshot) forgetSnapshot(state, segment);
+  if (andSnapshot) forgetSnapshots(state, [segment]);
   segment.whenFree(() => renameFiles(state, segment, andSnapshot, done));
 }
 
-function forgetSnapshot(state: LogState, segment: Segment) {
-  state.snapshotOffsets = state.snapshotOffsets.filter((offset) => offset !== segment.baseOffset);
-  state.pendingSnapshots = state.pendingSnapshots.filter((snapshot) => snapshot.endOffset !== segment.baseOffset);
+function forgetSnapshots(state: LogState, segments: readonly Segment[]) {
+  const offsets = new Set(segments.map(({ baseOffset }) => baseOffset));
+  state.snapshotOffsets = state.snapshotOffsets.filter((offset) => !offsets.has(offset));
+  state.pendingSnapshots = state.pendingSnapshots.filter(({ endOffset }) => !offsets.has(endOffset));
 }
 
 /** A failure is reported at the end: the other files must still be removed, because nothing refers to them any more. */
@@ -320,7 +335,7 @@ function renameFiles(state: LogState, segment: Segment, andSnapshot: boolean, do
   eachInOrder(suffixes, rename, () =>
     state.disk.close(segment.file, (closeError) => {
       segment.indexes = null;
-      state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, renamed));
+      state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, [renamed]));
       done(failure ?? closeError);
     }),
   );
@@ -330,10 +345,10 @@ function renameFiles(state: LogState, segment: Segment, andSnapshot: boolean, do
  * Nothing waits for this: files that are left are removed when the log is next opened. The log's directory may have
  * been renamed by now.
  */
-function removeLater(state: LogState, names: readonly string[]) {
+function removeLater(state: LogState, groups: readonly (readonly string[])[]) {
   eachInOrder(
-    names,
-    (name, next) => state.disk.remove(state.path(name), next, true),
+    groups,
+    (names, next) => state.disk.removeFiles(state.directory, names, next, true),
     (error) => {
       if (error !== null) state.environment.logger.warn({ error: error.message }, 'deleted segment not removed yet');
     },

@@ -93,6 +93,12 @@ function nativeOperations(native: DurableNames): DurableOperations {
   };
 }
 
+/** Removes files of a directory as one task of libuv's pool; null if this system has no such operation. */
+export const removeFiles =
+  durableNames &&
+  (async (directory: string, names: readonly string[]): Promise<void> =>
+    check(await durableNames!.removeFiles(directory, Buffer.from(`${names.join('\0')}\0`)), 'unlink', directory));
+
 /** Writes small files of a directory as one task of libuv's pool; null if this system has no such operation. */
 export const writeFiles =
   durableNames === null

@@ -15,10 +15,18 @@ import {
 import { diskLimits } from '../../base/io-limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import { OperationWatch } from '../../base/operation-watch.ts';
+import { removeEach } from '../../base/remove-each.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
 import { DirectTransfers } from './direct-transfers.ts';
 import type { DirectoryState } from './directory-state.ts';
-import { durableOperations as durable, SyncFailure, syncFile, syncRename, writeFiles } from './durable-operations.ts';
+import {
+  durableOperations as durable,
+  removeFiles,
+  SyncFailure,
+  syncFile,
+  syncRename,
+  writeFiles,
+} from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
 import { FileNames } from './file-names.ts';
 import { FileOpener } from './file-opener.ts';
@@ -374,6 +382,12 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   remove(path: string, done: Done<void>, inBackground = false): void {
     this.#byName(inBackground ? lane.removal : lane.sync, 'remove', path, nothing, done, names.remove);
+  }
+
+  removeFiles(directory: string, files: readonly string[], done: Done<void>, inBackground = false): void {
+    const run = (absolute: string) => removeFiles!(absolute, files.map(names.checked));
+    if (removeFiles === null || files.length === 0) removeEach(this, directory, files, done, inBackground);
+    else this.#byName(inBackground ? lane.removal : lane.sync, 'remove', directory, nothing, done, run);
   }
 
   makeDirectory(path: string, done: Done<void>): void {

@@ -1,4 +1,5 @@
 import type { DirectoryEntry, Disk, DiskFile, Done } from '#engine/base/disk.ts';
+import { removeEach } from '#engine/base/remove-each.ts';
 
 export type ForwardedOperation =
   | {
@@ -111,6 +112,10 @@ export abstract class ForwardingDisk implements Disk {
 
   remove(path: string, done: Done<void>): void {
     this.forward({ kind: 'remove', path }, () => this.inner.remove(path, done));
+  }
+
+  removeFiles(directory: string, names: readonly string[], done: Done<void>, inBackground?: boolean): void {
+    removeEach(this, directory, names, done, inBackground);
   }
 
   makeDirectory(path: string, done: Done<void>): void {

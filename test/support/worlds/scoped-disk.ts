@@ -1,5 +1,7 @@
 /** Exposes a subdirectory of another Disk as a Disk, so that several log directories lose power together. */
+
 import { type DirectoryEntry, type Disk, DiskError, type DiskFile, type Done } from '#engine/base/disk.ts';
+import { removeEach } from '#engine/base/remove-each.ts';
 
 class ScopedFile implements DiskFile {
   readonly path: string;
@@ -112,6 +114,10 @@ export class ScopedDisk implements Disk {
   remove(path: string, done: Done<void>): void {
     if (this.#refuses('remove', path, done)) return;
     this.#inner.remove(this.#path(path), done);
+  }
+
+  removeFiles(directory: string, names: readonly string[], done: Done<void>, inBackground?: boolean): void {
+    removeEach(this, directory, names, done, inBackground);
   }
 
   makeDirectory(path: string, done: Done<void>): void {

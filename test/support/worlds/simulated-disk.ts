@@ -10,6 +10,7 @@ import {
   type SmallWrite,
 } from '#engine/base/disk.ts';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
+import { removeEach } from '#engine/base/remove-each.ts';
 import { type FileNode, parentOf } from './simulated-files.ts';
 import { type Crash, type PendingChange, SimulatedStore, type StoreImage, type StoreStep } from './simulated-store.ts';
 
@@ -271,6 +272,10 @@ export class SimulatedDisk implements Disk {
     this.#run<void>({ kind: 'remove', path: name, bytes: 0 }, nothing, done, () => {
       this.#store.apply({ kind: 'remove', path: name });
     });
+  }
+
+  removeFiles(directory: string, names: readonly string[], done: Done<void>, inBackground?: boolean): void {
+    removeEach(this, directory, names, done, inBackground);
   }
 
   makeDirectory(path: string, done: Done<void>): void {

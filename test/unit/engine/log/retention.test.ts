@@ -349,3 +349,20 @@ test('a deleted topic leaves a renamed directory', async () => {
   const empty = await openTestLog(new SimulatedDisk(), logFixture());
   assert.equal(await promised<string | null>((done) => empty.retire(hex, done)), null);
 });
+
+test('the files of many small segments are removed in few operations', async (t) => {
+  const fixture = logFixture();
+  const disk = new SimulatedDisk();
+  const log = await openTestLog(disk, fixture, { config: { segmentMs: 1, retentionMs: 1000 } });
+  for (let i = 0; i <= 70; i++) await appendTo(log, { timestampMs: i < 70 ? 1000 + 10 * i : 1_000_000 });
+  log.setHighWatermark(71);
+  const removeFiles = t.mock.method(disk, 'removeFiles');
+  assert.equal(await applyRetention(log, 1_000_000), 70);
+  assert.equal(removeFiles.mock.callCount(), 70);
+  fixture.clock.advance(60_000);
+  assert.deepEqual(
+    removeFiles.mock.calls.slice(70).map(({ arguments: [, files] }) => files.length),
+    [32, 32, 6],
+  );
+  assert.deepEqual([names(disk, '.deleted'), names(disk, '.log').length], [[], 1]);
+});

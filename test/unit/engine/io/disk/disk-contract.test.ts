@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Disk } from '#engine/base/disk.ts';
+import { completed } from '#engine/base/promised.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
 import { quickDirectory } from '../../../../support/worlds/quick-directory.ts';
@@ -137,6 +138,19 @@ for (const [kind, make] of Object.entries(kinds)) {
       await assert.rejects(calls.list('a'), code('ENOENT'));
       await assert.rejects(calls.syncDirectory('a'), code('ENOENT'));
       await assert.rejects(calls.write(calls.disk.file('a/f'), 0, text('x')), code('ENOENT'));
+    });
+
+    it('removes several files, also those after one that is missing or cannot be removed', async (t) => {
+      const calls = new DiskCalls(make(t));
+      const removeFiles = (names: string[]) => completed((done) => calls.disk.removeFiles('a', names, done));
+      const left = async () => (await calls.list('a')).map(({ name }) => name);
+      await calls.makeDirectory('a/directory');
+      for (const name of ['f', 'g', 'h', 'kept']) await calls.write(calls.disk.file(`a/${name}`), 0, text('x'));
+      await removeFiles([]);
+      await removeFiles(['f', 'missing', 'g']);
+      assert.deepEqual(await left(), ['directory', 'h', 'kept']);
+      await assert.rejects(removeFiles(['directory', 'h']), { name: 'DiskError' });
+      assert.deepEqual(await left(), ['directory', 'kept']);
     });
 
     it('returns EOFFLINE once it is offline', async (t) => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { accessLimits } from '#engine/base/limits.ts';
 import type { StandardAcl } from '#engine/metadata/acls.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { type AuditedDecision, Authorizer } from '#engine/security/authorizer.ts';
@@ -72,4 +73,59 @@ test('a check that only filters a response never audits a denial', () => {
   access.allows('Delete', 'Topic', 'orders', 'never');
   access.allowsSome('Delete', 'Topic');
   assert.deepEqual(audited, ['Write true']);
+});
+
+test('a cached decision holds only for the same user at the same address', () => {
+  const clients = [
+    ['ann', '10.0.0.1', true],
+    ['ann', '10.0.0.2', false],
+    ['bob', '10.0.0.1', false],
+  ] as const;
+  for (const order of [clients, clients.toReversed()]) {
+    const authorizer = new Authorizer(settings);
+    authorizer.apply({ all: true, set: [rule('1', { host: '10.0.0.1' })], removed: [] });
+    for (const [user, host, isAllowed] of [...order, ...order]) {
+      const access = authorizer.accessOf(userAt(user, host));
+      assert.equal(access.allows('Write', 'Topic', 'orders'), isAllowed, `${user} at ${host}`);
+      assert.equal(access.allowsSome('Write', 'Topic'), isAllowed, `${user} at ${host}`);
+    }
+  }
+});
+
+test('a cached decision holds only for the same operation, resource type and name', () => {
+  const authorizer = new Authorizer(settings);
+  authorizer.apply({ all: true, set: [rule('1')], removed: [] });
+  const access = authorizer.accessOf(userAt('ann', '10.0.0.1'));
+  for (let i = 0; i < 2; i++) {
+    assert.equal(access.allows('Write', 'Topic', 'orders'), true);
+    assert.equal(access.allows('Read', 'Topic', 'orders'), false);
+    assert.equal(access.allows('Write', 'TransactionalId', 'orders'), false);
+    assert.equal(access.allows('Write', 'Topic', 'payments'), false);
+    assert.equal(access.allowsSome('Write', 'Topic'), true);
+    assert.equal(access.allows('Write', 'Topic', ''), false);
+  }
+});
+
+test("a user's connections from one address share decisions, except those about very long names", (t) => {
+  const authorizer = new Authorizer(settings);
+  authorizer.apply({ all: true, set: [], removed: [] });
+  const { mock: decisions } = t.mock.method(authorizer, 'decide');
+  const decisionsFor = (name: string): number => {
+    decisions.resetCalls();
+    for (let i = 0; i < 3; i++) authorizer.accessOf(userAt('ann', '10.0.0.1')).allows('Read', 'Group', name);
+    return decisions.callCount();
+  };
+  assert.equal(decisionsFor('g'.repeat(accessLimits.nameLength)), 1);
+  assert.equal(decisionsFor('g'.repeat(accessLimits.nameLength + 1)), 3);
+});
+
+test('a connection follows ACL changes after its client has left the full cache', () => {
+  const authorizer = new Authorizer(settings);
+  authorizer.apply({ all: true, set: [rule('1')], removed: [] });
+  const access = authorizer.accessOf(userAt('ann', '10.0.0.1'));
+  assert.equal(access.allows('Write', 'Topic', 'orders'), true);
+  for (let i = 0; i < accessLimits.clients; i++) authorizer.accessOf(userAt(`user-${i}`, '10.0.0.1'));
+  assert.notEqual(authorizer.accessOf(userAt('ann', '10.0.0.1')), access);
+  authorizer.apply({ all: false, set: [], removed: ['1'] });
+  assert.equal(access.allows('Write', 'Topic', 'orders'), false);
 });

@@ -4,74 +4,21 @@ import { transactionLimits } from '#engine/base/coordinator-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ProducerReply } from '#engine/protocol/transaction-calls.ts';
 import { assertValidTransition, type Transaction } from '#engine/transactions/transaction.ts';
-import { encodeTransactionRecord } from '#engine/transactions/transaction-records.ts';
 import { completed, newTransaction } from '#engine/transactions/transitions.ts';
+import {
+  add,
+  end,
+  following,
+  init,
+  lastOfClients,
+  newProducer,
+  type Producer,
+  producerAtEpoch,
+  stateOf,
+  storeWithEpoch,
+  topics,
+} from './producer-calls.ts';
 import { TransactionHost } from './transaction-host.ts';
-
-interface Producer {
-  readonly transactionalId: string;
-  readonly producerId: bigint;
-  readonly epoch: number;
-}
-
-const beginning = { producerId: -1n, epoch: -1 };
-/** The highest producer epoch that is assigned to clients. */
-const lastOfClients = 32_766;
-const topics = [{ topic: 'orders', partitions: [0, 2] }];
-
-function init(host: TransactionHost, transactionalId: string, as: Omit<Producer, 'transactionalId'> = beginning) {
-  return host.call({
-    api: 'initProducerId',
-    transactionalId,
-    timeoutMs: 60_000,
-    producerId: as.producerId,
-    epoch: as.epoch,
-    freshProducerId: null,
-  });
-}
-
-function newProducer(host: TransactionHost, transactionalId: string): Producer {
-  const reply = init(host, transactionalId);
-  assert.equal(reply?.errorCode, 0);
-  return { transactionalId, producerId: reply!.producerId, epoch: reply!.epoch };
-}
-
-function add(host: TransactionHost, producer: Producer, clientVersion = 2): number | undefined {
-  return host.call({ api: 'addPartitions', ...producer, topics, clientVersion })?.errorCode;
-}
-
-function end(
-  host: TransactionHost,
-  producer: Producer,
-  isCommit: boolean,
-  clientVersion = 2,
-): ProducerReply | undefined {
-  return host.call({ api: 'endTransaction', ...producer, isCommit, clientVersion, freshProducerId: null });
-}
-
-/** The producer ID and epoch from an InitProducerId or EndTxn response. */
-function following({ transactionalId }: Producer, reply: ProducerReply | undefined): Producer {
-  assert.equal(reply?.errorCode, 0);
-  return { transactionalId, producerId: reply!.producerId, epoch: reply!.epoch };
-}
-
-/** Starts a producer whose epoch has already reached `epoch`. */
-function producerAtEpoch(host: TransactionHost, transactionalId: string, epoch: number): Producer {
-  const producer = newProducer(host, transactionalId);
-  storeWithEpoch(host, transactionalId, epoch);
-  return { ...producer, epoch };
-}
-
-/** Fails over to a coordinator that loads the same transaction state with this epoch. */
-function storeWithEpoch(host: TransactionHost, transactionalId: string, epoch: number): void {
-  const { transaction } = host.machine.entries.get(transactionalId)!;
-  host.log.push(encodeTransactionRecord({ transactionalId, value: { ...transaction, epoch } }, true));
-  host.start();
-}
-
-function stateOf(host: TransactionHost, id: string): string | undefined {
-  return host.call({ api: 'describeTransactions', transactionalIds: [id] })?.[0]?.transactionState;
-}
 
 test('a commit bumps the producer epoch and writes a marker to each partition', () => {
   const host = new TransactionHost();

@@ -93,7 +93,9 @@ test('records are written from lines and read back, with keys, headers and times
 });
 
 test('a topic is copied losslessly through JSON', async () => {
-  for (const topic of ['first', 'second']) await output(['topic', 'create', topic, '--partitions', '3']);
+  for (const topic of ['first', 'second']) {
+    await output(['topic', 'create', topic, '--partitions', '3', '--config', 'retention.ms=-1']);
+  }
   await output(['topic', 'create', 'narrow']);
   const notText = Buffer.from([0xc3, 0x28, 0]);
   const headers = [

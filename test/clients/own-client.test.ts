@@ -29,10 +29,11 @@ async function readCount(reader: RecordReader, count: number): Promise<ConsumerR
 
 const text = (bytes: Uint8Array | null): string | null => (bytes === null ? null : Buffer.from(bytes).toString());
 const isError = (code: number) => (error: unknown) => error instanceof KafkaError && error.code === code;
+const keepsOldRecords = { 'retention.ms': '-1' };
 
 const cases: Readonly<Record<string, (client: Client) => Promise<void>>> = {
   'produces and consumes records with every codec': async (client) => {
-    await client.admin.createTopic({ name: 'codecs', partitions: 1 });
+    await client.admin.createTopic({ name: 'codecs', partitions: 1, configs: keepsOldRecords });
     const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
     for (const [index, compression] of codecs.entries()) {
       await using producer = client.producer({ compression });
@@ -78,7 +79,7 @@ const cases: Readonly<Record<string, (client: Client) => Promise<void>>> = {
   },
 
   'looks up offsets, deletes records, and resumes at the log start offset': async (client) => {
-    await client.admin.createTopic({ name: 'places', partitions: 1 });
+    await client.admin.createTopic({ name: 'places', partitions: 1, configs: keepsOldRecords });
     await using producer = client.producer();
     for (const timestampMs of [1000, 2000, 3000]) await producer.send({ topic: 'places', value: 'v', timestampMs });
     const at = { topic: 'places', partition: 0 };

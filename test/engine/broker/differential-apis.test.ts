@@ -216,7 +216,7 @@ async function fetchWithin(node: ComparedNode): Promise<unknown[]> {
   });
   await untilServed(client, new Map([[topic, 3]]));
   for (const [index, valueBytes] of [50, 50, 450, 450, 950, 950].entries()) {
-    const partitionData = [{ index: index >> 1, records: testBatch({ valueBytes }) }];
+    const partitionData = [{ index: index >> 1, records: testBatch({ valueBytes, timestampMs: Date.now() }) }];
     await client.call(apiKey.Produce, 9, { acks: -1, timeoutMs: 10_000, topicData: [{ name: topic, partitionData }] });
   }
   const results: unknown[] = [];

@@ -22,7 +22,7 @@ const maxInt = 2 ** 31 - 1;
 
 function batchOf(bytes: number): Uint8Array {
   for (let valueBytes = bytes - 100; ; ) {
-    const batch = testBatch({ count: 1, valueBytes });
+    const batch = testBatch({ count: 1, valueBytes, timestampMs: Date.now() });
     if (batch.length === bytes) return batch;
     valueBytes += bytes - batch.length;
   }

@@ -5,6 +5,9 @@ import { testBatch } from '../../support/worlds/log-fixture.ts';
 import type { DifferentialCase } from '../broker/differential-cases.ts';
 import { anyAcl } from './acl-cases.ts';
 
+/** Both brokers get the same bytes, which are recent enough for retention to keep. */
+const timestampMs = Date.now();
+
 const everyone = 'User:ANONYMOUS';
 
 function rule(resource: keyof typeof aclResource, resourceName: string, more: object = {}): object {
@@ -102,12 +105,15 @@ const ofTopics: readonly DifferentialCase[] = [
   ...cases('Produce by name', apiKey.Produce, 9, 12, () => ({
     acks: 1,
     timeoutMs: 10_000,
-    topicData: names.map((name) => ({ name, partitionData: [{ index: 0, records: testBatch({ count: 1 }) }] })),
+    topicData: names.map((name) => ({ name, partitionData: [{ index: 0, records: testBatch({ timestampMs }) }] })),
   })),
   ...cases('Produce by id', apiKey.Produce, 13, 13, () => ({
     acks: 1,
     timeoutMs: 10_000,
-    topicData: topics.map((topicId) => ({ topicId, partitionData: [{ index: 0, records: testBatch({ count: 1 }) }] })),
+    topicData: topics.map((topicId) => ({
+      topicId,
+      partitionData: [{ index: 0, records: testBatch({ timestampMs }) }],
+    })),
   })),
   ...cases('DescribeConfigs', apiKey.DescribeConfigs, 1, 4, () => ({
     resources: [
@@ -242,7 +248,7 @@ const ofTransactions: readonly DifferentialCase[] = [
       timeoutMs: 10_000,
       topicData: names.map((name) => ({
         name,
-        partitionData: [{ index: 0, records: testBatch({ count: 1, isTransactional: true, ...producer }) }],
+        partitionData: [{ index: 0, records: testBatch({ timestampMs, isTransactional: true, ...producer }) }],
       })),
     })),
   ]),

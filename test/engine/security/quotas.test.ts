@@ -55,7 +55,7 @@ async function unset(entity: readonly string[], name: string): Promise<void> {
 const client = ['--entity-type', 'clients', '--entity-name', clientId];
 
 function produce(connection: TestConnection, index: number): Promise<ProduceResponse> {
-  const records = testBatch({ count: 1, valueBytes: batchBytes });
+  const records = testBatch({ count: 1, valueBytes: batchBytes, timestampMs: Date.now() });
   const topicData = [{ name: 'a', partitionData: [{ index, records }] }];
   return connection.call<ProduceResponse>(apiKey.Produce, 9, { acks: -1, timeoutMs: 30_000, topicData });
 }

@@ -30,7 +30,7 @@ async function createTopic(client: Client, name: string, leader: number): Promis
 async function produce(client: Client, node: number, places: readonly (readonly [string, number])[]) {
   const topicData = [...Map.groupBy(places, ([topic]) => topic)].map(([name, own]) => ({
     name,
-    partitionData: own.map(([, index]) => ({ index, records: testBatch() })),
+    partitionData: own.map(([, index]) => ({ index, records: testBatch({ timestampMs: Date.now() }) })),
   }));
   const request = { acks: -1, timeoutMs: 30_000, topicData };
   const response = await client.call(apiKey.Produce, request, { node, newestVersion: 12 }).catch((error: Error) => {

@@ -89,7 +89,7 @@ test('an isolated leader acknowledges no acks=all write, and truncates its log w
     assert.equal(await faults.moveLeader('cut', 0, { to: id }), id);
     await using stale = await connect({ bootstrap: address });
     await faults.isolate(id);
-    const topicData = [{ name: 'cut', partitionData: [{ index: 0, records: testBatch() }] }];
+    const topicData = [{ name: 'cut', partitionData: [{ index: 0, records: testBatch({ timestampMs: Date.now() }) }] }];
     const { responses } = await stale.call(
       apiKey.Produce,
       { acks: -1, timeoutMs: 100, topicData },

@@ -129,3 +129,52 @@ test('a connection follows ACL changes after its client has left the full cache'
   authorizer.apply({ all: false, set: [], removed: ['1'] });
   assert.equal(access.allows('Write', 'Topic', 'orders'), false);
 });
+
+test('a client may use some topic unless each of its allow ACLs is overridden', () => {
+  /** `+` allows and `-` denies a name, which is a prefix if it ends with `…`. */
+  const cases = [
+    [['+a'], true],
+    [['+a…'], true],
+    [['+a', '-b'], true],
+    [['+a…', '-a'], true],
+    [['+a…', '-ab…'], true],
+    [['+*', '-h…', '-*…'], true],
+    [['+a', '-a'], false],
+    [['+a', '-*'], false],
+    [['+a…', '-*'], false],
+    [['+ab', '-a…'], false],
+    [['+ab…', '-a…'], false],
+  ] as const;
+  for (const [texts, isAllowed] of cases) {
+    const set = texts.map((text) =>
+      rule(text, {
+        permissionType: text.startsWith('+') ? aclPermission.allow : aclPermission.deny,
+        patternType: text.endsWith('…') ? aclPattern.prefixed : aclPattern.literal,
+        resourceName: text.slice(1).replace('…', ''),
+      }),
+    );
+    const authorizer = new Authorizer(settings);
+    authorizer.apply({ all: true, set, removed: [] });
+    const access = authorizer.accessOf(userAt('ann', '10.0.0.1'));
+    assert.equal(access.allowsSome('Write', 'Topic'), isAllowed, texts.join(' '));
+    assert.equal(access.allowsSome('Read', 'Topic'), false, texts.join(' '));
+  }
+});
+
+test('decisions about several resources are all cached', (t) => {
+  const authorizer = new Authorizer(settings);
+  authorizer.apply({ all: true, set: [], removed: [] });
+  const { mock: decisions } = t.mock.method(authorizer, 'decide');
+  const access = authorizer.accessOf(userAt('ann', '10.0.0.1'));
+  for (const name of 'abab') access.allows('Read', 'Topic', name);
+  assert.equal(decisions.callCount(), 2);
+});
+
+test('the authorizer holds on to a client only while it has cached decisions', (t) => {
+  const authorizer = new Authorizer(settings);
+  const access = authorizer.accessOf(userAt('ann', '10.0.0.1'));
+  access.allows('Read', 'Topic', 'orders');
+  const { mock: visits } = t.mock.method(access as typeof access & { forget(): void }, 'forget');
+  for (let i = 0; i < 3; i++) authorizer.apply({ all: false, set: [rule(`${i}`)], removed: [] });
+  assert.equal(visits.callCount(), 1);
+});

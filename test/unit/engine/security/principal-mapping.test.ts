@@ -28,3 +28,11 @@ test('an unsupported pattern is rejected at startup', () => {
   );
   refused('RULE:CN=x', /^Invalid rule/);
 });
+
+test('the first matching rule maps a subject, and may change its case', () => {
+  const rules = principalRules('RULE:CN=(.*),OU=a/$1/L, RULE:CN=(.*),OU=b/$1/U, RULE:CN=(.*),OU=c/$10/, DEFAULT');
+  assert.deepEqual(
+    ['a', 'b', 'c', 'd'].map((unit) => rules.nameOf(`CN=Ann,OU=${unit}`)),
+    ['ann', 'ANN', 'Ann0', 'CN=Ann,OU=d'].map((name) => ({ name })),
+  );
+});

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { add, end, newProducer, type Producer, stateOf } from './producer-calls.ts';
+import { add, end, following, newProducer, type Producer, stateOf } from './producer-calls.ts';
 import { TransactionHost } from './transaction-host.ts';
 
 const { CONCURRENT_TRANSACTIONS, INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED, TRANSACTION_ABORTABLE } = errorCode;
@@ -108,4 +108,16 @@ test('the next transaction has the whole timeout', () => {
   add(host, producer, 1);
   host.pass(50_000);
   assert.equal(stateOf(host, 'a'), 'Ongoing');
+});
+
+test('an ended transaction keeps its start time, and an abort without partitions starts at that moment', () => {
+  const host = new TransactionHost();
+  const producer = newProducer(host, 'a');
+  const startMs = BigInt(host.now.wallMs);
+  add(host, producer);
+  host.pass(1000);
+  const next = following(producer, end(host, producer, true));
+  assert.equal(described(host).transactionStartTimeMs, startMs);
+  assert.equal(end(host, next, false)?.errorCode, 0);
+  assert.equal(described(host).transactionStartTimeMs, startMs + 1000n);
 });

@@ -227,6 +227,30 @@ describe('controller', () => {
     assert.deepEqual(codes(await fixture.createTopic('lost')), [0]);
   });
 
+  it('returns NOT_CONTROLLER for a request that waits for its commit when it closes', async () => {
+    const fixture = await new Fixture().started();
+    fixture.log.autoCommit = false;
+    const result = await fixture.createTopic('a');
+    assert.equal(result.response, undefined);
+    fixture.controller.close();
+    assert.partialDeepStrictEqual(result.response, { topics: [{ errorCode: errorCode.NOT_CONTROLLER }] });
+  });
+
+  it('keeps one timer however often it is elected', async (t) => {
+    const { clock, log } = await new Fixture().started();
+    const { mock: timers } = t.mock.method(clock, 'schedule');
+    const timersAfter = (electionCount: number): number => {
+      for (let i = 0; i < electionCount; i++) {
+        log.resign();
+        log.lead();
+      }
+      timers.resetCalls();
+      clock.advance(5000);
+      return timers.callCount();
+    };
+    assert.equal(timersAfter(1), timersAfter(5));
+  });
+
   it('times out a pending request, immediately if its timeout is zero', async () => {
     const fixture = await new Fixture().started();
     assert.deepEqual(codes(await fixture.createTopic('none', 0)), [7]);

@@ -5,6 +5,7 @@ import { allocateProducerIds } from '#engine/controller/apis/67-allocate-produce
 import { registerController } from '#engine/controller/apis/70-controller-registration.ts';
 import { unregisterController } from '#engine/controller/apis/94-unregister-controller.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { metadataVersions } from '#engine/protocol/features.ts';
 import { recordKey } from '#engine/protocol/record-keys.ts';
 import { DecisionFixture, settings } from '../../../support/worlds/controller-fixture.ts';
 
@@ -181,5 +182,20 @@ describe('UnregisterController', () => {
     const fixture = new DecisionFixture();
     const { records, response } = fixture.run(unregisterController, 0, { controllerId: settings.nodeId });
     assert.deepEqual([records, response.errorCode], [[], errorCode.INVALID_REQUEST]);
+  });
+});
+
+describe('a downgrade of metadata.version by one level', () => {
+  it('is allowed exactly if that level has not changed the metadata', () => {
+    const outcomes = new Set<boolean>();
+    for (const { level, changesMetadata } of metadataVersions.filter((row) => row.level > 23 && row.level <= 33)) {
+      const fixture = new DecisionFixture();
+      const message = { name: 'metadata.version', featureLevel: level };
+      fixture.apply([{ apiKey: recordKey.featureLevel, version: 0, message }]);
+      fixture.run(updateFeatures, 2, request([['metadata.version', level - 1, 2]]));
+      assert.equal(fixture.image.written.featureLevel('metadata.version'), changesMetadata ? level : level - 1);
+      outcomes.add(changesMetadata);
+    }
+    assert.equal(outcomes.size, 2);
   });
 });

@@ -45,3 +45,11 @@ test('a malformed or oversized report is rejected', () => {
     assert.deepEqual(report(bad), [errorCode.INVALID_REQUEST, false]);
   }
 });
+
+test('a witness report is evaluated at once', () => {
+  const { world, field } = missing();
+  const request = { ...field, brokerId: 3, brokerEpoch: world.brokers.get(3)!.epoch, currentMetadataOffset: 1000n };
+  world.send(63, 2, { ...request, wantFence: false, wantShutDown: false });
+  world.clock.advance(0);
+  assert.equal(world.image.committed.brokers.get(2)!.fenced, true);
+});

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { placeReplicas } from '#engine/controller/placement.ts';
+import { manualAssignmentProblem, placeReplicas } from '#engine/controller/placement.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
-import { brokerRecord, DecisionFixture } from '../../../support/worlds/controller-fixture.ts';
+import { brokerRecord, DecisionFixture, directory1 } from '../../../support/worlds/controller-fixture.ts';
 
 interface Broker {
   readonly rack: number;
@@ -102,5 +102,21 @@ describe('placement', () => {
       const others = list.flatMap((one, other) => (one.rack === rack ? [] : [other + 1]));
       assert.deepEqual([...next.keys()], others);
     }
+  });
+});
+
+describe('a manual assignment', () => {
+  it('needs distinct, registered brokers with a directory that is not cordoned', () => {
+    const fixture = new DecisionFixture();
+    const cordoned = brokerRecord(3, false, 9);
+    const message = { ...cordoned.message, cordonedLogDirs: [directory1] };
+    fixture.apply([brokerRecord(2, true, 8), { ...cordoned, message }]);
+    const problemOf = (replicas: number[], size = -1) => manualAssignmentProblem(fixture.image.written, replicas, size);
+    assert.equal(problemOf([2, 1], 2), null);
+    assert.match(problemOf([])!, /empty replica list/);
+    assert.match(problemOf([1, 4])!, /broker 4, but no such broker/);
+    assert.match(problemOf([1, 3])!, /broker 3, but all its log directories are cordoned/);
+    assert.match(problemOf([1, 2, 1])!, /broker 1 more than once/);
+    assert.match(problemOf([1], 2)!, /not consistent with previous partitions/);
   });
 });

@@ -54,7 +54,7 @@ for (const [version, topic] of [
     assert.deepEqual(request, { groups: [{ groupId: 'some', topics: [topics[0]] }, groups[2]] });
     const found = [
       { groupId: 'some', topics: [topic('orders')] },
-      { groupId: 'all', topics: [topic('orders'), topic('secret')] },
+      { groupId: 'all', topics: [topic('orders'), topic('secret'), { name: 'secret' }] },
     ];
     const partitions = [{ partitionIndex: 3, committedOffset: -1n, metadata: '', errorCode: topicDenied }];
     const denied = { ...(version === 10 ? { topicId: 'SECRET' } : { name: 'secret' }), partitions };

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { adminChangesOf } from '#engine/controller/admin-changes.ts';
+import { apiKey } from '#engine/protocol/api-table.ts';
+import { recordKey } from '#engine/protocol/record-keys.ts';
+
+function changesOf(...configs: (readonly [resourceType: number, name: string, value: string | null])[]) {
+  const records = configs.map(([resourceType, name, value]) => {
+    return { apiKey: recordKey.config, version: 0, message: { resourceType, resourceName: 'a', name, value } };
+  });
+  const changes = adminChangesOf(apiKey.IncrementalAlterConfigs, {} as never, { records, atomic: true, response: {} });
+  return changes && Array.from(changes, ([, fields]) => (fields() as { readonly configs: object }).configs);
+}
+
+test('a request that changes nothing is no administrative change', () => {
+  assert.equal(changesOf(), undefined);
+});
+
+test('changed configs are shown, except the values of passwords and unknown keys', () => {
+  const [topic, broker, clientMetrics, group] = [2, 4, 16, 32];
+  assert.deepEqual(
+    changesOf(
+      [topic, 'retention.ms', '1'],
+      [group, 'consumer.session.timeout.ms', '50000'],
+      [clientMetrics, 'interval.ms', '1000'],
+      [broker, 'ssl.key.password', 'secret'],
+      [broker, 'ssl.keystore.password', null],
+      [broker, 'plugin.key', 'secret'],
+    ),
+    [
+      { 'retention.ms': '1' },
+      { 'consumer.session.timeout.ms': '50000' },
+      { 'interval.ms': '1000' },
+      { 'ssl.key.password': '[hidden]', 'ssl.keystore.password': null, 'plugin.key': '[hidden]' },
+    ],
+  );
+});

@@ -3,6 +3,7 @@ import { describe, it, mock } from 'node:test';
 import { loadCall } from '#engine/controller/api-calls.ts';
 import { rulesOfDefinitions } from '#engine/controller/config-definitions.ts';
 import { Controller } from '#engine/controller/controller.ts';
+import type { RequestContext } from '#engine/controller/controller-requests.ts';
 import { digests } from '#engine/io/digests.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
@@ -36,6 +37,7 @@ class Fixture {
   readonly controller: Controller;
   /** Whether commits are published immediately. */
   autoPublish = true;
+  from: RequestContext = from;
 
   constructor(maxIdleIntervalMs = 0) {
     const { log, image, clock, logger } = this;
@@ -68,7 +70,7 @@ class Fixture {
     requests.encode(writer, request, version);
     await loadCall(apiKey);
     const result: { response?: never } = {};
-    this.controller.handle(apiKey, version, writer.toBytes(), { ...from, isOwnBroker }, (body) => {
+    this.controller.handle(apiKey, version, writer.toBytes(), { ...this.from, isOwnBroker }, (body) => {
       assert.ok(body !== null && result.response === undefined);
       result.response = responses.decode(new Reader(body), version) as never;
     });
@@ -227,13 +229,15 @@ describe('controller', () => {
     assert.deepEqual(codes(await fixture.createTopic('lost')), [0]);
   });
 
-  it('returns NOT_CONTROLLER for a request that waits for its commit when it closes', async () => {
+  it('returns NOT_CONTROLLER for waiting requests when it closes, also on its listener', async () => {
     const fixture = await new Fixture().started();
     fixture.log.autoCommit = false;
-    const result = await fixture.createTopic('a');
-    assert.equal(result.response, undefined);
+    const own = await fixture.createTopic('a');
+    fixture.from = { ...from, connection: {} };
+    const remote = await fixture.createTopic('b');
+    assert.deepEqual([own.response, remote.response], [undefined, undefined]);
     fixture.controller.close();
-    assert.partialDeepStrictEqual(result.response, { topics: [{ errorCode: errorCode.NOT_CONTROLLER }] });
+    assert.deepEqual([codes(own), codes(remote)], [[errorCode.NOT_CONTROLLER], [errorCode.NOT_CONTROLLER]]);
   });
 
   it('keeps one timer however often it is elected', async (t) => {

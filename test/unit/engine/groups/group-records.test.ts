@@ -130,3 +130,9 @@ test('corrupt records cause only decoding errors', () => {
     }
   }
 });
+
+test('a group ID that could not be written again after decoding is rejected', () => {
+  // Each invalid byte becomes a replacement character of three bytes.
+  const key = Buffer.concat([bytesOf('0002 7fff'), Buffer.alloc(0x7fff, 0xff)]);
+  assert.throws(() => decodeGroupRecord(key, null), /too long after decoding/);
+});

@@ -112,8 +112,8 @@ function isDiagnostic(node: Node): boolean {
     case 'NewExpression': {
       const { callee } = node;
       if (callee.type === 'Identifier') return assertion.test(callee.name);
-      if (callee.type !== 'MemberExpression' || !('name' in callee.property)) return false;
-      return assertion.test(callee.property.name) || logMethod.test(callee.property.name);
+      const method = callee.type === 'MemberExpression' ? (nameOf(callee.property) ?? '') : '';
+      return assertion.test(method) || logMethod.test(method);
     }
     case 'ExpressionStatement':
       return isDiagnostic(unwrapped(node.expression));
@@ -138,9 +138,13 @@ function statementsOf(node: Node): readonly Node[] {
 
 function declaredName(node: Node): string | undefined {
   if (node.type === 'FunctionDeclaration' || node.type === 'ClassDeclaration') return node.id?.name;
-  if (node.type === 'MethodDefinition' && 'name' in node.key) return node.key.name;
+  if (node.type === 'MethodDefinition') return nameOf(node.key);
   if (node.type !== 'VariableDeclarator' || node.init?.type !== 'ArrowFunctionExpression') return undefined;
-  return node.id.type === 'Identifier' ? node.id.name : undefined;
+  return nameOf(node.id);
+}
+
+function nameOf(node: Node): string | undefined {
+  return node.type === 'Identifier' || node.type === 'PrivateIdentifier' ? node.name : undefined;
 }
 
 function childrenOf(node: Node): Node[] {

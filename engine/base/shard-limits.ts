@@ -22,7 +22,7 @@ export const scalingLimits = {
   /** At this load, another thread is started in advance. */
   prestartLoad: 0.45,
   /** A shard is saturated at this saturation and this load. With less load, it is stalled, or hardly gets a core. */
-  splitSaturation: 0.7,
+  splitSaturation: 0.6,
   splitLoad: 0.3,
   /** A shard hands off part of its work when it has used this much CPU time and has been saturated throughout. */
   splitCpuMs: 750,

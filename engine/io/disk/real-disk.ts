@@ -32,6 +32,7 @@ import { FileNames } from './file-names.ts';
 import { FileOpener } from './file-opener.ts';
 import * as names from './name-operations.ts';
 import { lane, type OperationLane, OperationQueue, type QueuedOperation } from './operation-queue.ts';
+import { PathOrder } from './path-order.ts';
 import { PinnedRegion } from './pinned-region.ts';
 import { PooledOperations } from './pooled-operations.ts';
 import { type DescriptorOwner, markWritten, RealFile, shortWriteError } from './real-file.ts';
@@ -85,7 +86,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   readonly #operations: PooledOperations;
   readonly #files = new FileNames();
   /** Serializes replacements of the same file, which would otherwise share a temporary name. */
-  readonly #replacing = new Map<string, (() => void)[]>();
+  readonly #replacing = new PathOrder();
   readonly #sparesReserve: boolean;
   /** Absent if operations fail for lack of space. */
   readonly #spaceWait: SpaceWait | undefined;
@@ -357,27 +358,14 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   replaceFile(path: string, bytes: Uint8Array, done: Done<void>, syncsDirectory = true, inBackground = false): void {
-    const start = () =>
-      this.#byName(
-        syncLane(inBackground),
-        'replaceFile',
-        path,
-        nothing,
-        (error: DiskError | null) => {
-          const next = this.#replacing.get(path)?.shift();
-          if (next === undefined) this.#replacing.delete(path);
-          else next();
-          done(error, nothing);
-        },
-        (absolute) => durable.replaceFile(absolute, bytes, syncsDirectory),
-      );
-    const waiting = this.#replacing.get(path);
-    if (waiting !== undefined) {
-      waiting.push(start);
-      return;
-    }
-    this.#replacing.set(path, []);
-    start();
+    const replace = (absolute: string) => durable.replaceFile(absolute, bytes, syncsDirectory);
+    this.#replacing.run(path, (ended) => {
+      const replaced: Done<void> = (error) => {
+        ended();
+        done(error, nothing);
+      };
+      this.#byName(syncLane(inBackground), 'replaceFile', path, nothing, replaced, replace);
+    });
   }
 
   remove(path: string, done: Done<void>, inBackground = false): void {

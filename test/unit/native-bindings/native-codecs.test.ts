@@ -18,6 +18,7 @@ import { walkLz4Frame } from '#native/lz4-frame.ts';
 import { addonEncoder, nativeDecoder, packageEncoder } from '#native/native-codecs.ts';
 import { xxhash32 } from '#native/xxhash32.ts';
 import { skipWithoutPrebuilt } from '../../support/nodes/prebuilt.ts';
+import { skipForWant } from '../../support/nodes/skip.ts';
 import { bombs } from '../../support/samples/bombs.ts';
 import fc from '../../support/samples/fast-check.ts';
 import { freshRuns } from '../../support/samples/seeds.ts';
@@ -287,7 +288,7 @@ describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
   });
 
   test("the system's liblz4 writes blocks of 64 KB, and stores those that it cannot compress", (t) => {
-    if (!hasLiblz4 && process.env.MILLRACE_REQUIRE_PEERS !== '1') return t.skip('liblz4 is not installed');
+    if (!hasLiblz4) return void skipForWant(t, 'liblz4');
     const bytes = Buffer.concat([Buffer.alloc(65_536, 'offset '), randomBytes(65_536), Buffer.alloc(100)]);
     const frame = addonEncoder(lz4)!(new Uint8Array(bytes), 9, exact);
     assert.deepEqual(

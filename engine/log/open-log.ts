@@ -250,13 +250,12 @@ class LogLoader {
     });
   }
 
-  /** A completed swap can add or remove the transaction index of a segment. */
+  /** A completed swap can add or remove a segment's transaction index, which the preloaded listing would not show. */
   #listAfterSwaps(done: Finished): void {
-    const { disk, directory } = this.#state;
     const { swaps, lateSwaps } = this.#files;
     if (swaps.length + lateSwaps.length === 0) done(null);
     else
-      disk.list(directory, (error, entries) => {
+      this.#options.disk.list(this.#state.directory, (error, entries) => {
         if (error === null) this.#files = { ...this.#files, names: classifyFiles(entries).names };
         done(error);
       });

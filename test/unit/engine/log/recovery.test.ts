@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logLimits } from '#engine/base/limits.ts';
-import { completed } from '#engine/base/promised.ts';
+import { completed, promised } from '#engine/base/promised.ts';
 import { LoadedIndexes } from '#engine/log/loaded-indexes.ts';
 import { encodeText } from '#engine/log/text-lines.ts';
 import { batchBaseOffset } from '#engine/protocol/records/batch-view.ts';
@@ -298,9 +298,40 @@ test('a segment has the transaction index that is left after an interrupted swap
     'only the old segment had aborts': { [`${second}.swap`]: files[second], [aborts]: entry },
   };
   for (const [name, extra] of Object.entries(interruptions)) {
-    const { log, disk } = await opened(fixture, { ...files, ...extra }, true, 30);
-    assert.equal(disk.contents()[aborts], undefined, name);
-    for (let offset = 0; offset < 30; offset++) assert.notEqual(await readFrom(log, offset), 'out-of-range', name);
+    for (const readsDirectories of [false, true]) {
+      const disk = new SimulatedDisk({ files: { ...files, ...extra }, readsDirectories });
+      const log = await openTestLog(disk, fixture, { config, recoveryPoint: 30 });
+      assert.equal(disk.contents()[aborts], undefined, name);
+      for (let offset = 0; offset < 30; offset++) assert.notEqual(await readFrom(log, offset), 'out-of-range', name);
+    }
+  }
+});
+
+test('transactions stay aborted if recovery renames the swap file of their index', async () => {
+  const fixture = logFixture();
+  const written = new SimulatedDisk();
+  const first = await openTestLog(written, fixture, { config });
+  await appendTo(first, { producerId: 1n, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  const marker = testMarker('abort', 0, { baseOffset: 1, partitionLeaderEpoch: 0, producerId: 1n, producerEpoch: 0 });
+  first.stage(marker, 0, marker.length);
+  await completed((done) => first.submit(done));
+  for (let i = 0; i < 20; i++) await appendTo(first, {});
+  await completed((done) => first.flush(done));
+  await completed((done) => first.close(done));
+  for (const suffixes of [['.txnindex'], ['.log', '.index', '.timeindex', '.txnindex']]) {
+    const swapped = suffixes.map((suffix) => firstLog.replace('.log', suffix));
+    const files = Object.fromEntries(
+      Object.entries(written.contents()).map(([name, bytes]) => [
+        swapped.includes(name) ? `${name}.swap` : name,
+        bytes,
+      ]),
+    );
+    for (const readsDirectories of [false, true]) {
+      const disk = new SimulatedDisk({ files, readsDirectories });
+      const log = await openTestLog(disk, fixture, { config, cleanShutdown: false, recoveryPoint: 22 });
+      const aborted = await promised((done) => log.abortedTransactions(0, 22, done));
+      assert.deepEqual(aborted, [{ producerId: 1, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 }]);
+    }
   }
 });
 

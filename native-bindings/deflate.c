@@ -36,7 +36,6 @@ __attribute__((weak)) extern size_t ZSTD_compress2(void *, void *into, size_t ca
 #define FAILED -1
 /* This level selects the fast compressor, as in Apache Kafka. */
 #define LZ4_FAST_LEVEL 9
-#define LZ4_BLOCK_BYTES 65536
 #define LZ4_UNCOMPRESSED_BIT 0x80000000u
 /* A large batch at a high level needs hundreds of megabytes, which the thread must not keep. */
 #define MAX_KEPT_CONTEXT_BYTES (16 << 20)
@@ -47,7 +46,11 @@ typedef struct {
   int gzip_level;
   void *zstd;
   void *lz4_library;
-  int (*lz4_fast)(const uint8_t *from, uint8_t *into, int length, int capacity);
+  void *lz4_stream;
+  void *(*lz4_create)(void);
+  int (*lz4_free)(void *stream);
+  void (*lz4_reset)(void *stream);
+  int (*lz4_fast)(void *stream, const uint8_t *from, uint8_t *into, int length, int capacity, int acceleration);
   int (*lz4_high)(const uint8_t *from, uint8_t *into, int length, int capacity, int level);
 } Encoders;
 
@@ -60,13 +63,17 @@ static bool can_zstd(void) {
 
 static void load_lz4(Encoders *encoders) {
   if ((encoders->lz4_library = dlopen("liblz4.so.1", RTLD_NOW | RTLD_LOCAL)) == NULL) return;
-  *(void **)&encoders->lz4_fast = dlsym(encoders->lz4_library, "LZ4_compress_default");
+  *(void **)&encoders->lz4_create = dlsym(encoders->lz4_library, "LZ4_createStream");
+  *(void **)&encoders->lz4_free = dlsym(encoders->lz4_library, "LZ4_freeStream");
+  *(void **)&encoders->lz4_reset = dlsym(encoders->lz4_library, "LZ4_resetStream");
+  *(void **)&encoders->lz4_fast = dlsym(encoders->lz4_library, "LZ4_compress_fast_continue");
   *(void **)&encoders->lz4_high = dlsym(encoders->lz4_library, "LZ4_compress_HC");
 }
 
 /* One bit for each available codec. */
 static int codecs_of(const Encoders *encoders) {
-  bool can_lz4 = encoders->lz4_fast != NULL && encoders->lz4_high != NULL;
+  bool can_lz4 = encoders->lz4_create != NULL && encoders->lz4_free != NULL && encoders->lz4_reset != NULL &&
+                 encoders->lz4_fast != NULL && encoders->lz4_high != NULL;
   return can_gzip() << GZIP | can_lz4 << LZ4 | can_zstd() << ZSTD;
 }
 
@@ -107,19 +114,35 @@ static uint8_t *put_uint32(uint8_t *to, uint32_t value) {
   return to;
 }
 
-/* Writes one frame of independent 64 KB blocks without checksums, like Kafka's Java client. */
+/*
+ * Returns 0 if the block was not compressed. The fast level uses a stream, because LZ4_compress_default has another hash
+ * for blocks of up to 64 KB, with which JSON takes up to 5% more space. The reset keeps the blocks independent.
+ */
+static int lz4_block(Encoders *encoders, int level, const uint8_t *from, int length, uint8_t *into, int capacity) {
+  if (level != LZ4_FAST_LEVEL) return encoders->lz4_high(from, into, length, capacity, level);
+  encoders->lz4_reset(encoders->lz4_stream);
+  return encoders->lz4_fast(encoders->lz4_stream, from, into, length, capacity, 1);
+}
+
+/*
+ * Writes one frame of independent blocks without checksums. Each block begins without a history, so the fast level takes
+ * the smallest block size that holds the input, up to 1 MB. The other levels use 64 KB, like Kafka's Java client.
+ */
 static int64_t lz4(Encoders *encoders, int level, const uint8_t *from, size_t length, uint8_t *into, size_t capacity) {
-  static const uint8_t header[] = {0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82};
+  static const uint8_t header_sums[] = {0x82, 0xfb, 0x51};
+  int size_class = level != LZ4_FAST_LEVEL || length <= 64 << 10 ? 0 : length <= 256 << 10 ? 1 : 2;
+  size_t block_bytes = (size_t)(64 << 10) << 2 * size_class;
+  const uint8_t header[] = {0x04, 0x22, 0x4d, 0x18, 0x60, (uint8_t)((4 + size_class) << 4), header_sums[size_class]};
+  if (encoders->lz4_stream == NULL && (encoders->lz4_stream = encoders->lz4_create()) == NULL) return FAILED;
   if (capacity < sizeof header + 4) return FAILED;
   memcpy(into, header, sizeof header);
   uint8_t *to = into + sizeof header;
-  for (size_t at = 0; at < length; at += LZ4_BLOCK_BYTES) {
-    int size = length - at < LZ4_BLOCK_BYTES ? (int)(length - at) : LZ4_BLOCK_BYTES;
+  for (size_t at = 0; at < length; at += block_bytes) {
+    int size = length - at < block_bytes ? (int)(length - at) : (int)block_bytes;
     /* The block's length and the end mark take four bytes each. */
     int room = (int)(capacity - (size_t)(to - into)) - 8;
     if (room < size) return FAILED;
-    int written = level == LZ4_FAST_LEVEL ? encoders->lz4_fast(from + at, to + 4, size, room)
-                                          : encoders->lz4_high(from + at, to + 4, size, room, level);
+    int written = lz4_block(encoders, level, from + at, size, to + 4, room);
     if (written > 0 && written < size) {
       to = put_uint32(to, (uint32_t)written) + written;
     } else {
@@ -150,6 +173,7 @@ static void free_encoders(napi_env env, void *data, void *hint) {
   (void)env, (void)hint;
   if (encoders->has_gzip) deflateEnd(&encoders->gzip);
   if (encoders->zstd != NULL) ZSTD_freeCCtx(encoders->zstd);
+  if (encoders->lz4_stream != NULL) encoders->lz4_free(encoders->lz4_stream);
   if (encoders->lz4_library != NULL) dlclose(encoders->lz4_library);
   free(encoders);
 }

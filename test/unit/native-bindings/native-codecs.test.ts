@@ -286,9 +286,9 @@ describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
     assert.equal(compression.decompress(gzip, compression.compressSync(gzip, new Uint8Array(1), 1), 1).length, 1);
   });
 
-  test("the system's liblz4 writes blocks of 64 KB, and stores those that it cannot compress", (t) => {
+  test("the system's liblz4 writes blocks of up to 1 MB, and stores those that it cannot compress", (t) => {
     if (!hasLiblz4 && process.env.MILLRACE_REQUIRE_PEERS !== '1') return t.skip('liblz4 is not installed');
-    const bytes = Buffer.concat([Buffer.alloc(65_536, 'offset '), randomBytes(65_536), Buffer.alloc(100)]);
+    const bytes = Buffer.concat([Buffer.alloc(2 ** 20, 'offset '), randomBytes(2 ** 20), Buffer.alloc(100)]);
     const frame = addonEncoder(lz4)!(new Uint8Array(bytes), 9, exact);
     assert.deepEqual(
       walkLz4Frame(frame).blocks.map(({ isCompressed }) => isCompressed),
@@ -299,6 +299,22 @@ describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
     assert.deepEqual(compression.compressSync(lz4, bytes, undefined), frame);
     const short = { atLeast: () => new Uint8Array(frame.length - 1) } as unknown as CodecBuffer;
     assert.throws(() => addonEncoder(lz4)!(bytes, 9, short), /lz4 cannot compress/);
+  });
+
+  test("the system's liblz4 writes at most 2% more than lz4-napi, in frames that both decoders read", (t) => {
+    if (!hasLiblz4 && process.env.MILLRACE_REQUIRE_PEERS !== '1') return t.skip('liblz4 is not installed');
+    const events = Array.from({ length: 12_000 }, (_, id) => {
+      const amount = Math.abs(Math.sin(id + 1) * 1e4) % 1;
+      const visit = `"user": "u${(id * 7919) % 9999}", "page": "/p/${((id * id * 104_729) % 2 ** 20).toString(16)}"`;
+      return `{"id": ${id}, ${visit}, "agent": "Mozilla/5.0 (X11; Linux x86_64)", "t": ${1.7e9 + id}, "amount": ${amount}}`;
+    });
+    const text = Buffer.from(events.join(''));
+    for (const length of [4000, 16_000, 65_536, 65_537, 160_000, 262_144, 262_145, 900_000, 1_500_000]) {
+      const bytes = text.subarray(0, length);
+      const frame = compression.compressSync(lz4, bytes, undefined);
+      assert.ok(frame.length <= 1.02 * packageEncoder(lz4)!(bytes, 9, exact).length, `${length} bytes`);
+      for (const each of [compression, plainCompression]) assert.ok(bytes.equals(each.decompress(lz4, frame, length)));
+    }
   });
 
   test('lz4-napi, which replaces a missing liblz4, writes frames that both decoders read', () => {

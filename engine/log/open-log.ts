@@ -250,12 +250,12 @@ class LogLoader {
     });
   }
 
-  /** A completed swap can add or remove a segment's transaction index, which the preloaded listing would not show. */
+  /** A completed swap can add or remove the transaction index of a segment. */
   #listAfterSwaps(done: Finished): void {
     const { swaps, lateSwaps } = this.#files;
     if (swaps.length + lateSwaps.length === 0) done(null);
     else
-      this.#options.disk.list(this.#state.directory, (error, entries) => {
+      this.#state.disk.list(this.#state.directory, (error, entries) => {
         if (error === null) this.#files = { ...this.#files, names: classifyFiles(entries).names };
         done(error);
       });

@@ -1,4 +1,4 @@
-import { type DirectoryEntry, type Disk, DiskError, type DiskFile, type Done, type ReadEntry } from '../base/disk.ts';
+import { type Disk, DiskError, type DiskFile, type Done, type ReadEntry } from '../base/disk.ts';
 import { DiskView } from './disk-view.ts';
 
 const nothing: never = undefined as never;
@@ -9,14 +9,12 @@ const nothing: never = undefined as never;
  */
 export class PreloadedDisk extends DiskView {
   readonly #directory: string;
-  readonly #entries: readonly ReadEntry[];
   /** Keyed by path; null if the file may have changed. A path in the directory that has no entry does not exist. */
   readonly #known = new Map<string, ReadEntry | null>();
 
   constructor(disk: Disk, directory: string, entries: readonly ReadEntry[]) {
     super(disk);
     this.#directory = directory;
-    this.#entries = entries;
     for (const entry of entries) this.#known.set(`${directory}/${entry.name}`, entry);
   }
 
@@ -34,11 +32,6 @@ export class PreloadedDisk extends DiskView {
   override size(path: string, done: Done<number>): void {
     if (this.#isUnknown(path)) super.size(path, done);
     else done(null, this.#known.get(path)?.sizeBytes ?? -1);
-  }
-
-  override list(path: string, done: Done<readonly DirectoryEntry[]>): void {
-    if (path === this.#directory) done(null, this.#entries);
-    else super.list(path, done);
   }
 
   override readFile(path: string, maxBytes: number, done: Done<Uint8Array>): void {

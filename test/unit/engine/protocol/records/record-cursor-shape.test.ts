@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import '../../../../support/nodes/no-cloud-credentials.ts';
 
 test('a RecordCursor has fast properties after earlier ones were collected, as between two cleanings', () => {
   const program = `

@@ -57,3 +57,24 @@ describe('eligible leaders (KIP-966) that have lost their logs', () => {
     assert.deepEqual([cluster.partition('t').replicas, cluster.partition('t').leader], [[11, 12], -1]);
   });
 });
+
+describe('a broker that returns after an unclean shutdown', () => {
+  it("loses its eligibility, and causes no election in the topic's other partitions", () => {
+    const cluster = new FakeBrokers();
+    cluster.start(11, 12, 13, 14);
+    cluster.createTopic('t', [
+      [11, 14],
+      [12, 13],
+    ]);
+    for (const id of [14, 11, 13, 12]) cluster.heartbeat(id, { fence: true });
+    cluster.heartbeat(13);
+    cluster.clock.advance(8000);
+    cluster.heartbeat(13);
+    cluster.clock.advance(8000);
+    cluster.setConfig(2, 't', 'unclean.leader.election.enable', 'true');
+    const lines = () => [cluster.line('t', 0), cluster.line('t', 1)];
+    assert.deepEqual(lines(), ['-1 isr  elr 11 last 11', '-1 isr  elr 12 last 12']);
+    assert.equal(cluster.register(11, 1), 0);
+    assert.deepEqual(lines(), ['-1 isr  elr  last 11', '-1 isr  elr 12 last 12']);
+  });
+});

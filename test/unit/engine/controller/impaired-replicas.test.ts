@@ -105,3 +105,17 @@ test('broker sessions do not expire while a slow disk on the active controller d
   cluster.clock.advance(10_000);
   assert.notEqual(cluster.line('t'), untouched);
 });
+
+test('the controller keeps one timer however often a directory recovers', (t) => {
+  const timersAfter = (recoveryCount: number): number => {
+    const cluster = new Cluster();
+    for (let i = 0; i < recoveryCount; i++) {
+      cluster.report(12, 'recovering');
+      cluster.report(12, 'healthy');
+    }
+    const { mock: timers } = t.mock.method(cluster.clock, 'schedule');
+    cluster.clock.advance(5000);
+    return timers.callCount();
+  };
+  assert.equal(timersAfter(5), timersAfter(1));
+});

@@ -232,3 +232,12 @@ test('quorum-state versions 0 and 1 are read, and malformed files are rejected',
     assert.throws(() => decodeQuorumState(bytesOf(bad)), QuorumStateError);
   }
 });
+
+test('the metadata directory of an initial controller gets the directory ID that the voter list names', async () => {
+  const voters = [{ ...testVoter('DirectoryIdOfVoter002A'), id: 2 }, testVoter()];
+  const directories = twoDirectories();
+  await formatStorage(directories, { nodeId: 1, quorum: { kind: 'initial-controllers', voters } }, environment);
+  const { metadataDirectoryId, directoryIds } = await loadStorage(directories, 1, environment);
+  assert.equal(metadataDirectoryId, testVoter().directoryId);
+  assert.notEqual(directoryIds.get('/d2'), metadataDirectoryId);
+});

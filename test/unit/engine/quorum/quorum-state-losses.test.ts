@@ -37,3 +37,9 @@ for (const [loss, values] of cases) {
     assert.deepEqual(decodeQuorumState(bytes).loss, loss);
   });
 }
+
+test('a torn write is read as missing data if the vote is unknown too, because that loss must not time out', () => {
+  const loss: LogLoss = { state: { name: 'vote-unknown' }, cause: { kind: 'torn-write', durable } };
+  const bytes = encodeQuorumState({ epoch: 3, leaderId: -1, voted: null, loss }, 1, []);
+  assert.deepEqual(decodeQuorumState(bytes).loss, { ...loss, cause: { kind: 'missing-data', durable } });
+});

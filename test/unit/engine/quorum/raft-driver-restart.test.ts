@@ -80,3 +80,23 @@ test('requests that arrive while the snapshot is loading are served after startu
   assert.equal(responses.length, 1);
   assert.deepEqual(failures, []);
 });
+
+test('a log that ends before the latest snapshot, in the same epoch, continues after that snapshot', async () => {
+  const disk = new SimulatedDisk();
+  const node = await openNode(disk, { staticVoters, snapshots: { maxBytesBetween: 200 } });
+  await node.driver.start();
+  await until(node, () => node.listener.leads !== null);
+  const snapshots = () => Object.keys(disk.contents()).filter((path) => path.endsWith('.checkpoint'));
+  const writeSnapshot = async (name: string): Promise<void> => {
+    const count = snapshots().length;
+    node.driver.append(1, [configRecord(name, 'x'.repeat(300))]);
+    await until(node, () => snapshots().length > count);
+  };
+  await writeSnapshot('a');
+  const earlier = disk.copy().contents();
+  await writeSnapshot('b');
+  const latest = snapshots().sort().at(-1)!;
+  const files = { ...earlier, [latest]: disk.contents()[latest] };
+  const next = await openNode(new SimulatedDisk({ files }), { staticVoters });
+  assert.equal(next.driver.endOffset(), node.driver.endOffset());
+});

@@ -184,3 +184,12 @@ test('random scenarios end with all partitions assigned and initialized', () => 
     assert.deepEqual([host.ask(deleteGroup())[0].errorCode, host.machine.usage.bytes], [0, 0], `seed ${seed}`);
   }
 });
+
+test('a member that leaves keeps no session timer, unless it joins again in the same batch', () => {
+  const host = hostWithTopic();
+  for (const id of ['gone', 'back']) host.ask(beat(id, 0, ['none']));
+  for (const call of [beat('gone', -1), beat('back', -1), beat('back', 0, ['none'])]) host.send(call);
+  host.settle();
+  const hasTimer = (id: string) => host.served!.findTimer(id, 'session') !== undefined;
+  assert.deepEqual([hasTimer('gone'), hasTimer('back')], [false, true]);
+});

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { groupLimits } from '#engine/base/coordinator-limits.ts';
 import { streamsLimits } from '#engine/groups/streams/limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import * as descriptionCodec from '#engine/protocol/generated/streams-group-topology-description-update-request.js';
@@ -228,4 +229,56 @@ test('long subtopology IDs are rejected before they are used in task names', () 
     const { response } = world.call(world.heartbeatOf({ ...a.heartbeat(), ...fields }));
     assert.match(response.errorMessage!, /The id of a subtopology may have/);
   }
+});
+
+test('a shutdown request is repeated to a sole member that has not restarted', () => {
+  const world = new StreamsWorld();
+  const a = world.thread('a', 'i');
+  world.rounds(a);
+  world.beat(a, { shutdownApplication: true });
+  assert.deepEqual(codes(world.beat(a)), [statusCode.shutdownApplication]);
+});
+
+test('the endpoints are sent again only after one has changed', () => {
+  const world = new StreamsWorld();
+  const [a, b] = [world.thread('a'), world.thread('b')];
+  world.beat(a, { userEndpoint: { host: 'a', port: 1 } });
+  world.rounds(a, b);
+  const { endpointInformationEpoch } = world.beat(a);
+  assert.partialDeepStrictEqual(world.beat(b), { endpointInformationEpoch, partitionsByUserEndpoint: null });
+  world.beat(a, { userEndpoint: { host: 'a', port: 2 } });
+  assert.partialDeepStrictEqual(world.beat(b).partitionsByUserEndpoint, [{ userEndpoint: { port: 2 } }]);
+});
+
+test('standby tasks count towards the size from which another thread computes the assignment', () => {
+  const count = Math.ceil(groupLimits.assignedAtOnce / 6);
+  const jobCounts = [new StreamsWorld(count, 1), new StreamsWorld(1, count)].map((world) => {
+    world.configs.set('streams.num.standby.replicas', '1');
+    world.beat(world.thread('a'));
+    return world.held.length;
+  });
+  assert.deepEqual(jobCounts, [1, 0]);
+});
+
+test('joined repartition topics get the only fixed partition count of the topology, or else their largest', () => {
+  const partitionsWith = (...fixedCounts: number[]) => {
+    const world = new StreamsWorld();
+    const fixed = fixedCounts.map((partitions) => ({ name: `fixed-${partitions}`, partitions }));
+    const subtopologies = [
+      { ...reading('0', ['in']), repartitionSinkTopics: ['left', ...fixed.map(({ name }) => name)] },
+      { ...reading('1', ['other']), repartitionSinkTopics: ['right'] },
+      {
+        subtopologyId: '2',
+        repartitionSourceTopics: [{ name: 'left' }, { name: 'right' }, ...fixed],
+        copartitionGroups: [{ repartitionSourceTopics: [0, 1] }],
+      },
+    ];
+    const { missing } = world.call(
+      world.heartbeatOf({ ...world.thread('a').heartbeat(), topology: { subtopologies } }),
+    );
+    return ['left', 'right'].map((name) => missing.find((topic) => topic.name === name)?.partitions);
+  };
+  assert.deepEqual(partitionsWith(), [4, 4]);
+  assert.deepEqual(partitionsWith(3), [3, 3]);
+  assert.deepEqual(partitionsWith(3, 7), [4, 4]);
 });

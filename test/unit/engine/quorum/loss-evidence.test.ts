@@ -1,0 +1,80 @@
+/** What startup concludes from single files of the metadata directory. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { zeroUuid } from '#engine/base/brands.ts';
+import { FlushCheckpoint } from '#engine/quorum/flush-checkpoint.ts';
+import { findEvidence } from '#engine/quorum/loss-evidence.ts';
+import { MetadataSurvey } from '#engine/quorum/metadata-survey.ts';
+import {
+  encodeQuorumState,
+  encodeQuorumStateCopy,
+  quorumStateCopyName,
+  readQuorumState,
+} from '#engine/quorum/quorum-state-file.ts';
+import { controlBatch } from '#engine/quorum/raft-records.ts';
+import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
+import { recoverMetadata } from '#engine/quorum/recover-metadata.ts';
+import { emptyDisk } from '#engine/raft/loss-states.ts';
+import type { ElectionState } from '#engine/raft/types.ts';
+import { checksum } from '#native/checksum.ts';
+import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
+import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
+import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
+
+const clusterId = 'TestClusterIdOfQuorumA';
+const undecided: ElectionState = { epoch: 3, leaderId: -1, voted: null };
+
+async function evidenceOf(stored: ElectionState, copy = stored) {
+  const files = {
+    [`${metadataLogDirectory}/quorum-state`]: encodeQuorumState(stored, 1, []),
+    [quorumStateCopyName]: encodeQuorumStateCopy(copy, clusterId),
+  };
+  const disk = new SimulatedDisk({ files });
+  return findEvidence({ disk, clusterId, isController: true }, await MetadataSurvey.of(disk, checksum, true));
+}
+
+test('an empty log beside a known leader was once longer, unless the node had not been allowed to fetch', async () => {
+  const following = { ...undecided, leaderId: 0 };
+  assert.equal((await evidenceOf(following)).traces, 'longer log');
+  assert.equal((await evidenceOf({ ...following, loss: emptyDisk })).traces, 'none');
+  assert.equal((await evidenceOf(undecided)).traces, 'none');
+});
+
+test('the copy of quorum-state adds a later epoch, vote or leader, and never removes one', async () => {
+  const voted = { ...undecided, voted: { id: 2, directoryId: zeroUuid } };
+  const following = { ...undecided, leaderId: 0 };
+  for (const [earlier, later] of [
+    [undecided, voted],
+    [undecided, following],
+    [following, { ...undecided, epoch: 4 }],
+  ]) {
+    assert.deepEqual((await evidenceOf(earlier, later)).election, later);
+    assert.deepEqual((await evidenceOf(later, earlier)).election, later);
+  }
+  assert.deepEqual((await evidenceOf(following, voted)).election, following);
+});
+
+test('only a sole controller takes its forgotten epoch from the flush checkpoint', async () => {
+  for (const isAlone of [true, false]) {
+    const [disk, logger] = [new SimulatedDisk(), new MemoryLogger()];
+    await FlushCheckpoint.open(disk, new SteppedClock(), logger, { offset: 9, epoch: 5 });
+    await recoverMetadata({ disk, checksum, logger, nodeId: 1, clusterId, isController: true, isAlone });
+    assert.equal((await readQuorumState(disk, metadataLogDirectory))?.epoch, isAlone ? 5 : 0);
+  }
+});
+
+test('after bad bytes, only a batch with a plausible later offset shows that the log was longer', async () => {
+  const batch = (baseOffset: number) =>
+    controlBatch(checksum, { baseOffset, epoch: 1, timestampMs: 0 }, [{ kind: 'kraft-version', version: 1 }]);
+  for (const [offset, lastEnd] of [
+    [0, 2],
+    [2, 3],
+    [3, 4],
+    [1_000_000, 2],
+  ]) {
+    const segment = Uint8Array.of(...batch(0), ...batch(1), ...new Uint8Array(70), ...batch(offset));
+    const disk = new SimulatedDisk({ files: { [`${metadataLogDirectory}/${'0'.repeat(20)}.log`]: segment } });
+    const { end, lastBatch, hasBatchAfterCut } = await MetadataSurvey.of(disk, checksum, true);
+    assert.deepEqual([end.offset, lastBatch.offset, hasBatchAfterCut], [2, lastEnd, lastEnd > 2], `offset ${offset}`);
+  }
+});

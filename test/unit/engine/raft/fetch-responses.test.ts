@@ -21,7 +21,8 @@ class ChangedResponses extends Cluster {
 }
 
 function afterResponse(change: Partial<FetchResponse>) {
-  const cluster = new ChangedResponses({ seed: 1, voters: [1, 2] });
+  // A voter would start an election before it sent its next request.
+  const cluster = new ChangedResponses({ seed: 1, voters: [1], observers: [2] });
   const nodes = [...cluster.nodes.values()];
   for (const node of nodes) node.start();
   cluster.advance(10_000);
@@ -33,8 +34,10 @@ function afterResponse(change: Partial<FetchResponse>) {
   cluster.change = change;
   while (cluster.change !== undefined) cluster.advance(1);
   cluster.advance(10);
+  const obstacle = follower.obstacle?.kind;
+  cluster.advance(5000);
   assert.deepEqual(follower.log.all().map(textOf), before);
-  return { obstacle: follower.obstacle?.kind, fetchesSnapshot: cluster.sentKinds.has('fetch-snapshot') };
+  return { obstacle, fetchesSnapshot: cluster.sentKinds.has('fetch-snapshot') };
 }
 
 test('a follower gives up no committed record for a shorter log or an older snapshot', () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readPublished } from '#bench/published/runs.ts';
 import { runMain } from '#bench/run-main.ts';
 import { readSource, repositoryRoot } from '../source-files.ts';
-import { kafkaRows, mirrorRows, queueRows, scalingRows } from './rows.ts';
+import { everydayRows, kafkaRows, mirrorRows, queueRows, scalingRows } from './rows.ts';
 import { renderSoaks } from './soaks.ts';
 import { renderHeadlines, renderResults } from './tables.ts';
 
@@ -24,6 +24,7 @@ export function freshFiles(reports = readPublished()): Map<string, string> {
   const files = new Map<string, string>();
   for (const [page, marker, figures] of [
     [resultsPage, 'figures', renderResults(kafkaRows, reports, 'Apache Kafka')],
+    [resultsPage, 'everyday work', renderResults(everydayRows, reports, 'Apache Kafka')],
     [resultsPage, 'shards', renderResults(scalingRows, reports, 'Apache Kafka')],
     [resultsPage, 'mirror', renderResults(mirrorRows, reports, 'MirrorMaker 2')],
     [resultsPage, 'job queue', renderResults(queueRows, reports, 'BullMQ')],

@@ -199,6 +199,32 @@ export const mirrorRows: readonly ResultRow[] = [
 ];
 
 const perRequest = cpu('broker CPU µs/request');
+const inAll = cpu('broker CPU ms');
+const elapsed: Labelled = ['elapsed ms', 'elapsed'];
+const codecs = { lz4: 'LZ4', zstd: 'zstd', snappy: 'snappy', gzip: 'gzip' };
+const bySize = (codec: string, name: string): [string, string][] =>
+  ['small', 'large'].map((size) => [`${codec}-${size}`, `${name}, ${size} batches`]);
+
+export const everydayRows: readonly ResultRow[] = [
+  rows('everyday', ['produce-lz4', 'Produce, LZ4'], perRequest),
+  rows('everyday', ['log-append-time', 'Produce, `LogAppendTime`'], perRequest),
+  ...Object.entries(codecs)
+    .flatMap(([codec, name]) => bySize(codec, name))
+    .map(([load, label]) => rows('everyday', [`recompress-${load}`, `Recompression to ${label}`], perRequest)),
+  rows('everyday', ['fetch-small', 'Fetch of old records, 50 × 40 KB'], perRequest),
+  rows('everyday', ['fetch-large', 'Fetch of old records, 4 × 1 MiB'], perRequest),
+  rows('everyday', ['large-records', 'A record of 10 MB'], perRequest),
+  ...Object.entries({ none: 'uncompressed', ...codecs })
+    .flatMap(([codec, name]) => bySize(codec, name))
+    .map(([load, label]) => rows('everyday', [`compact-${load}`, `Compaction, ${label}`], inAll, elapsed)),
+  rows('everyday', ['compact-offsets', 'Compaction of `__consumer_offsets`'], inAll, elapsed),
+  rows('everyday', ['retention', 'Retention of 10,000 segments'], inAll),
+  rows('everyday', ['reassignment', 'Reassignment of 500 MB'], inAll),
+  rows('everyday', ['tls-catch-up', 'A follower catches up with TLS'], inAll),
+  rows('everyday', ['coordinator-load', 'Loading a million offsets'], inAll),
+  rows('everyday', ['tls-acls', 'Metadata and Produce with 10,000 ACLs'], perRequest),
+  rows('everyday', ['share-group', 'Share group'], cpu('broker CPU us/record')),
+].flat();
 
 const byShards = (load: string, label: string, ...figures: Labelled[]): ResultRow[] => [
   ...rows('scaling', [`${load}-one`, `${label}, 1 shard`], ...figures),

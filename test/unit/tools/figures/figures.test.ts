@@ -4,7 +4,7 @@ import { type BenchReport, costlyGeneratorWarning } from '#bench/harness/results
 import { unsustainedWarning } from '#bench/harness/scenarios/figures.ts';
 import { publishedRuns } from '#bench/published/runs.ts';
 import { freshFiles, withFigures } from '#tools/figures/main.ts';
-import { kafkaRows, mirrorRows, queueRows, scalingRows } from '#tools/figures/rows.ts';
+import { everydayRows, kafkaRows, mirrorRows, queueRows, scalingRows } from '#tools/figures/rows.ts';
 import { renderHeadlines, renderResults } from '#tools/figures/tables.ts';
 import { readSource } from '#tools/source-files.ts';
 import fc from '../../../support/samples/fast-check.ts';
@@ -73,13 +73,13 @@ test('the figures in the docs match the stored results', () => {
 
 test('table rows and benchmark runs match, and the default runs take two hours, or about 100 minutes for one table', () => {
   assert.deepEqual(
-    new Set([...kafkaRows, ...queueRows, ...mirrorRows, ...scalingRows].map(({ run }) => run)),
+    new Set([...kafkaRows, ...queueRows, ...mirrorRows, ...everydayRows, ...scalingRows].map(({ run }) => run)),
     new Set(publishedRuns.map(({ name }) => name)),
   );
   assert.ok(
     publishedRuns.filter(({ isOnRequest }) => !isOnRequest).reduce((sum, { minutes }) => sum + minutes, 0) <= 116,
   );
-  for (const rows of [kafkaRows, queueRows, mirrorRows, scalingRows]) {
+  for (const rows of [kafkaRows, queueRows, mirrorRows, everydayRows, scalingRows]) {
     const ofTable = publishedRuns.filter(({ name }) => rows.some(({ run }) => run === name));
     assert.ok(ofTable.reduce((sum, { minutes }) => sum + minutes, 0) <= 105);
   }

@@ -276,7 +276,7 @@ test('joined repartition topics get the only fixed partition count of the topolo
     const { missing } = world.call(
       world.heartbeatOf({ ...world.thread('a').heartbeat(), topology: { subtopologies } }),
     );
-    return ['left', 'right'].map((name) => missing.find((topic) => topic.name === name)?.partitions);
+    return ['left', 'right'].map((name) => missing!.find((topic) => topic.name === name)?.partitions);
   };
   assert.deepEqual(partitionsWith(), [4, 4]);
   assert.deepEqual(partitionsWith(3), [3, 3]);

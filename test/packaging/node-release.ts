@@ -6,7 +6,7 @@ const cache = resolve(import.meta.dirname, '../../.cache');
 const own = `${process.versions.node.split('.')[0]}`;
 
 /** The Node releases that the package is tested with. */
-export const nodeReleases = { 24: '24.21.0', 26: '26.10.0' } as const;
+export const nodeReleases = { 24: '24.24.0', 26: '26.15.1' } as const;
 
 /**
  * Returns the path of that Node release: the running executable, or a copy that npm installs into the checkout's cache.

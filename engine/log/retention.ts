@@ -260,41 +260,49 @@ function deleteSegments(state: LogState, deletable: readonly Segment[], done: Fi
     const path = segment.path(fileSuffix.log);
     segment.whenFree(() => state.disk.rename(path, path + fileSuffix.deleted, notingFailure(next)));
   };
-  const removeRest = (segment: Segment, next: Finished) => {
-    const suffixes = auxiliarySuffixes.filter(
-      (suffix) => segment.mayHaveAborts || suffix !== fileSuffix.transactionIndex,
-    );
-    const names = suffixes.map((suffix) => offsetFileName(segment.baseOffset, suffix));
-    const close = () => {
-      segment.indexes = null;
-      state.disk.close(segment.file, notingFailure(next));
-    };
-    disk.removeFiles(state.directory, names, notingFailure(close));
+  const close = (segment: Segment, next: Finished) => {
+    segment.indexes = null;
+    state.disk.close(segment.file, notingFailure(next));
   };
+  const removeRest = (group: readonly Segment[], next: Finished) =>
+    disk.removeFiles(
+      state.directory,
+      group.flatMap(auxiliaryNames),
+      notingFailure(() => eachInOrder(group, close, next)),
+    );
+  const groups = removalGroups(deletable);
   const finish = () => {
-    const groups = removalGroups(deletable);
-    state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, groups));
+    const renamed = groups.map((group) =>
+      group.map(({ baseOffset }) => offsetFileName(baseOffset, fileSuffix.log + fileSuffix.deleted)),
+    );
+    state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, renamed));
     done(failure);
   };
   eachInOrder(deletable, renameRecords, () =>
-    eachConcurrently(deletable, logLimits.segmentsAtOnce, removeRest, () =>
+    eachConcurrently(groups, logLimits.segmentsAtOnce, removeRest, () =>
       // An index that outlived the `.deleted` file would look like that of a lost segment.
       disk.syncDirectory(state.directory, notingFailure(finish)),
     ),
   );
 }
 
-/** The names of the renamed `.log` files. Small ones share an operation, which costs more than removing one of them. */
-function removalGroups(segments: readonly Segment[]): string[][] {
-  const groups: string[][] = [];
+function auxiliaryNames({ baseOffset, mayHaveAborts }: Segment): string[] {
+  return auxiliarySuffixes
+    .filter((suffix) => mayHaveAborts || suffix !== fileSuffix.transactionIndex)
+    .map((suffix) => offsetFileName(baseOffset, suffix));
+}
+
+/** Small segments share an operation, which costs more than removing one of their files. */
+function removalGroups(segments: readonly Segment[]): Segment[][] {
+  const groups: Segment[][] = [];
   let room = 0;
-  for (const { baseOffset, sizeBytes } of segments) {
+  for (const segment of segments) {
     if (room === 0) {
       groups.push([]);
       room = logLimits.smallSegmentsAtOnce;
     }
-    groups.at(-1)!.push(offsetFileName(baseOffset, fileSuffix.log + fileSuffix.deleted));
-    room = sizeBytes > logLimits.smallSegmentBytes ? 0 : room - 1;
+    groups.at(-1)!.push(segment);
+    room = segment.sizeBytes > logLimits.smallSegmentBytes ? 0 : room - 1;
   }
   return groups;
 }

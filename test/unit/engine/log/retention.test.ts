@@ -358,10 +358,11 @@ test('the files of many small segments are removed in few operations', async (t)
   log.setHighWatermark(71);
   const removeFiles = t.mock.method(disk, 'removeFiles');
   assert.equal(await applyRetention(log, 1_000_000), 70);
-  assert.equal(removeFiles.mock.callCount(), 70);
+  assert.equal(removeFiles.mock.callCount(), 3);
+  assert.deepEqual([names(disk, '.deleted').length, names(disk, '.snapshot').length <= 1], [70, true]);
   fixture.clock.advance(60_000);
   assert.deepEqual(
-    removeFiles.mock.calls.slice(70).map(({ arguments: [, files] }) => files.length),
+    removeFiles.mock.calls.slice(3).map(({ arguments: [, files] }) => files.length),
     [32, 32, 6],
   );
   assert.deepEqual([names(disk, '.deleted'), names(disk, '.log').length], [[], 1]);

@@ -8,9 +8,9 @@ import { joinedBytes } from '#engine/base/joined-bytes.ts';
 import { snappyBlockSize, snappyDecompressBlock } from './snappy-plain.ts';
 
 const magic = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00] as const;
-const headerBytes = 16;
-/** The version that is written, and the lowest one that is understood. */
-const version = 1;
+/** After the magic come the version that is written, and the lowest one that is understood. */
+const header = Uint8Array.of(...magic, 0, 0, 0, 1, 0, 0, 0, 1);
+const headerBytes = header.length;
 /** Uncompressed bytes in a block; the default of snappy-java. */
 const blockBytes = 32_768;
 
@@ -22,20 +22,17 @@ export function xerialCompress(
   const parts: Uint8Array[] = [];
   let length = headerBytes;
   for (let at = 0; at < bytes.length; at += blockBytes) {
-    const part = compressBlock(bytes.subarray(at, at + blockBytes));
+    const part = compressBlock(bytes.length > blockBytes ? bytes.subarray(at, at + blockBytes) : bytes);
     parts.push(part);
     length += 4 + part.length;
   }
   const into = buffer.atLeast(length);
-  into.set(magic, 0);
-  const data = new DataView(into.buffer, into.byteOffset);
-  data.setUint32(8, version);
-  data.setUint32(12, version);
+  into.set(header);
   let to = headerBytes;
   for (const part of parts) {
-    data.setUint32(to, part.length);
-    into.set(part, to + 4);
-    to += 4 + part.length;
+    for (let shift = 24; shift >= 0; shift -= 8) into[to++] = part.length >>> shift;
+    into.set(part, to);
+    to += part.length;
   }
   return into.subarray(0, length);
 }

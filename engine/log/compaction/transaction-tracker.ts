@@ -74,6 +74,7 @@ export class TransactionTracker {
 
   /** Skips transactions that ended before the batch: retention may have deleted their markers meanwhile. */
   #advanceTo(bytes: Uint8Array, at: number): void {
+    if (this.#upcoming.length === 0) return;
     const baseOffset = batchBaseOffset(bytes, at);
     const lastOffset = batchLastOffset(bytes, at);
     while ((this.#upcoming.at(-1)?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset) {

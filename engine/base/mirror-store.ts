@@ -2,14 +2,7 @@
 import type { Shape } from './json-shapes.ts';
 
 export type MirrorTableName =
-  | 'partitions'
-  | 'offsets'
-  | 'acls'
-  | 'fences'
-  | 'tasks'
-  | 'topics'
-  | 'groups'
-  | 'transactionalIds';
+  'partitions' | 'offsets' | 'acls' | 'fences' | 'tasks' | 'topics' | 'groups' | 'transactionalIds';
 
 /** A change is visible on this broker at once, and is written in the background. */
 export interface MirrorTable<T> {

@@ -13,14 +13,7 @@ import { ReasonedError } from './reasoned-error.ts';
  * - `aborted`: the caller's signal cancelled the request.
  */
 export type StoreFailure =
-  | 'missing'
-  | 'forbidden'
-  | 'full'
-  | 'throttled'
-  | 'unreachable'
-  | 'damaged'
-  | 'refused'
-  | 'aborted';
+  'missing' | 'forbidden' | 'full' | 'throttled' | 'unreachable' | 'damaged' | 'refused' | 'aborted';
 
 /**
  * The error for every store failure. Its message names the object and the cause, but never a secret. Errors thrown by

@@ -14,5 +14,4 @@ export interface GroupRequest {
 
 /** A non-zero `errorCode` means that the call did not reach the coordinator. */
 export type GroupResponse<A extends GroupApi = GroupApi> =
-  | { readonly errorCode: 0; readonly reply: GroupReplies[A] }
-  | { readonly errorCode: number; readonly reply: null };
+  { readonly errorCode: 0; readonly reply: GroupReplies[A] } | { readonly errorCode: number; readonly reply: null };

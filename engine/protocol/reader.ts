@@ -114,8 +114,7 @@ export class Reader {
   int64Clamped(): number {
     const at = this.#take(8);
     const value = this.#view.getInt32(at) * 0x100000000 + this.#view.getUint32(at + 4);
-    if (value > Number.MAX_SAFE_INTEGER) return Number.MAX_SAFE_INTEGER;
-    return value < Number.MIN_SAFE_INTEGER ? Number.MIN_SAFE_INTEGER : value;
+    return Math.max(Number.MIN_SAFE_INTEGER, Math.min(value, Number.MAX_SAFE_INTEGER));
   }
 
   float64(): number {

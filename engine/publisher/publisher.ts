@@ -30,8 +30,7 @@ export interface PublisherOptions {
 const partitionsAtOnce = 1000;
 
 type Job =
-  | { readonly kind: 'all'; readonly whole: WholeImage }
-  | { readonly kind: 'changes'; readonly changes: ImageChanges };
+  { readonly kind: 'all'; readonly whole: WholeImage } | { readonly kind: 'changes'; readonly changes: ImageChanges };
 
 /**
  * Passes the committed image to the shards: first the rows in the shared columns, then a delta to each shard. New

@@ -217,12 +217,7 @@ export interface RemoveVoterRequest {
 export type ChangeVotersRequest = UpdateVoterRequest | AddVoterRequest | RemoveVoterRequest;
 
 export type RaftRequest =
-  | VoteRequest
-  | BeginEpochRequest
-  | EndEpochRequest
-  | FetchRequest
-  | FetchSnapshotRequest
-  | ChangeVotersRequest;
+  VoteRequest | BeginEpochRequest | EndEpochRequest | FetchRequest | FetchSnapshotRequest | ChangeVotersRequest;
 
 interface Response {
   readonly error: RaftError;
@@ -264,12 +259,7 @@ export interface ChangeVotersResponse extends Response {
 }
 
 export type RaftResponse =
-  | VoteResponse
-  | BeginEpochResponse
-  | EndEpochResponse
-  | FetchResponse
-  | FetchSnapshotResponse
-  | ChangeVotersResponse;
+  VoteResponse | BeginEpochResponse | EndEpochResponse | FetchResponse | FetchSnapshotResponse | ChangeVotersResponse;
 
 export type RaftEvent =
   /** Sent once, before all others. */

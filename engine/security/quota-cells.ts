@@ -44,6 +44,7 @@ export class QuotaCells {
     const earliestUs = nowUs - this.burstUs;
     const at = this.cellAtRate(sharedBy, nowUs, perSecond) + spentUntil;
     for (let known = Atomics.load(this.cells, at); ; ) {
+      // biome-ignore lint/complexity/useMathMinMax: Math.max takes no bigints.
       const spent = (known > earliestUs ? known : earliestUs) + costUs;
       const found = Atomics.compareExchange(this.cells, at, known, spent);
       if (found === known) return this.msUntil(spent, nowUs);

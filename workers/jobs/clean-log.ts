@@ -31,8 +31,7 @@ export interface CleanLogTask {
 
 /** Messages from the log's owner. */
 export type CleaningCommand =
-  | { readonly kind: 'stop' }
-  | { readonly kind: 'verdict'; readonly verdict: ReplaceVerdict };
+  { readonly kind: 'stop' } | { readonly kind: 'verdict'; readonly verdict: ReplaceVerdict };
 
 /** Background job: cleans a compacted log, and opens the files itself. */
 export default async function cleanLogJob(task: CleanLogTask): Promise<CleaningReport> {

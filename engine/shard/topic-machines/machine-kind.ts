@@ -38,5 +38,4 @@ export interface MachineKind<Call, Reply, Rec, Message, Machine extends TopicMac
 
 /** A non-zero `errorCode` is the reason why the call did not reach the state machine. */
 export type MachineResponse<Reply> =
-  | { readonly errorCode: 0; readonly reply: Reply }
-  | { readonly errorCode: number; readonly reply: null };
+  { readonly errorCode: 0; readonly reply: Reply } | { readonly errorCode: number; readonly reply: null };

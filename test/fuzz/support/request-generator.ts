@@ -258,6 +258,7 @@ export class RequestGenerator {
       ? this.#extremeInteger(field.type)
       : this.#likelyInteger(field.name.toLowerCase());
     const [min, greatest] = integerRanges[field.type]!;
+    // biome-ignore lint/complexity/useMathMinMax: Math.min takes no bigints.
     const within = value < min ? min : value > greatest ? greatest : value;
     return field.type === 'int64' ? within : Number(within);
   }

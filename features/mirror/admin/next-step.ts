@@ -2,7 +2,7 @@ import { topicsFlag } from './problems.ts';
 import type { MirrorStatus } from './status.ts';
 
 /** What the operator of a migration does next. Pure. */
-export function nextStep({ name, definition, locations }: MirrorStatus): string {
+export function nextStep({ name, definition, locations, topics: mirrored }: MirrorStatus): string {
   const { topics, groups, awaitedTopics } = locations;
   const command = (verb: string, flags = '') => `\`millrace mirror ${verb} ${name}${flags}\``;
   const promote = (names: readonly string[]) => command('promote', ` --topics ${topicsFlag(names)}`);
@@ -11,6 +11,9 @@ export function nextStep({ name, definition, locations }: MirrorStatus): string 
     if (topics.moving.length > 0) return `${command('promote')} finishes the cutover.`;
     return `${command('delete')} removes the mirror and its credentials. Until then, it watches the source.`;
   }
+  // A promotion needs the source.
+  if (mirrored.length > 0 && mirrored.every(({ errors, mirroring }) => errors.length > 0 && mirroring === 0))
+    return `Copying resumes when the source responds. If the source is lost, ${command('failover')} makes the topics writable.`;
   if (topics.moving.length > 0) return `${promote(topics.moving)} finishes the cutover.`;
   if (awaitedTopics.length > 0)
     return `${promote(awaitedTopics)}, because the failed jobs of workers that run here wait until then.`;

@@ -7,6 +7,7 @@ import type { FailureReason, MirroredTopicReport } from '#engine/protocol/mirror
 import { healthChecks } from '#features/health/checks.ts';
 import type { BrokerMirrors } from '#features/mirror/admin/brokers.ts';
 import { initialDefinition } from '#features/mirror/admin/definitions.ts';
+import { nextStep } from '#features/mirror/admin/next-step.ts';
 import { mirrorProblems } from '#features/mirror/admin/problems.ts';
 import { fenceBlockers, localBlockers } from '#features/mirror/admin/promotion.ts';
 import { mirrorStatus } from '#features/mirror/admin/status.ts';
@@ -51,6 +52,12 @@ test('a partition in LOG_ALIGNMENT has a known time lag, but an unknown record l
   assert.deepEqual([status.state, status.lagRecords, status.lagSeconds], ['LOG_ALIGNMENT', null, 2]);
   assert.match(mirrorProblems(status)[0]!.what, /cannot fetch orders: unreachable/);
   assert.deepEqual([localBlockers(status).blockers.length, localBlockers(status).isFatal], [1, false]);
+});
+
+test('the next step is a failover only if no partition can fetch from the source', () => {
+  const unreachable = { mirroring: 0, aligning: 1, error: 'unreachable' };
+  assert.match(nextStep(statusOf(broker(1, unreachable), broker(2, unreachable))), /mirror failover old/);
+  assert.match(nextStep(statusOf(broker(1), broker(2, unreachable))), /mirror promote old/);
 });
 
 test('status uses the latest mirror definition, and ignores reports about earlier definitions', () => {

@@ -63,7 +63,7 @@ export async function downBrokers(client: Client): Promise<Diagnostic[]> {
     .filter(({ isFenced }) => isFenced)
     .map(({ brokerId: id }) => ({
       what: `Broker ${id} is down.`,
-      advice: `Start it, or remove it with \`millrace node drain ${id} --remove\`. If it is running, check its log for a hung disk.`,
+      advice: `Start it. If its disk is lost, replace it with \`millrace node bootstrap --replace\` or \`millrace node replace\`. To do without it, run \`millrace node drain ${id} --remove\`. If it is running, check its log for a hung disk.`,
     }));
 }
 

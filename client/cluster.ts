@@ -142,7 +142,11 @@ export class KnownCluster implements AsyncDisposable {
         if (!isSecurityFailure(failure)) failure = error;
       }
     }
-    throw failure;
+    if (this.bootstrap.length === 1 || !(failure instanceof NoResponse) || failure.reason !== 'unreachable')
+      throw failure;
+    // The last failure alone would suggest that only one broker is down.
+    const text = `${failure.message} (none of the ${this.bootstrap.length} bootstrap servers responds)`;
+    throw new NoResponse('unreachable', text, { cause: failure.cause });
   }
 
   /** Throws KafkaError (BROKER_NOT_AVAILABLE) for an unknown node. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { connect } from '#client/client.ts';
 import { ClientConnection } from '#client/connection.ts';
 import { NoResponse } from '#client/errors.ts';
 import { defaultSettings } from '#client/settings.ts';
@@ -113,5 +114,11 @@ describe('Connection', () => {
   it('names an address that refuses connections', async () => {
     const port = await freePort();
     await assert.rejects(open({ port }), failsWith('unreachable', new RegExp(`127.0.0.1:${port}.*ECONNREFUSED`)));
+  });
+
+  it('says so if no bootstrap server can be reached', async () => {
+    const bootstrap = `127.0.0.1:${await freePort()},127.0.0.1:${await freePort()}`;
+    const text = /ECONNREFUSED \(none of the 2 bootstrap servers responds\)$/;
+    await assert.rejects(connect({ bootstrap }), failsWith('unreachable', text));
   });
 });

@@ -33,7 +33,9 @@ function adviceFor({ id, directoryId, isReplaced }: LostVoter, server: string): 
     return `Run on node ${id}, with its properties file:\n  ${remove}\n  ${tool} --command-config config/server.properties add-controller`;
   }
   const start = `Start node ${id} again.`;
-  return directoryId === null ? start : `${start} If it is gone and will not be replaced, remove it from the quorum:\n  ${remove}`;
+  return directoryId === null
+    ? start
+    : `${start} If it is gone and will not be replaced, remove it from the quorum:\n  ${remove}`;
 }
 
 /** A single voter is a deliberate choice, but two suggest a fault tolerance that they do not provide. */

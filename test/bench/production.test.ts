@@ -133,6 +133,14 @@ test('the neighbours benchmark runs every tenant load, and warns of loads that h
   assert.match(warnings.join(), /probably still in the page cache.*the log cleaner did not run/);
 });
 
+test('--reconnect-rate sets the rate of the reconnect storm, and is part of its name', async () => {
+  const { measurements } = await reportOf(`neighbours --only reconnects --reconnect-rate 4 ${server} ${brief}`);
+  assert.equal(measurements[1].name, 'Beside a reconnect storm of 4 connections/s');
+  const rate = summaryOf(measurements[1])['tenant connections/s'];
+  // A round rounds its number of connections up.
+  assert.ok(rate > 0 && rate <= 10, String(rate));
+});
+
 test('producers keep writing while the consumers drain a backlog', async () => {
   const [drained] = (await reportOf(`backlog --backlog 10MB --rate 500 --partitions 3 ${server} ${brief}`))
     .measurements;

@@ -25,14 +25,25 @@ const minRateShare = 0.8;
 export interface NeighbourFlags {
   readonly only?: readonly TenantName[];
   readonly intensity: number;
+  /** Replaces the rate of the tenant `reconnects`. */
+  readonly reconnectRate?: number;
 }
 
 export async function measureNeighbours(
   runner: Runner,
-  { only = tenantNames, intensity }: NeighbourFlags,
+  { only = tenantNames, intensity, reconnectRate }: NeighbourFlags,
 ): Promise<void> {
   await runner.add({ name: 'A small topic alone', kind: 'end-to-end', workload });
-  for (const name of new Set(only)) await measureWithTenant(runner, tenants[name], intensity);
+  const chosen = { ...tenants, reconnects: reconnectsAt(reconnectRate) };
+  for (const name of new Set(only)) await measureWithTenant(runner, chosen[name], intensity);
+}
+
+/** Another rate gets another title, so that `compare` does not take the two for the same measurement. */
+function reconnectsAt(rate = tenants.reconnects.rate): Tenant {
+  const usual = tenants.reconnects;
+  return rate === usual.rate
+    ? usual
+    : { ...usual, rate, title: `${usual.title} of ${formatNumber(rate)} connections/s` };
 }
 
 async function measureWithTenant(runner: Runner, tenant: Tenant, intensity: number): Promise<void> {

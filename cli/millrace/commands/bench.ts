@@ -72,6 +72,7 @@ function addProductionLoads(bench: Command, context: Context): void {
     .optionsGroup('Workload options:')
     .addOption(new Option('--only <tenants...>', 'only these tenants').choices(tenantNames))
     .option('--intensity <factor>', 'multiplies the load of each tenant', decimal(0.01, 100), 1)
+    .option('--reconnect-rate <connections>', 'new connections per second (default: 100)', wholeNumber(1, 10_000))
     .action(async (_, command: Command) => (await actions()).neighbours(context, command));
   withLoadOptions(bench.command('backlog'))
     .description('measure how fast consumers drain a backlog while producers continue at --rate (default: 10000)')

@@ -14,7 +14,7 @@ import { planOf } from '../suite.ts';
 import { originOf, type PublishedRun, publishedDirectory, publishedRuns, readPublished } from './runs.ts';
 
 const usage = `usage: npm run bench -- figures [NAME …] [options]   renews docs/reference/performance.md and the READMEs
-  NAME                only these runs; the default is all but everyday and scaling, in about two hours
+  NAME                only these runs; the default is all but everyday, scaling and replicated, in under two hours
   --list              the runs, with their minutes and commands
   --go-on             skips the runs that have a result from this commit and machine
   --disk DIR          a directory on a disk (${tmpdir()})
@@ -83,8 +83,8 @@ export function renewRun(run: PublishedRun, values: Partial<Values>, stdout = 1)
   const output = call === undefined ? ['--results', file] : ['--', ...call, '--out', file];
   try {
     const args = [...own, ...shared, ...output, ...timing];
-    if (!runScript(`bench/${script}`, args, stdout) && !onlyPeerMissedSlo(file)) throw new Error('its command failed');
-    const directory = values.to ?? (values['no-peer'] ? scratch : publishedDirectory);
+    if (!runScript(`bench/${script}`, args, stdout)) throw new Error('its command failed');
+    const directory = values.to ?? (values['no-peer'] || run.isUnpublished ? scratch : publishedDirectory);
     mkdirSync(directory, { recursive: true });
     // The time series would be most of the file.
     writeFileSync(join(directory, `${name}.json`), `${JSON.stringify({ ...readReport(file), timelines: [] })}\n`);
@@ -96,12 +96,6 @@ export function renewRun(run: PublishedRun, values: Partial<Values>, stdout = 1)
     else rmSync(scratch, { recursive: true });
     return false;
   }
-}
-
-/** `millrace bench` fails if a search finds no rate. For the peer, that is a result like any other. */
-function onlyPeerMissedSlo(file: string): boolean {
-  const failures = existsSync(file) ? readReport(file).failures : [];
-  return failures.length > 0 && failures.every((failure) => failure.startsWith('Apache Kafka did not meet p'));
 }
 
 /** `stdout` is a file descriptor. */

@@ -20,12 +20,11 @@ for (const [name, options] of Object.entries(scaledDown)) {
   test(`the published benchmark ${name} yields a figure for each of its table rows`, (t) => {
     const to = tempDirFor(t);
     const run = publishedRuns.find((each) => each.name === name)!;
-    // The outcome of a rate search depends on the machine's speed, so the search is left out.
-    const command = `${run.command.replace('2000000', '6').replace(/ --slo \S+/, '')} ${options}`;
+    const command = `${run.command.replace('2000000', '6')} ${options}`;
     assert.ok(renewRun({ ...run, command }, { to, disk: to, 'no-peer': true, rounds: '1', seconds: '1' }, output));
-    const rows = kafkaRows.filter((row) => row.run === name && row.measurement !== 'Highest rate');
-    const table = renderResults(rows, readPublished(to), 'Apache Kafka');
-    assert.equal(table.match(/^\|[^|]+\| [\d,.]+ [|(]/gm)?.length, rows.length, table);
+    const rows = kafkaRows.filter((row) => row.run === name);
+    const table = renderResults({ rows, peer: 'Apache Kafka' }, readPublished(to));
+    assert.equal(table.match(/^\|[^|]+\| [\d,.]+ \S+ [|(]/gm)?.length, rows.length, table);
     const timedSteps = name === 'partitions-3' && process.platform === 'linux' ? 5 : undefined;
     assert.equal(table.match(/\(CPU [\d.]+ \+ [\d.]+ \+ [\d.]+\)/g)?.length, timedSteps, table);
   });

@@ -210,7 +210,7 @@ test('`bench figures` stores a report for the results page, and --go-on skips th
   const { code, stderr } = await bench(...words);
   if (isInMemory(directory)) return assert.match(stderr, /is in memory/);
   assert.equal(code, 0, stderr);
-  const table = renderResults(kafkaRows, readPublished(directory), 'Apache Kafka');
-  assert.match(table, /^\| Startup.* \| [\d,.]+ \| not measured \|/m);
+  const table = renderResults({ rows: kafkaRows, peer: 'Apache Kafka' }, readPublished(directory));
+  assert.match(table, /^\| Startup.* \| [\d,.]+ ms \| not measured \|/m);
   assert.match((await bench(...words, 'fleet', '--go-on', '--list')).stdout, /^fleet .*\n$/);
 });

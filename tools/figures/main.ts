@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { readPublished } from '#bench/published/runs.ts';
 import { runMain } from '#bench/run-main.ts';
 import { readSource, repositoryRoot } from '../source-files.ts';
-import { everydayRows, kafkaRows, mirrorRows, queueRows, scalingRows } from './rows.ts';
+import { renderHeadlines } from './headlines.ts';
+import { resultTables } from './rows.ts';
 import { renderSoaks } from './soaks.ts';
-import { renderHeadlines, renderResults } from './tables.ts';
+import { renderResults } from './tables.ts';
 
 const resultsPage = 'docs/reference/performance.md';
 
@@ -23,11 +24,7 @@ export function withFigures(text: string, marker: string, figures: string): stri
 export function freshFiles(reports = readPublished()): Map<string, string> {
   const files = new Map<string, string>();
   for (const [page, marker, figures] of [
-    [resultsPage, 'figures', renderResults(kafkaRows, reports, 'Apache Kafka')],
-    [resultsPage, 'everyday work', renderResults(everydayRows, reports, 'Apache Kafka')],
-    [resultsPage, 'shards', renderResults(scalingRows, reports, 'Apache Kafka')],
-    [resultsPage, 'mirror', renderResults(mirrorRows, reports, 'MirrorMaker 2')],
-    [resultsPage, 'job queue', renderResults(queueRows, reports, 'BullMQ')],
+    ...resultTables.map((table) => [resultsPage, table.marker, renderResults(table, reports)]),
     [resultsPage, 'soaks', renderSoaks()],
     ['README.md', 'headline', renderHeadlines(reports, 'english')],
     ['README.zh-CN.md', 'headline', renderHeadlines(reports, 'chinese')],

@@ -1,136 +1,112 @@
-/** The rows of the results page. */
+/** The rows of the results page. The README shows the headlines in this order, and whichever row is worst. */
+
+export type Language = 'english' | 'chinese';
+export type Label = Readonly<Record<Language, string>>;
+
+/** Stands for the rate in the name of a measurement, because a row's label takes the rate from the stored report. */
+export const anyRate = '<rate>';
 
 export interface ResultRow {
   /** Selects a figure by its published run, the prefix of its measurement's name, and its own name. */
   readonly run: string;
   readonly measurement: string;
   readonly figure: string;
-  readonly english: string;
-  /** Every comparison with Apache Kafka needs a Chinese label, because the README shows whichever is worst. */
-  readonly chinese: string;
-  /** Seven rows are, which leaves the README's eighth for the worst result. */
+  readonly workload: Label;
+  readonly quantity: Label;
   readonly isHeadline?: boolean;
-  /** For a search: the latency that it had to meet. */
-  readonly maxP99Ms?: number;
+  /** The percentile covers the records of all rounds. Every other row is the median of the rounds. */
+  readonly isPooled?: boolean;
+  /** What a percentile measures, if `millrace bench` also stores a histogram of it. */
+  readonly latency?: Label;
   /** The closest figure that Confluent has published. The page explains how its conditions differ. */
   readonly confluentSeconds?: number;
 }
 
-type Labelled = readonly [key: string, english: string, chinese?: string | undefined, more?: Partial<ResultRow>];
+type Labelled = readonly [key: string, english: string, chinese: string, more?: Partial<ResultRow>];
 
 function rows(run: string, [measurement, english, chinese]: Labelled, ...figures: Labelled[]): ResultRow[] {
-  return figures.map(([figure, ownEnglish, ownChinese, more]) => {
-    return {
-      run,
-      measurement,
-      figure,
-      english: `${english}: ${ownEnglish}`,
-      chinese: chinese === undefined ? '' : `${chinese}：${ownChinese}`,
-      ...more,
-    };
+  const workload = { english, chinese };
+  return figures.map(([figure, english, chinese, more]) => {
+    return { run, measurement, figure, workload, quantity: { english, chinese }, ...more };
   });
 }
 
-const having = ([key, english, chinese]: Labelled, more: Partial<ResultRow>): Labelled => [key, english, chinese, more];
+function having([key, english, chinese, own]: Labelled, more: Partial<ResultRow>): Labelled {
+  return [key, english, chinese, { ...own, ...more }];
+}
+
+function medianP99(figure: string, english: string, chinese: string): Labelled {
+  return [figure, `${english}, median of the rounds' p99`, `${chinese}，各轮 p99 的中位数`];
+}
+
+const withHistogram = (figure: string, english: string, chinese: string): Labelled =>
+  having(medianP99(figure, english, chinese), { latency: { english, chinese } });
 const headline = (figure: Labelled): Labelled => having(figure, { isHeadline: true });
 const rate = (figure: string): Labelled => [figure, 'throughput', '吞吐量'];
 const cpu = (figure: string): Labelled => [figure, 'CPU time', 'CPU 时间'];
 const memory = (figure: string): Labelled => [figure, 'memory', '内存'];
-const produceP99 = (figure: string): Labelled => [figure, 'produce p99', '生产 p99'];
 const p50: Labelled = ['p50 ms', 'end-to-end p50', '端到端 p50'];
-const p99: Labelled = ['p99 ms', 'end-to-end p99', '端到端 p99'];
-const cores = cpu('broker CPU cores');
+const p99 = withHistogram('p99 ms', 'end-to-end latency', '端到端延迟');
+const perRecord = cpu('broker CPU µs/record');
 const grown: Labelled[] = [['create s', 'creation', '创建'], memory('memory of all nodes MB')];
 const shutdown: Labelled = ['controlled shutdown of all nodes s', 'controlled shutdown', '受控关闭'];
 const restart: Labelled = ['restart, until the partitions in use are served s', 'restart of all nodes', '重启全部节点'];
+const keyed = ['Keyed 1 kB records, 100 partitions, 3 replicas', '1 kB 带键消息，100 个分区，3 副本'] as const;
+const durable = [
+  'Durable keyed records (`flush.messages=1`), 3 replicas',
+  '持久化的带键消息（`flush.messages=1`），3 副本',
+] as const;
 
+function beside(measurement: string, english: string, chinese: string): ResultRow[] {
+  const label = [`A small topic beside ${english}`, `小主题，同时有${chinese}`] as const;
+  return rows('neighbours', [`Beside ${measurement}`, ...label], p99);
+}
+
+/** CPU time is only compared at the highest rate. At a fixed rate, a slower broker saves some by batching more. */
 export const kafkaRows: readonly ResultRow[] = [
-  rows(
-    'keyed',
-    [
-      'Keyed records at 5,000 ',
-      'Keyed 1 kB records, 100 partitions, 3 replicas, 5,000/s',
-      '1 kB 带键消息，100 个分区，3 副本，每秒 5,000 条',
-    ],
-    // Cores would be equal for two brokers that both saturate the machine.
-    headline(cpu('broker CPU µs/record')),
-    p50,
-    p99,
-  ),
-  rows(
-    'keyed',
-    [
-      'Keyed records at the highest',
-      'Keyed 1 kB records, 100 partitions, 3 replicas, saturated',
-      '1 kB 带键消息，100 个分区，3 副本，满负载',
-    ],
-    headline(rate('MB/s')),
-  ),
-  rows(
-    'durable',
-    [
-      'Durable keyed records at the highest',
-      'Durable keyed records (`flush.messages=1`), 3 replicas, saturated',
-      '持久化的带键消息（`flush.messages=1`），3 副本，满负载',
-    ],
-    headline(rate('MB/s')),
-  ),
-  rows(
-    'durable',
-    [
-      'Durable keyed records at 5,000 ',
-      'Durable keyed records (`flush.messages=1`), 3 replicas, 5,000/s',
-      '持久化的带键消息（`flush.messages=1`），3 副本，每秒 5,000 条',
-    ],
-    cpu('broker CPU µs/record'),
-    p50,
-    p99,
-  ),
-  rows(
-    'fleet',
-    ['Fleet at 300 ', 'Fleet, 300 records/s', 'Fleet，每秒 300 条'],
-    cores,
-    headline(p99),
-    headline(memory('broker memory MB')),
-  ),
-  rows('fleet', ['Fleet at 3,000 ', 'Fleet, 3,000 records/s', 'Fleet，每秒 3,000 条'], cores, p99),
-  rows(
-    'fleet',
-    ['Highest rate', 'Fleet, p99 within 50 ms', 'Fleet，p99 不超过 50 ms'],
-    having(rate('records/s'), { maxP99Ms: 50 }),
-  ),
+  rows('keyed', ['Keyed records at the highest', ...keyed], headline(rate('records/s')), perRecord),
+  rows('keyed', [`Keyed records at ${anyRate}`, ...keyed], p50, p99),
   rows(
     'produce',
-    ['Produce', 'Produce, 128 KiB batches', '生产，128 KiB 批次'],
-    rate('produced MB/s'),
+    ['Produce', 'Produce, 128 KiB batches, 1 replica', '生产，128 KiB 批次，1 副本'],
+    headline(rate('produced MB/s')),
     cpu('broker CPU for producing s/GB'),
   ),
+  rows('durable', ['Durable keyed records at the highest', ...durable], headline(rate('MB/s')), perRecord),
+  rows('durable', [`Durable keyed records at ${anyRate}`, ...durable], p50, p99),
   rows('single-records', ['produce-1', 'Produce, single records', '生产，单条消息'], rate('requests/s')),
   rows('java-producer', ['java-produce', 'Java producer', 'Java 生产者'], rate('records/s')),
-  rows('replicated', ['Four producers', 'Produce and consume, 3 replicas', '生产并消费，3 副本'], rate('MB/s')),
-  rows('backlog', ['Backlog', 'Draining a backlog', '消费积压'], rate('consumed MB/s'), produceP99('produce p99 ms')),
-  rows('latency', ['Latency', 'Latency, 2,000 records/s', '延迟，每秒 2,000 条'], p50, p99),
+  rows(
+    'backlog',
+    ['Backlog', 'Draining a backlog', '消费积压'],
+    rate('consumed MB/s'),
+    withHistogram('produce p99 ms', 'produce latency', '生产延迟'),
+  ),
+  rows('latency', [`Latency at ${anyRate}`, 'One node', '单节点'], p50, headline(p99)),
+  rows(
+    'connections',
+    ['claim connections-5000', '5,000 clients', '5,000 个客户端'],
+    headline(medianP99('p99 us', 'produce latency', '生产延迟')),
+  ),
+  rows(
+    'fleet',
+    [
+      `Fleet at ${anyRate}`,
+      'Three nodes with TLS, 50 producers, 20 groups',
+      '三个启用 TLS 的节点，50 个生产者，20 个消费者组',
+    ],
+    p50,
+    p99,
+    headline(memory('broker memory MB')),
+  ),
   rows('neighbours', ['A small topic', 'A small topic alone', '单独的小主题'], p99),
-  rows('neighbours', ['Beside bulk', 'A small topic beside bulk producers', '与批量生产者共存的小主题'], p99),
-  rows('neighbours', ['Beside a reconnect', 'A small topic beside a reconnect storm', '重连风暴中的小主题'], p99),
-  rows('neighbours', ['Beside a consumer', 'A small topic beside cold reads', '与冷数据读取共存的小主题'], p99),
-  rows(
-    'neighbours',
-    ['Beside Metadata', 'A small topic beside Metadata requests', '与 Metadata 请求共存的小主题'],
-    p99,
-  ),
-  rows(
-    'neighbours',
-    ['Beside ListOffsets', 'A small topic beside ListOffsets requests', '与 ListOffsets 请求共存的小主题'],
-    p99,
-  ),
-  rows(
-    'neighbours',
-    ['Beside short-lived', 'A small topic beside short-lived producers', '与短生命周期生产者共存的小主题'],
-    p99,
-  ),
-  rows('neighbours', ['Beside compaction', 'A small topic beside compaction', '与日志压实共存的小主题'], p99),
-  rows('connections', ['claim connections-5000', '5,000 clients', '5,000 个客户端'], produceP99('p99 us')),
+  beside('bulk', 'bulk producers', '批量生产者'),
+  beside('a reconnect', 'a reconnect storm', '重连风暴'),
+  beside('a consumer', 'cold reads', '冷数据读取'),
+  beside('Metadata', 'Metadata requests', ' Metadata 请求'),
+  beside('ListOffsets', 'ListOffsets requests', ' ListOffsets 请求'),
+  beside('short-lived', 'short-lived producers', '短生命周期的生产者'),
+  beside('compaction', 'compaction', '日志压实'),
   rows(
     'failover',
     ['cluster-failover leader', 'Leader process killed', 'leader 进程被终止'],
@@ -138,8 +114,8 @@ export const kafkaRows: readonly ResultRow[] = [
   ),
   rows(
     'failover',
-    ['cluster-failover controller', 'Controller killed', '控制器被终止'],
-    ['controller killed, topic made ms', 'until a topic is created', '直到主题创建成功'],
+    ['cluster-failover controller', 'Controller process killed', '控制器进程被终止'],
+    headline(['controller killed, topic made ms', 'until a topic is created', '直到主题创建成功']),
   ),
   rows('start', ['start', 'Startup', '启动'], ['warm ms', 'until the first response', '直到首次响应']),
   rows(
@@ -159,82 +135,113 @@ export const kafkaRows: readonly ResultRow[] = [
     'partitions-3',
     ['Life cycle', '2,000,000 partitions, 3 replicas', '2,000,000 个分区，3 副本'],
     ...grown,
-    having(shutdown, { confluentSeconds: 32 }),
-    headline(restart),
+    headline(having(shutdown, { confluentSeconds: 32 })),
+    restart,
     ['kill -9 of a node, until its partitions in use are served s', 'failover', '故障转移'],
     ['its restart, until it leads and serves again s', 'rejoin', '重新加入'],
+    ['memory after the rejoin MB', 'memory after the rejoin', '重新加入后的内存'],
   ),
 ].flat();
+
+export const pooledRows: readonly ResultRow[] = kafkaRows.flatMap(({ latency, ...row }) => {
+  if (latency === undefined) return [];
+  const quantity = { english: `${latency.english}, pooled p99`, chinese: `${latency.chinese}，各轮合并的 p99` };
+  return [{ ...row, quantity, isPooled: true, isHeadline: false }];
+});
 
 export const queueRows: readonly ResultRow[] = rows(
   'queue',
-  ['job-queue', 'Jobs'],
-  ['concurrency 1 jobs/s', 'processed at concurrency 1'],
-  ['concurrency 10 jobs/s', 'processed at concurrency 10'],
-  ['processed jobs/s', 'processed at concurrency 100'],
-  ['added jobs/s', 'added'],
-  ['p50 us', 'from `add` to the handler, p50'],
-  ['p99 us', 'from `add` to the handler, p99'],
+  ['job-queue', 'Jobs', '任务'],
+  ['concurrency 1 jobs/s', 'processed at concurrency 1', '并发度为 1 时的处理速率'],
+  ['concurrency 10 jobs/s', 'processed at concurrency 10', '并发度为 10 时的处理速率'],
+  ['processed jobs/s', 'processed at concurrency 100', '并发度为 100 时的处理速率'],
+  ['added jobs/s', 'added', '添加速率'],
+  ['p50 us', 'from `add` to the handler, p50', '从 `add` 到处理函数，p50'],
+  medianP99('p99 us', 'from `add` to the handler', '从 `add` 到处理函数'),
 );
 
 export const mirrorRows: readonly ResultRow[] = [
-  ...rows(
+  rows(
     'mirror',
-    ['mirror-copying', '6 partitions'],
+    ['mirror-copying', 'Mirroring 6 partitions', '镜像 6 个分区'],
     rate('MB/s'),
     cpu('CPU s/GB'),
-    ['source CPU s/GB', 'CPU time of the source'],
+    ['source CPU s/GB', 'CPU time of the source', '源集群的 CPU 时间'],
     p50,
-    p99,
+    medianP99('p99 ms', 'end-to-end latency', '端到端延迟'),
   ),
-  ...rows(
+  rows(
     'mirror',
-    ['mirror-partitions', '100,000 partitions'],
-    ['start s', 'until all are `MIRRORING`'],
+    ['mirror-partitions', 'Mirroring 100,000 partitions', '镜像 100,000 个分区'],
+    ['start s', 'until all are `MIRRORING`', '直到全部进入 `MIRRORING`'],
     memory('memory MB'),
-    ['idle CPU %', 'idle CPU time, of one core'],
-    p99,
-    ['promote s', '`mirror promote`'],
+    ['idle CPU %', 'idle CPU time, of one core', '空闲时占单个核心的 CPU 时间'],
+    ['p99 ms', 'end-to-end p99', '端到端 p99'],
+    ['promote s', '`mirror promote`', '`mirror promote`'],
   ),
-];
+].flat();
 
 const perRequest = cpu('broker CPU µs/request');
 const inAll = cpu('broker CPU ms');
-const elapsed: Labelled = ['elapsed ms', 'elapsed'];
-const codecs = { lz4: 'LZ4', zstd: 'zstd', snappy: 'snappy', gzip: 'gzip' };
-const bySize = (codec: string, name: string): [string, string][] =>
-  ['small', 'large'].map((size) => [`${codec}-${size}`, `${name}, ${size} batches`]);
+const elapsed: Labelled = ['elapsed ms', 'elapsed time', '耗时'];
+const codecs: Labelled[] = ['LZ4', 'zstd', 'snappy', 'gzip'].map((name) => [name.toLowerCase(), name, name]);
+const bySize = ([codec, english, chinese]: Labelled): Labelled[] => [
+  [`${codec}-small`, `${english}, small batches`, `${chinese}，小批次`],
+  [`${codec}-large`, `${english}, large batches`, `${chinese}，大批次`],
+];
+const everyday = (load: Labelled, ...figures: Labelled[]): ResultRow[] => rows('everyday', load, ...figures);
 
 export const everydayRows: readonly ResultRow[] = [
-  rows('everyday', ['produce-lz4', 'Produce, LZ4'], perRequest),
-  rows('everyday', ['log-append-time', 'Produce, `LogAppendTime`'], perRequest),
-  ...Object.entries(codecs)
-    .flatMap(([codec, name]) => bySize(codec, name))
-    .map(([load, label]) => rows('everyday', [`recompress-${load}`, `Recompression to ${label}`], perRequest)),
-  rows('everyday', ['fetch-small', 'Fetch of old records, 50 × 40 KB'], perRequest),
-  rows('everyday', ['fetch-large', 'Fetch of old records, 4 × 1 MiB'], perRequest),
-  rows('everyday', ['large-records', 'A record of 10 MB'], perRequest),
-  ...Object.entries({ none: 'uncompressed', ...codecs })
-    .flatMap(([codec, name]) => bySize(codec, name))
-    .map(([load, label]) => rows('everyday', [`compact-${load}`, `Compaction, ${label}`], inAll, elapsed)),
-  rows('everyday', ['compact-offsets', 'Compaction of `__consumer_offsets`'], inAll, elapsed),
-  rows('everyday', ['retention', 'Retention of 10,000 segments'], inAll),
-  rows('everyday', ['reassignment', 'Reassignment of 500 MB'], inAll),
-  rows('everyday', ['tls-catch-up', 'A follower catches up with TLS'], inAll),
-  rows('everyday', ['coordinator-load', 'Loading a million offsets'], inAll),
-  rows('everyday', ['tls-acls', 'Metadata and Produce with 10,000 ACLs'], perRequest),
-  rows('everyday', ['share-group', 'Share group'], cpu('broker CPU us/record')),
+  everyday(['produce-lz4', 'Produce, LZ4', '生产，LZ4'], perRequest),
+  everyday(['log-append-time', 'Produce, `LogAppendTime`', '生产，`LogAppendTime`'], perRequest),
+  ...codecs.flatMap(bySize).map(([load, english, chinese]) => {
+    return everyday([`recompress-${load}`, `Recompression to ${english}`, `重新压缩为 ${chinese}`], perRequest);
+  }),
+  everyday(['fetch-small', 'Fetch of old records, 50 × 40 KB', '拉取旧消息，50 × 40 KB'], perRequest),
+  everyday(['fetch-large', 'Fetch of old records, 4 × 1 MiB', '拉取旧消息，4 × 1 MiB'], perRequest),
+  everyday(['large-records', 'A record of 10 MB', '一条 10 MB 的消息'], perRequest),
+  ...[['none', 'uncompressed', '未压缩'] as const, ...codecs].flatMap(bySize).map(([load, english, chinese]) => {
+    return everyday([`compact-${load}`, `Compaction, ${english}`, `日志压实，${chinese}`], inAll, elapsed);
+  }),
+  everyday(['compact-offsets', 'Compaction of `__consumer_offsets`', '压实 `__consumer_offsets`'], inAll, elapsed),
+  everyday(['retention', 'Retention of 10,000 segments', '按保留策略删除 10,000 个日志段'], inAll),
+  everyday(['reassignment', 'Reassignment of 500 MB', '重新分配 500 MB'], inAll),
+  everyday(['tls-catch-up', 'A follower catches up with TLS', 'follower 通过 TLS 追赶进度'], inAll),
+  everyday(['coordinator-load', 'Loading a million offsets', '加载一百万个位移'], inAll),
+  everyday(
+    ['tls-acls', 'Metadata and Produce with 10,000 ACLs', '有 10,000 条 ACL 时的 Metadata 和 Produce'],
+    perRequest,
+  ),
+  everyday(['share-group', 'Share group', '共享组'], cpu('broker CPU us/record')),
 ].flat();
 
-const byShards = (load: string, label: string, ...figures: Labelled[]): ResultRow[] => [
-  ...rows('scaling', [`${load}-one`, `${label}, 1 shard`], ...figures),
-  ...rows('scaling', [`${load}-several`, `${label}, 4 shards`], ...figures),
+const byShards = ([load, english, chinese]: Labelled, figure: Labelled): ResultRow[] => [
+  ...rows('scaling', [`${load}-one`, `${english}, 1 shard`, `${chinese}，1 个分片`], figure),
+  ...rows('scaling', [`${load}-several`, `${english}, 4 shards`, `${chinese}，4 个分片`], figure),
 ];
 
 export const scalingRows: readonly ResultRow[] = [
-  ...byShards('produce', 'Produce to 16 partitions', perRequest),
-  ...byShards('list-offsets', 'List 50 end offsets', perRequest),
-  ...byShards('commit-offsets', 'Commit 100 offsets', perRequest),
-  ...byShards('transaction', 'Transaction over 10 partitions', perRequest),
-  ...byShards('mixed', 'A node of a mixed cluster', cpu('broker CPU µs/record')),
+  byShards(['produce', 'Produce to 16 partitions', '向 16 个分区生产'], perRequest),
+  byShards(['list-offsets', 'List 50 end offsets', '查询 50 个末端位移'], perRequest),
+  byShards(['commit-offsets', 'Commit 100 offsets', '提交 100 个位移'], perRequest),
+  byShards(['transaction', 'Transaction over 10 partitions', '跨 10 个分区的事务'], perRequest),
+  byShards(['mixed', 'A node of a mixed cluster', '混合集群中的一个节点'], perRecord),
+].flat();
+
+export interface ResultTable {
+  /** Names its place on the results page. */
+  readonly marker: string;
+  readonly peer: string;
+  readonly rows: readonly ResultRow[];
+}
+
+export const apacheKafka = 'Apache Kafka';
+
+export const resultTables: readonly ResultTable[] = [
+  { marker: 'figures', peer: apacheKafka, rows: kafkaRows },
+  { marker: 'pooled p99', peer: apacheKafka, rows: pooledRows },
+  { marker: 'everyday work', peer: apacheKafka, rows: everydayRows },
+  { marker: 'shards', peer: apacheKafka, rows: scalingRows },
+  { marker: 'mirror', peer: 'MirrorMaker 2', rows: mirrorRows },
+  { marker: 'job queue', peer: 'BullMQ', rows: queueRows },
 ];

@@ -172,24 +172,26 @@ export function advantageOf({ figure, ratio, paired }: FigureVerdict, at: keyof 
   return (paired?.[at] ?? ratio) ** (lowerIsBetter(figure) ? -1 : 1);
 }
 
-export type VerdictWords = Readonly<Record<Verdict | 'about' | 'to', string>>;
+/** The factor between two values, whichever is larger. */
+export function factorText(ratio: number): string {
+  const factor = Math.max(ratio, 1 / ratio);
+  return factor < 10 ? factor.toFixed(factor < 1.1 ? 2 : 1) : formatNumber(Math.round(factor));
+}
+
+const advantageText = (advantage: number): string => `${factorText(advantage)}× ${advantage < 1 ? 'worse' : 'better'}`;
+const isDecided = ({ verdict }: Judgement): boolean => verdict === 'better' || verdict === 'worse';
+
+/** Such as `2.1–2.8`, or `1.9× worse to 1.3× better` if it decides nothing. Null if the rounds have no interval. */
+export function intervalText(judged: FigureVerdict): string | null {
+  if (judged.paired === undefined || !Number.isFinite(Math.log(judged.ratio))) return null;
+  const ends = [advantageOf(judged, 'low'), advantageOf(judged, 'high')].sort((a, b) => a - b);
+  if (!isDecided(judged)) return ends.map(advantageText).join(' to ');
+  return (advantageOf(judged) < 1 ? ends.toReversed() : ends).map(factorText).join('–');
+}
 
 /** Such as `2.4× better (2.1–2.8)`, or `about 1.2× worse (1.9× worse to 1.3× better)` if the interval decides nothing. */
-export function verdictText(
-  judged: FigureVerdict,
-  words: VerdictWords = { ...verdictTexts, about: 'about', to: 'to' },
-): string {
-  const { verdict, paired } = judged;
-  const factorOf = (advantage: number): string => {
-    const factor = Math.max(advantage, 1 / advantage);
-    return factor < 10 ? factor.toFixed(factor < 1.1 ? 2 : 1) : formatNumber(Math.round(factor));
-  };
-  const textOf = (advantage: number): string => `${factorOf(advantage)}× ${advantage < 1 ? words.worse : words.better}`;
-  const isDecided = verdict === 'better' || verdict === 'worse';
-  const advantage = advantageOf(judged);
-  if (!Number.isFinite(Math.log(judged.ratio)) || (paired === undefined && !isDecided)) return words[verdict];
-  if (paired === undefined) return textOf(advantage);
-  const ends = [advantageOf(judged, 'low'), advantageOf(judged, 'high')].sort((a, b) => a - b);
-  if (isDecided) return `${textOf(advantage)} (${(advantage < 1 ? ends.toReversed() : ends).map(factorOf).join('–')})`;
-  return `${words.about} ${textOf(advantage)} (${ends.map(textOf).join(` ${words.to} `)})`;
+export function verdictText(judged: FigureVerdict): string {
+  const [text, interval] = [advantageText(advantageOf(judged)), intervalText(judged)];
+  if (interval !== null) return `${isDecided(judged) ? '' : 'about '}${text} (${interval})`;
+  return isDecided(judged) && Number.isFinite(Math.log(judged.ratio)) ? text : verdictTexts[judged.verdict];
 }

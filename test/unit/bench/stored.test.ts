@@ -52,11 +52,14 @@ test('a report uses the latest result of a workload, and warns if Apache Kafka w
 });
 
 test('the results of earlier releases still load, and damaged lines are refused', () => {
-  const workloads = new Set(storedLines().map(({ workload }) => workload));
-  assert.ok(workloads.size > 100 && workloads.has('authentication') && !workloads.has('log-ins'));
-  for (const path of ['../../../results/vm.jsonl', '../../../results/format-1.json']) {
-    assert.match(pageOf(readReport(join(import.meta.dirname, path))), /Millrace against Apache Kafka/);
-  }
+  // The log has one line of each shape that a release has written.
+  const paths = ['suite.jsonl', 'format-1.json'].map((name) =>
+    join(import.meta.dirname, '../../golden/bench-results', name),
+  );
+  const workloads = storedLines([paths[0]]).map(({ workload }) => workload);
+  assert.equal(workloads.length, 13);
+  assert.ok(workloads.includes('authentication') && !workloads.includes('log-ins'));
+  for (const path of paths) assert.match(pageOf(readReport(path)), /Millrace against Apache Kafka/);
   for (const text of ['', 'null', '{', '{"summary":{"ours":{}}}'])
     assert.throws(() => parseReport(text, 'a.jsonl'), /is not a result file/);
 });

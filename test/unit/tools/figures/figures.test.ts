@@ -1,68 +1,79 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type BenchReport, costlyGeneratorWarning } from '#bench/harness/results/report.ts';
+import { type BenchReport, costlyGeneratorWarning, type Measurement } from '#bench/harness/results/report.ts';
 import { unsustainedWarning } from '#bench/harness/scenarios/figures.ts';
-import { publishedRuns } from '#bench/published/runs.ts';
+import { publishedRuns, readPublished } from '#bench/published/runs.ts';
+import { renderHeadlines } from '#tools/figures/headlines.ts';
 import { freshFiles, withFigures } from '#tools/figures/main.ts';
-import { everydayRows, kafkaRows, mirrorRows, queueRows, scalingRows } from '#tools/figures/rows.ts';
-import { renderHeadlines, renderResults } from '#tools/figures/tables.ts';
-import { readSource } from '#tools/source-files.ts';
+import { resultsOf } from '#tools/figures/results.ts';
+import { anyRate, resultTables } from '#tools/figures/rows.ts';
+import { renderResults } from '#tools/figures/tables.ts';
+import { listFiles, readSource } from '#tools/source-files.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
 
-const runs = [...new Set(kafkaRows.map(({ run }) => run))];
-const pageOf = (...reports: [string, BenchReport][]) => renderResults(kafkaRows, new Map(reports), 'Apache Kafka');
+type Stored = [string, BenchReport];
 
-/** Every figure of the run is `ours` for Millrace, and 100 for Apache Kafka. */
+const allRows = resultTables.flatMap(({ rows }) => rows);
+const runs = [...new Set(allRows.map(({ run }) => run))];
+const pageOf = (...reports: Stored[]) => resultTables.map((table) => renderResults(table, new Map(reports))).join('\n');
+const readmeOf = (...reports: Stored[]) => renderHeadlines(new Map(reports), 'english');
+const worstOf = (...reports: Stored[]) =>
+  readmeOf(...reports)
+    .split('\n')
+    .at(-1)!;
+const cellsOf = (line: string): string[] => line.slice(2, -2).split(' | ');
+
+/** Every figure of the run is `ours` for Millrace, and 100 for the peer. A list has a value for each round. */
 function stored(
   run: string,
-  ours: number,
-  { commit = 'a', seconds = 200, warnings = [] as string[] } = {},
-): [string, BenchReport] {
-  const clusters = ['Millrace', 'Apache Kafka'].map((name) => ({
-    name,
-    clusterId: '',
-    brokers: 1,
-    setup: 'logs on ext4',
-  }));
+  ours: number | number[],
+  { commit = 'a', seconds = 300, warnings = [] as string[] } = {},
+): Stored {
+  const clusters = ['Millrace', 'Apache Kafka'].map((name) => ({ name, clusterId: '', brokers: 1, setup: 'ext4' }));
+  const own = Array.isArray(ours) ? ours : Array<number>(5).fill(ours);
   const byName = Map.groupBy(
-    kafkaRows.filter((row) => row.run === run),
-    ({ measurement }) => measurement,
+    allRows.filter((row) => row.run === run),
+    ({ measurement }) => measurement.replace(anyRate, '1,234 records/s'),
   );
   const measurements = [...byName].flatMap(([name, rows]) =>
     clusters.map(({ name: cluster }, index) => {
-      const isSearched = rows[0].maxP99Ms !== undefined;
-      const figures = Object.fromEntries(rows.map(({ figure }) => [figure, index === 0 ? ours : 100]));
-      const rounds = Array(5).fill({ startedAtMs: 0, endedAtMs: 0, figures });
-      return { name, cluster, workload: '', rounds, warnings, isSearched, warmUp: { seconds, isSteady: true } };
+      const rounds = own.map((value) => {
+        const figures = Object.fromEntries(rows.map(({ figure }) => [figure, index === 0 ? value : 100]));
+        return { startedAtMs: 0, endedAtMs: 0, figures };
+      });
+      return { name, cluster, workload: '', rounds, warnings, isPaired: true, warmUp: { seconds, isSteady: true } };
     }),
   );
   const origin = { format: 1, version: '1', commit, startedAt: `2027 ${commit}`, generators: ['a host'] } as const;
   return [run, { ...origin, clusters, measurements, timelines: [], warnings: [], failures: [] }];
 }
 
-const cellsOf = (line: string): string[] => line.slice(2, -2).split(' | ');
+function changed([run, report]: Stored, cluster: string, change: Partial<Measurement>): Stored {
+  const measurements = report.measurements.map((each) => (each.cluster === cluster ? { ...each, ...change } : each));
+  return [run, { ...report, measurements }];
+}
 
-/** The README's row must have the label, unit, values, verdict and remarks of a row of the results page. */
+/** A fifth of Millrace's records took a second. */
+function stalled(report: Stored): Stored {
+  const buckets: [number, number][] = [
+    [100_000, 4],
+    [1_000_000, 1],
+  ];
+  return changed(report, 'Millrace', { latency: { endToEnd: buckets, produce: buckets } });
+}
+
+/** A row of the README has the cells of a row of the results page, and its factor is the quotient of its numbers. */
 function assertIsShortFormOf(line: string, page: readonly string[]): void {
-  const [label, ...cells] = cellsOf(line);
-  const detailed = page.find((each) => each.startsWith(`| ${label} (`));
+  const [label, ours, peer, verdict] = cellsOf(line.replace(/\*\*.*\*\* | \((BullMQ|MirrorMaker 2)\)/g, ''));
+  const detailed = page.find((each) => each.startsWith(`| ${label} | ${ours} | ${peer} |`));
   assert.ok(detailed !== undefined, line);
-  const [fullLabel, ours, peer, verdict] = cellsOf(detailed);
-  const unit = fullLabel.slice(label.length + 2, -1);
-  const values = [ours, peer].map((value) => value.replace(/^[\d.,]+/, `$& ${unit}`));
-  const short = verdict
-    .replace(/^about .*?\)|^within noise/, 'about the same')
-    .replace(/ \(.*?\)/, '')
-    .replace(/^inconclusive/, Number(ours) < Number(peer) ? 'possibly worse' : 'possibly better');
-  const factor = /^[\d.–]+(?=×)/;
-  assert.deepEqual(cells.with(2, cells[2].replace(factor, '')), [...values, short.replace(factor, '')]);
-  if (!factor.test(short)) return;
-  const quotient = Math.max(Number(ours) / Number(peer), Number(peer) / Number(ours));
-  const shown = factor.exec(cells[2])![0].split('–').map(Number);
-  const shows = (value: number, margin: number) => shown.some((each) => Math.abs(each / value - 1) < margin);
-  assert.ok(shows(quotient, 0.05), line);
-  assert.ok(shows(Number.parseFloat(short), 0.15), `${line} contradicts ${detailed}`);
+  assert.match(verdict, /^([\d.]+× (better|worse)|level|not compared)$/);
+  if (verdict === 'not compared') assert.match(peer, /not measured|Confluent/);
+  else assert.equal(cellsOf(detailed)[3].replace(' †', ''), verdict);
+  if (!verdict.includes('×')) return;
+  const quotient = Number.parseFloat(ours) / Number.parseFloat(peer);
+  assert.ok(Math.abs(Number.parseFloat(verdict) / Math.max(quotient, 1 / quotient) - 1) < 0.06, line);
 }
 
 test('the figures in the docs match the stored results', () => {
@@ -71,121 +82,139 @@ test('the figures in the docs match the stored results', () => {
   assert.throws(() => withFigures('no markers', 'figures', ''), /no markers/);
 });
 
-test('table rows and benchmark runs match, and the default runs take two hours, or about 100 minutes for one table', () => {
+test('results/ has only what the results page cites', () => {
+  const page = readSource('docs/reference/performance.md');
+  const files = listFiles().filter((path) => path.startsWith('results/'));
+  const isCited = (path: string): boolean => {
+    const name = /^results\/published\/([\w-]+)\.(json|svg)$/.exec(path)?.[1];
+    return page.includes(`\n- \`${name}\`: `) || page.includes(`/results/published/${name}.svg)`);
+  };
+  assert.ok(files.length > 0);
   assert.deepEqual(
-    new Set([...kafkaRows, ...queueRows, ...mirrorRows, ...everydayRows, ...scalingRows].map(({ run }) => run)),
-    new Set(publishedRuns.map(({ name }) => name)),
+    files.filter((path) => !isCited(path)),
+    [],
   );
-  assert.ok(
-    publishedRuns.filter(({ isOnRequest }) => !isOnRequest).reduce((sum, { minutes }) => sum + minutes, 0) <= 116,
-  );
-  for (const rows of [kafkaRows, queueRows, mirrorRows, everydayRows, scalingRows]) {
-    const ofTable = publishedRuns.filter(({ name }) => rows.some(({ run }) => run === name));
-    assert.ok(ofTable.reduce((sum, { minutes }) => sum + minutes, 0) <= 105);
-  }
 });
 
-test("the README's figures match the full results page, in both languages", () => {
+test('table rows and benchmark runs match, and the default runs take at most 110 minutes', () => {
+  const published = publishedRuns.filter(({ isUnpublished }) => !isUnpublished);
+  assert.deepEqual(new Set(runs), new Set(published.map(({ name }) => name)));
+  const usual = publishedRuns.filter(({ isOnRequest }) => !isOnRequest);
+  assert.ok(usual.reduce((sum, { minutes }) => sum + minutes, 0) <= 110);
+});
+
+test('no row compares CPU time at a fixed rate', () => {
+  const cpuRows = allRows.filter(({ figure }) => figure.includes('CPU'));
+  assert.ok(cpuRows.length > 0);
+  assert.deepEqual(
+    resultsOf(cpuRows, readPublished()).filter(({ row, condition }) => condition || row.measurement.includes(anyRate)),
+    [],
+  );
+});
+
+test("the README's rows match the results page, in both languages", () => {
+  const rounds = fc
+    .tuple(fc.integer({ min: 2, max: 400 }), fc.array(fc.integer({ min: 8, max: 14 }), { minLength: 6, maxLength: 6 }))
+    .map(([level, tenths]) => tenths.map((each) => (level * each) / 10));
   fc.assert(
-    fc.property(
-      fc.array(fc.tuple(fc.constantFrom(...runs), fc.integer({ min: 1, max: 500 }), fc.subarray(['noisy']))),
-      (all) => {
-        const reports = all.map(([run, ours, warnings]) => stored(run, ours, { warnings }));
-        const [english, chinese] = (['english', 'chinese'] as const).map((each) =>
-          renderHeadlines(new Map(reports), each),
-        );
-        const page = pageOf(...reports).split('\n');
-        const [, , ...lines] = english.split('\n');
-        for (const line of lines) {
-          if (line.startsWith('|')) assertIsShortFormOf(line, page);
-          else assert.ok(line.startsWith('†') || page.includes(line), line);
-        }
-        assert.deepEqual(chinese.match(/\d+|†/g)!.sort(), english.match(/\d+|†/g)!.sort());
-        const missing = kafkaRows.filter((row) => !all.some(([run]) => run === row.run));
-        assert.equal(page.filter((line) => /^\|[^|]+\| not measured \|/.test(line)).length, missing.length);
-        assert.equal(page.filter((line) => line.startsWith('|')).length, 2 + kafkaRows.length);
-        assert.match(english, /^\| Fleet/m);
-        assert.ok(english.match(/^\|/gm)!.length <= 2 + 8, english);
-      },
-    ),
+    fc.property(fc.array(fc.tuple(fc.constantFrom(...runs), rounds, fc.subarray(['noisy']))), (all) => {
+      // Only Millrace is measured with millions of partitions.
+      const paired = all.filter(([run]) => !run.startsWith('partitions'));
+      const reports = paired.map(([run, ours, warnings]) => stored(run, ours, { warnings }));
+      const [english, chinese] = [readmeOf(...reports), renderHeadlines(new Map(reports), 'chinese')];
+      const page = pageOf(...reports).split('\n');
+      const lines = english.split('\n').slice(2);
+      assert.ok(lines.length === 9 || lines.length === 10, english);
+      for (const line of lines) assertIsShortFormOf(line, page);
+      assert.deepEqual(chinese.match(/\d+/g)!.sort(), english.match(/\d+/g)!.sort());
+      const missing = allRows.filter((row) => !paired.some(([run]) => run === row.run));
+      assert.equal(page.filter((line) => /^\|[^|]+\| not measured \|/.test(line)).length, missing.length);
+      assert.equal(page.filter((line) => line.startsWith('|')).length, 2 * resultTables.length + allRows.length);
+    }),
     { numRuns: 40 },
   );
 });
 
-test('the README has eight rows: the keyed load first, and the worst with its mark, even if it is no headline', () => {
-  const reports = new Map([
-    ...runs.map((run) => stored(run, 80)),
-    stored('java-producer', 50, { warnings: ['noisy'] }),
-  ]);
-  const lines = renderHeadlines(reports, 'english').match(/^\|.*/gm)!.slice(2);
-  assert.equal(lines.length, 8);
+test('any row may become the worst, so each has the same numbers in both languages', () => {
+  for (const { workload, quantity } of allRows) {
+    const [english, chinese] = (['english', 'chinese'] as const).map((each) => `${workload[each]} ${quantity[each]}`);
+    assert.match(chinese, /\p{Script=Han}/u);
+    assert.deepEqual(chinese.match(/\d+/g)?.sort(), english.match(/\d+/g)?.sort(), english);
+  }
+});
+
+test('the factor on both pages is the quotient of the medians, even if the pairs of rounds give another', () => {
+  const report = stored('start', [10, 10, 10, 20, 20]);
+  assert.match(pageOf(report), /^\| Startup.* \| 10 ms \| 100 ms \| 10× better \| 3\.5–17 \|$/m);
+  assert.match(worstOf(report), /Startup.* \| 10 ms \| 100 ms \| 10× better \|$/);
+});
+
+test('an undecided difference is level on both pages, and latencies are in milliseconds', () => {
+  const report = stored('connections', [20, 50, 50, 200, 300]);
+  const row = /5,000 clients: produce latency, median of the rounds' p99 \| 0\.05 ms \| 0\.1 ms \| level \|/;
+  for (const text of [pageOf(report), readmeOf(report)]) assert.match(text, row);
+});
+
+test("Confluent's figure is named as such, and has no factor", () => {
+  const [run, report] = stored('partitions-3', 20);
+  const measurements = [{ ...report.measurements[0], workload: '7,000 of 2,000,000 partitions in use' }];
   assert.match(
-    lines.join('\n'),
-    /^\| Keyed.*CPU.*\n\| Keyed.*throughput.*\| Java producer[^\n]* 50 records\/s \| 100 records\/s \| 2\.0× worse † \|\n/s,
+    readmeOf([run, { ...report, measurements }]),
+    /3 replicas, 7,000 partitions in use: controlled shutdown \| 20 s \| 32 s \(published by Confluent\) \| not compared \|$/,
   );
 });
 
-test('the worst result may be a stall that the ratio over the pairs of rounds hardly shows', () => {
-  const [run, report] = stored('latency', 100);
-  const [ours, peer] = report.measurements;
-  const bucketsOf = (lastMs: number) => [
-    [100_000, 4],
-    [1000 * lastMs, 1],
-  ];
-  const stalled = {
-    ...ours,
-    rounds: ours.rounds.with(4, { ...ours.rounds[4], figures: { 'p50 ms': 100, 'p99 ms': 1000 } }),
-    latency: { endToEnd: bucketsOf(1000), produce: bucketsOf(1000) },
-  };
-  const reports = new Map([stored('java-producer', 50), [run, { ...report, measurements: [stalled, peer] }]]);
-  assert.match(pageOf(...reports), /^\| Latency.*p99.* \| about 1\.6× worse/m);
-  assert.match(renderHeadlines(reports, 'english'), /^\| Latency.*p99 \| [\d,]+ ms \| 100 ms \| possibly worse \|$/m);
-  assert.match(renderHeadlines(reports, 'chinese'), /^\| 延迟.*p99 \| [\d,]+ ms \| 100 ms \| 可能落后 \|$/m);
+test('the worst row comes from any table, names its peer, and is shown once', () => {
+  const start = stored('start', 120);
+  assert.match(worstOf(start, stored('everyday', 300)), /^\| \*\*Our worst row.* Produce, LZ4.* \| 3\.0× worse \|$/);
+  assert.match(worstOf(start, stored('scaling', 300)), /1 shard.* \| 3\.0× worse \|$/);
+  assert.match(worstOf(start, stored('queue', 50)), /Jobs.* \| 50 jobs\/s \| 100 jobs\/s \(BullMQ\) \| 2\.0× worse/);
+  assert.equal(readmeOf(start, stored('connections', 300)).match(/5,000 clients/g)!.length, 1);
 });
 
-test("the README shows both the quotient of a row's values and the ratio over its rounds, if they differ", () => {
-  const [run, report] = stored('start', 10);
-  const [ours, peer] = report.measurements;
-  const rounds = [10, 10, 10, 20, 20].map((ms) => ({ ...ours.rounds[0], figures: { 'warm ms': ms } }));
-  const reports = new Map([[run, { ...report, measurements: [{ ...ours, rounds }, peer] }]]);
-  assert.match(pageOf(...reports), /^\| Startup.* \| 10 \| 100 \| 7\.6× better \(/m);
-  assert.match(renderHeadlines(reports, 'english'), /^\| Startup.* \| 10 ms \| 100 ms \| 7\.6–10× better \|$/m);
+test('a decided loss is worse than any undecided row, which in turn is worse than a win', () => {
+  const undecided = stored('connections', [20, 50, 300, 300, 900]);
+  assert.match(worstOf(undecided, stored('start', 120)), /Startup.* \| 1\.2× worse \|$/);
+  assert.match(worstOf(undecided, stored('start', 80)), /5,000 clients.* \| level \|$/);
 });
 
-test('the first row counts CPU time per record, and names a broker that did not sustain its rate', () => {
-  const [run, report] = stored('keyed', 50);
-  const measurements = report.measurements.with(1, { ...report.measurements[1], warnings: [unsustainedWarning] });
-  const [, , first, second] = renderHeadlines(new Map([[run, { ...report, measurements }]]), 'english').split('\n');
-  assert.match(
-    first,
-    /5,000\/s: CPU time \| 50 µs\/record \|.* 2\.0× better; Apache Kafka did not sustain the rate † \|$/,
-  );
-  assert.doesNotMatch(second, /sustain/);
+test("a stall shows in the pooled p99 but not in the median of the rounds' p99, and only counts if it is decided", () => {
+  const once = stalled(stored('latency', [100, 100, 100, 100, 1000]));
+  assert.match(pageOf(once), /^\| One node.*median of the rounds' p99 \| 100 ms \| 100 ms \| level \|/m);
+  assert.match(pageOf(once), /^\| One node.*pooled p99 \| [\d,]{3,} ms \| 100 ms \| level \|$/m);
+  assert.doesNotMatch(readmeOf(once), /pooled/);
+  const always = stalled(stored('latency', 150));
+  assert.match(worstOf(always, stored('start', 200)), /pooled p99 \| [\d,]{3,} ms \| 100 ms \| 10(\.0)?× worse \|$/);
+});
+
+test('a label has the rate of the stored report', () => {
+  const storm = changed(stored('neighbours', 50), 'Millrace', { name: 'Beside a reconnect storm of 7 connections/s' });
+  const page = pageOf(stored('keyed', 50), storm);
+  assert.match(page, /^\| Keyed.*3 replicas, 1,234 records\/s: end-to-end p50 \| 50 ms/m);
+  assert.match(page, /^\| Keyed.*3 replicas: throughput \| 50 records\/s/m);
+  assert.match(page, /^\| A small topic beside a reconnect storm, 7 connections\/s: /m);
+});
+
+test('a rate that the peer did not sustain gives no factor, but one that only Millrace did not sustain is a loss', () => {
+  const behind = { warnings: [unsustainedWarning] };
+  const peerBehind = changed(stored('latency', 50), 'Apache Kafka', behind);
+  assert.match(pageOf(peerBehind), /^\| One node.* \| not compared; Apache Kafka did not sustain the rate † \| +\|$/m);
+  assert.match(readmeOf(peerBehind), /^\| One node.* \| 50 ms \| 100 ms \| not compared \|$/m);
+  const oursBehind = changed(stored('latency', 500), 'Millrace', behind);
+  assert.match(pageOf(oursBehind), /^\| One node.* \| 5\.0× worse; Millrace did not sustain the rate † \|/m);
+  assert.match(worstOf(oursBehind), /One node.* \| 5\.0× worse \|$/);
 });
 
 test('results of several commits are refused, and Apache Kafka without a warm-up gets no verdict', () => {
-  assert.throws(() => pageOf(stored('start', 10), stored('fleet', 10, { commit: 'b' })), /start: a on.*fleet: b on/s);
+  const mixed = [stored('start', 10), stored('fleet', 10, { commit: 'b' })];
+  for (const render of [pageOf, readmeOf]) assert.throws(() => render(...mixed), /start: a on.*fleet: b on/s);
   assert.match(
     pageOf(stored('fleet', 10, { seconds: 60 })),
-    /^\| Fleet.* 10 \| 100 \| +† \|$[\s\S]*less than its 180 s/m,
+    /^\| Three nodes.* 10 ms \| 100 ms \| not compared † \|[\s\S]*less than its 210 s/m,
   );
 });
 
 test('a row says so if the generator was its limit', () => {
   const page = pageOf(stored('produce', 100, { warnings: [costlyGeneratorWarning] }));
-  assert.match(page, /^\| Produce.*; limited by the generator \|$/m);
-});
-
-test('a search that contradicts a fixed rate is withheld, and the page says why', () => {
-  const pageWith = (found: number) => {
-    const [run, report] = stored('fleet', 10);
-    const figures = [{ 'records/s': 300, 'p99 ms': 44 }, { 'records/s': 3000, 'p99 ms': 900 }, { 'records/s': found }];
-    const measurements = report.measurements.map((each, index) => {
-      return { ...each, rounds: each.rounds.map((round) => ({ ...round, figures: figures[index >> 1] })) };
-    });
-    return pageOf([run, { ...report, measurements }]);
-  };
-  for (const found of [300, 2900]) assert.doesNotMatch(pageWith(found), /withheld/);
-  assert.match(pageWith(205), /50 ms.* \| +\| +\| withheld.*contradicts its p99 of 44 ms at 300 records/s);
-  assert.match(pageWith(4000), /50 ms.* \| +\| +\| withheld.*contradicts its p99 of 900 ms at 3,000 records/s);
+  assert.match(page, /^\| Produce.* \| level; limited by the generator \|/m);
 });

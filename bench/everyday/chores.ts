@@ -27,8 +27,8 @@ const segmentsOf = ({ nodes }: LoadStage, topic: string): string[] =>
   globSync(`${nodes.directory}/node-${firstNode}/${topic}-*/*.log`);
 
 /**
- * Turns on the compaction of a topic whose segments have been rolled, and waits until each partition has shrunk. With
- * several partitions, the measurement begins after the first, to leave out the wait for the cleaner's next check.
+ * Turns on the compaction of a topic whose segments have been rolled, and waits until each partition has shrunk. The
+ * measurement begins after the first, to leave out the wait for the cleaner's next check.
  */
 async function compact(stage: LoadStage, topic: string) {
   const sizeOf = (files: readonly string[]) =>
@@ -39,10 +39,8 @@ async function compact(stage: LoadStage, topic: string) {
   }));
   const cleanedCount = () => logs.filter(({ files, sizeBytes }) => sizeOf(files) < 0.75 * sizeBytes).length;
   const untilCleaned = (count: number) => poll(`the compaction of ${topic}`, () => cleanedCount() >= count, 10);
-  const begin = () => configureTopic(stage.admin, topic, { 'cleanup.policy': 'compact' });
   await sleep(settlingMs);
-  if (logs.length === 1) return timed(stage, () => begin().then(() => untilCleaned(1)));
-  await begin();
+  await configureTopic(stage.admin, topic, { 'cleanup.policy': 'compact' });
   await untilCleaned(1);
   return timed(stage, () => untilCleaned(logs.length));
 }
@@ -76,16 +74,20 @@ async function committer({ admin, cleanup }: LoadStage, groupCount: number) {
   return commit;
 }
 
+/** Groups with consecutive numbers take turns among the three partitions. */
 export const offsetsCompaction: EverydayLoad = async (stage) => {
   const { topic } = offsetsPartition;
-  const commit = await committer(stage, scaled(stage, 100));
+  const commit = await committer(stage, 3 * scaled(stage, 50));
+  const commitToEach = () => Promise.all([0, 1, 2].map((offset) => withRetries(() => commit(offset))));
+  await commitToEach();
   return async () => {
     await configureTopic(stage.admin, topic, { 'cleanup.policy': 'delete', 'segment.ms': `${dayMs}` });
     await sleep(settlingMs);
-    await inParallel(Array(scaled(stage, 5000)).keys(), 16, commit);
-    const count = segmentsOf(stage, topic).length;
+    await inParallel(Array(scaled(stage, 7500)).keys(), 16, commit);
+    const old = new Set(segmentsOf(stage, topic));
+    const rolled = () => segmentsOf(stage, topic).filter((file) => !old.has(file));
     await configureTopic(stage.admin, topic, { 'segment.ms': '1' });
-    await poll('the roll', () => commit(0).then(() => segmentsOf(stage, topic).length > count));
+    await poll('the roll', () => commitToEach().then(() => new Set(rolled().map(dirname)).size === 3));
     return compact(stage, topic);
   };
 };

@@ -14,7 +14,7 @@ import type { Measure } from '../steps.ts';
 
 export const topicPrefix = 'everyday';
 
-/** Background work starts as soon as it is due, and all groups have one coordinator. */
+/** Background work starts as soon as it is due, and the groups of a cluster have one coordinator. */
 const properties = {
   'log.cleaner.backoff.ms': '100',
   'log.retention.check.interval.ms': '500',
@@ -23,7 +23,7 @@ const properties = {
 };
 
 const shapes = {
-  node: { count: 1, properties },
+  node: { count: 1, properties: { ...properties, 'offsets.topic.num.partitions': '3' } },
   'default node': { count: 1, properties: {} },
   cluster: { count: 3, properties },
   'secured cluster': { count: 3, properties, securedPrefix: topicPrefix },

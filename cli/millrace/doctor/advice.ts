@@ -37,7 +37,7 @@ export function diagnoseProbe(address: Address, reached: Exclude<ProbeResult, { 
         what: reached.why,
         advice:
           kerberosAdvice(reached.why) ??
-          'Compare the `ssl.` and `sasl.` keys in the file of `--command-config` with those of the listener.',
+          'Compare the `ssl.` and `sasl.` keys in the file of `--command-config` with those of the listener. If you have several clusters, check that the file or `env.sh` belongs to this one.',
       };
     case 'tls':
       return {

@@ -94,6 +94,8 @@ export async function showStart(
   if (status.topics.length === 0) report.say('No topic is mirrored yet.');
   else if (problems.length === 0) report.say(`\`millrace mirror status ${name}\` shows the lag.`);
   if (status.definition.isReverse && problems.length === 0) {
-    report.say(`Partitions with records that were never mirrored fail, and need \`millrace mirror recover ${name}\`.`);
+    report.say(
+      `If a partition fails because it has records that were never mirrored, run \`millrace mirror recover ${name}\`.`,
+    );
   }
 }

@@ -101,7 +101,7 @@ export async function remove(command: Command, context: Context): Promise<void> 
     report.result({ name, deletedTopics });
     report.say(`Deleted mirror ${name}${topics.length === 0 ? '' : ` and ${countText(topics.length, 'topic')}`}.`);
     report.say(
-      'Its client properties stay in old segments of the metadata log, so revoke its credentials at the source.',
+      'Its client properties stay in old segments of the metadata log, so revoke its credentials at the source unless another mirror needs them.',
     );
     if (status.fencedTopics.length > 0) report.tell(remainingFenceText(status));
   });

@@ -1,7 +1,7 @@
 import { topicsFlag } from './problems.ts';
 import type { MirrorStatus } from './status.ts';
 
-/** What the operator of a migration does next. Pure. */
+/** What the operator of a mirror does next. Pure. */
 export function nextStep({ name, definition, locations, topics: mirrored }: MirrorStatus): string {
   const { topics, groups, awaitedTopics } = locations;
   const command = (verb: string, flags = '') => `\`millrace mirror ${verb} ${name}${flags}\``;
@@ -11,6 +11,8 @@ export function nextStep({ name, definition, locations, topics: mirrored }: Mirr
     if (topics.moving.length > 0) return `${command('promote')} finishes the cutover.`;
     return `${command('delete')} removes the mirror and its credentials. Until then, it watches the source.`;
   }
+  if (mirrored.some(({ failures }) => failures.some(({ reason }) => reason === 'diverged')))
+    return `${command('recover', ' --dry-run')} shows which records exist only here.`;
   // A promotion needs the source.
   if (mirrored.length > 0 && mirrored.every(({ errors, mirroring }) => errors.length > 0 && mirroring === 0))
     return `Copying resumes when the source responds. If the source is lost, ${command('failover')} makes the topics writable.`;

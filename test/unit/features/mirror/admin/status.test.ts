@@ -60,6 +60,10 @@ test('the next step is a failover only if no partition can fetch from the source
   assert.match(nextStep(statusOf(broker(1), broker(2, unreachable))), /mirror promote old/);
 });
 
+test('a diverged partition has to be recovered before a promotion', () => {
+  assert.match(nextStep(statusOf(broker(1), failing('diverged'))), /mirror recover old --dry-run/);
+});
+
 test('status uses the latest mirror definition, and ignores reports about earlier definitions', () => {
   const status = statusOf(broker(1), broker(2, {}, { version: 2, state: 'PAUSED' }));
   assert.deepEqual([status.state, status.topics[0]!.state, status.lagRecords], ['PAUSED', 'PAUSED', null]);

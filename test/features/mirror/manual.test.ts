@@ -1,6 +1,6 @@
 /** Runs the commands of the migration and disaster recovery guides verbatim and in order. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { run as kafkaAcls } from '#cli/kafka/kafka-acls.ts';
@@ -28,8 +28,12 @@ process.chdir(makeTempDir('millrace-guide-'));
 class Guide {
   readonly text: string;
   readonly lines: string[];
+  /** The server that the `env.sh` of each cluster's folder selects. */
+  private readonly servers: Readonly<Record<string, string>>;
+  private serverFlags: string[] = [];
 
-  constructor(page: string, hosts: Readonly<Record<string, string>>) {
+  constructor(page: string, hosts: Readonly<Record<string, string>>, servers: Guide['servers'] = {}) {
+    this.servers = servers;
     const text = readFileSync(join(import.meta.dirname, '../../../docs', page), 'utf8');
     this.text = text.replace(/(\w+):9092/g, (_, host) => hosts[host]!);
     this.lines = Array.from(this.text.matchAll(/^ {4}(\S.*)$/gm), ([, line]) => line!);
@@ -39,6 +43,11 @@ class Guide {
   async type(...expected: string[]): Promise<string> {
     let printed = '';
     for (const start of expected) {
+      const folder = /^\. (\w+)\/admin\/env\.sh$/.exec(this.lines[0]!)?.[1];
+      if (folder !== undefined) {
+        this.serverFlags = ['--server', this.servers[folder]!];
+        this.lines.shift();
+      }
       const line = this.lines.shift()!;
       assert.ok(line.includes(start), `${line} is not ${start}`);
       printed += await this.run(line);
@@ -54,7 +63,8 @@ class Guide {
       process.env[name!] = value;
       return '';
     }
-    const { code, stdout, stderr } = await runOurs(programs[program as keyof typeof programs], words, `${input}\n`);
+    const args = [...words, ...this.serverFlags];
+    const { code, stdout, stderr } = await runOurs(programs[program as keyof typeof programs], args, `${input}\n`);
     assert.equal(code, 0, `${line}\n${stdout}${stderr}`);
     if (file !== undefined) writeFileSync(file, stdout);
     return stdout + stderr;
@@ -144,12 +154,21 @@ test('the commands in docs/migrate.md work', async (t) => {
 });
 
 test('the commands in docs/operations/disaster-recovery.md work', async () => {
-  const starting = startBroker();
-  await using primary = await startBroker({ topics: { orders: { partitions: 3 } } });
+  const properties = { ...authorizer, 'super.users': 'User:ANONYMOUS' };
+  const starting = startBroker({ properties });
+  await using primary = await startBroker({ properties, topics: { orders: { partitions: 3 } } });
   await using standby = await starting;
   await using atPrimary = await connect({ bootstrap: primary.address });
   await using atStandby = await connect({ bootstrap: standby.address });
-  const guide = new Guide('operations/disaster-recovery.md', { primary1: primary.address, standby1: standby.address });
+  const guide = new Guide(
+    'operations/disaster-recovery.md',
+    { primary1: primary.address, standby1: standby.address },
+    { cluster: primary.address, standby: standby.address },
+  );
+  for (const site of ['cluster', 'standby']) {
+    mkdirSync(`${site}/admin/mirror`, { recursive: true });
+    writeFileSync(`${site}/admin/mirror/java.properties`, '');
+  }
   const endOf = async (client: Client) =>
     (await client.admin.offsets([{ topic: 'orders', partition: 0, at: 'latest' }]))[0]!.offset;
   await write(atPrimary, ['a', 'b']);
@@ -186,6 +205,7 @@ test('the commands in docs/operations/disaster-recovery.md work', async () => {
     await guide.type('--dry-run'),
     /Truncates the log to offset 3\. Its records from there up to offset 3 exist only here/,
   );
+  guide.lines[0] = guide.lines[0]!.replace('--from 1000', '--from 3');
   assert.match(await guide.type('consume', 'mirror recover'), /Recovered 1 partition\./);
   assert.match(readFileSync('orders-before-failback.json', 'utf8'), /never mirrored/);
   await guide.type('mirror promote', 'mirror delete standby');

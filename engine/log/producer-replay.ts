@@ -109,10 +109,10 @@ export function removeStraySnapshots(state: LogState, trustedOffset: number, don
   const bases = new Set(state.segments.map((segment) => segment.baseOffset));
   const usable = state.snapshotOffsets.filter((offset) => offset <= trustedOffset);
   const newest = usable.at(-1) ?? -1;
-  const kept = usable.filter((offset) => offset === newest || bases.has(offset));
-  const strays = state.snapshotOffsets.filter((offset) => !kept.includes(offset));
-  state.snapshotOffsets = kept;
-  state.pendingSnapshots = state.pendingSnapshots.filter((snapshot) => kept.includes(snapshot.endOffset));
+  const kept = new Set(usable.filter((offset) => offset === newest || bases.has(offset)));
+  const strays = state.snapshotOffsets.filter((offset) => !kept.has(offset));
+  state.snapshotOffsets = [...kept];
+  state.pendingSnapshots = state.pendingSnapshots.filter((snapshot) => kept.has(snapshot.endOffset));
   eachInOrder(
     strays,
     (offset, next) => state.disk.remove(state.path(offsetFileName(offset, fileSuffix.snapshot)), next),

@@ -311,14 +311,15 @@ function isAbsent(error: LogFailure): boolean {
   return 'code' in error && error.code === 'ENOENT';
 }
 
-/**
- * Retires a segment that has left the log's list. `andSnapshot` also removes the producer snapshot at its base offset.
- */
-export function retireSegment(state: LogState, segment: Segment, andSnapshot: boolean, done: Finished) {
-  segment.isGone = true;
-  state.loadedIndexes.forget(segment);
-  if (andSnapshot) forgetSnapshots(state, [segment]);
-  segment.whenFree(() => renameFiles(state, segment, andSnapshot, done));
+/** Retires segments that one new segment has replaced. That one keeps the producer snapshot of the first. */
+export function retireSegments(state: LogState, segments: readonly Segment[], done: Finished) {
+  for (const segment of segments) segment.isGone = true;
+  forgetSnapshots(state, segments.slice(1));
+  const retire = (segment: Segment, next: Finished, index: number) => {
+    state.loadedIndexes.forget(segment);
+    segment.whenFree(() => renameFiles(state, segment, index > 0, next));
+  };
+  eachInOrder(segments, retire, done);
 }
 
 function forgetSnapshots(state: LogState, segments: readonly Segment[]) {

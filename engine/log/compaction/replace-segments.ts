@@ -7,7 +7,7 @@ import { revokeJournalEntries } from '../journal/journal-id.ts';
 import { type Finished, type LogDone, LogError, type LogFailure } from '../log-error.ts';
 import type { LogState } from '../log-state.ts';
 import { expectGaps } from '../partition-metadata.ts';
-import { retireSegment } from '../retention.ts';
+import { retireSegments } from '../retention.ts';
 import { dataSuffixes, emptyIndexes, Segment } from '../segment.ts';
 import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
 
@@ -54,18 +54,14 @@ function swap(
       (suffix, each) => state.disk.rename(segment.path(suffix) + from, segment.path(suffix) + to, each),
       next,
     );
-  let old: Segment[] = [];
   inOrder(
     [
       (next) => revokeJournalEntries(state, next),
       (next) => renameAll(fileSuffix.cleaned, fileSuffix.swap, next),
       (next) => {
-        old = state.segments.splice(first, count, segment);
         state.removalCount += 1;
-        for (const each of old) each.isGone = true;
-        next(null);
+        retireSegments(state, state.segments.splice(first, count, segment), next);
       },
-      (next) => eachInOrder(old, (each, retired) => retireSegment(state, each, each !== old[0], retired), next),
       (next) => renameAll(fileSuffix.swap, '', next),
     ],
     (error) => {

@@ -12,6 +12,10 @@ import { SimulatedDisk } from '#test/support/worlds/simulated-disk.ts';
 
 /** A disk that discards all writes, so that only the log's own work is measured. */
 class DiscardingDisk extends SimulatedDisk {
+  override append(...[, , ranges, done]: Parameters<SimulatedDisk['append']>): void {
+    done(null, ranges.totalBytes);
+  }
+
   override write(...[, , buffers, done]: Parameters<SimulatedDisk['write']>): void {
     let bytes = 0;
     for (const buffer of buffers) bytes += buffer.length;

@@ -28,9 +28,9 @@ export interface Disk {
   write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void;
   /**
    * Like `write`, but it may wait for the end of the turn, so that the writes to all logs are issued together. `ranges`
-   * must not change until `done`. Absent if the disk gains nothing from that.
+   * must not change until `done`.
    */
-  append?(file: DiskFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): void;
+  append(file: DiskFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): void;
   /**
    * Reads into `into` and reports the byte count, which is short only at the end of the file. `recent` means that the
    * range is near the end of a log that this process writes, and so probably cached.
@@ -47,10 +47,10 @@ export interface Disk {
    * request waits for it, so it may queue behind other slow operations.
    */
   sync(file: DiskFile, done: Done<void>, inBackground?: boolean): void;
-  /** Opens, syncs and closes a file in a single background operation. Absent if unsupported. */
-  readonly syncFile?: ((path: string, done: Done<void>) => void) | undefined;
-  /** Opens or creates a file whose writes are durable. Absent if that is no faster than a write and an fsync. */
-  readonly openSynchronous?: ((path: string) => SynchronousFile) | undefined;
+  /** Opens, syncs and closes a file in a single background operation. It does not wait for writes in flight. */
+  syncFile(path: string, done: Done<void>): void;
+  /** Returns a file whose writes are durable. The first write creates a missing file, but does not sync its name. */
+  openSynchronous(path: string): SynchronousFile;
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void;
   /** Closes the file's descriptor when nothing is in flight on it. The DiskFile must not be used again. */
   close(file: DiskFile, done: Done<void>): void;
@@ -108,7 +108,7 @@ export interface DiskFile {
 export interface SynchronousFile {
   /** Returns zeroed memory. Only such memory can be written, from its start. */
   allocate(bytes: number): Uint8Array;
-  /** The bytes are durable when `done` is called. */
+  /** The bytes are durable when `done` is called, and must not change before. A failure leaves the directory online. */
   write(positionBytes: number, bytes: Uint8Array, done: Done<void>): void;
   close(done: Done<void>): void;
 }

@@ -201,9 +201,7 @@ export class Appender {
 
   /** Writes all of one segment's batches with a single vectored write. */
   #write({ segment: { file, sizeBytes }, batches }: SegmentWrite): void {
-    const { disk } = this.#state;
-    if (disk.append === undefined) disk.write(file, sizeBytes, batches.views(), this.#onWritten);
-    else disk.append(file, sizeBytes, batches, this.#onWritten);
+    this.#state.disk.append(file, sizeBytes, batches, this.#onWritten);
   }
 
   #completed(error: DiskError | null): void {

@@ -1,4 +1,5 @@
-import type { DirectoryEntry, Disk, DiskFile, Done } from '../base/disk.ts';
+import type { ByteRanges } from '../base/byte-ranges.ts';
+import type { DirectoryEntry, Disk, DiskFile, Done, SynchronousFile } from '../base/disk.ts';
 import { removeEach } from '../base/remove-each.ts';
 
 /** Passes every operation on to a disk. Subclasses change some of them. */
@@ -33,12 +34,25 @@ export abstract class DiskView implements Disk {
     this.disk.write(file, positionBytes, buffers, done);
   }
 
+  /** Goes through `write`, so that a subclass sees every write. */
+  append(file: DiskFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): void {
+    this.write(file, positionBytes, ranges.views(), done);
+  }
+
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
     this.disk.read(file, positionBytes, into, recent, done);
   }
 
   sync(file: DiskFile, done: Done<void>, inBackground?: boolean): void {
     this.disk.sync(file, done, inBackground);
+  }
+
+  syncFile(path: string, done: Done<void>): void {
+    this.disk.syncFile(path, done);
+  }
+
+  openSynchronous(path: string): SynchronousFile {
+    return this.disk.openSynchronous(path);
   }
 
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void {

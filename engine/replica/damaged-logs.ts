@@ -104,7 +104,7 @@ export class DamagedLogs {
     if (isFirstOpen && areOtherReplicasLost(partitions, row, nodeId)) {
       host.logger.error(fields, 'a log has lost records that no other replica has, and continues without them');
       const lost = { firstOffset: log.logEndOffset, nextOffset: committedOffset };
-      if (lost.firstOffset < lost.nextOffset) host.abandoned?.(partition.identity, lost, 'no replica has them');
+      if (lost.firstOffset < lost.nextOffset) host.abandoned(partition.identity, lost, 'no replica has them');
       return log.confirmEnd(done);
     }
     if (!mayCompare || partitions.leaderAndIsrOf(row).isr.length > 1)

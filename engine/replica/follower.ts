@@ -305,7 +305,7 @@ export class FollowedPartition implements FollowedLog {
     // The search sets whole epochs aside, some of whose records the leader may have too.
     const reason = isFork ? "this replica has forked from its leader's log within them" : 'its leader lacks them';
     if (setsAside && offset < committed.nextOffset)
-      host.abandoned?.(identity, committed, `${reason}; this broker keeps them in a stray log`);
+      host.abandoned(identity, committed, `${reason}; this broker keeps them in a stray log`);
     log.truncateTo(offset, finished, setsAside);
   }
 

@@ -160,11 +160,11 @@ export interface ReplicaHost {
    */
   logLost(row: PartitionRow): void;
   /** Requests verification and repair of the segment that contains `offset`, or of the whole log for -1. */
-  suspectLog?(log: { readonly topic: string; readonly partition: number }, offset: number): void;
+  suspectLog(log: { readonly topic: string; readonly partition: number }, offset: number): void;
   /** Raises an alert: the partition goes on without records that may have been committed. */
-  abandoned?(log: { readonly topic: string; readonly partition: number }, offsets: OffsetSpan, reason: string): void;
+  abandoned(log: { readonly topic: string; readonly partition: number }, offsets: OffsetSpan, reason: string): void;
   /** Whether the scrub rate allows this shard to verify `bytes` now. If so, they are counted. */
-  mayVerify?(bytes: number): boolean;
+  mayVerify(bytes: number): boolean;
   /** Absent if free space cannot be measured. */
   readonly volumeSpace?: ((root: string, done: (space: VolumeSpace | undefined) => void) => void) | undefined;
   /** Whether a log directory takes no new logs (cordoned.log.dirs). */

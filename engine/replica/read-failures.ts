@@ -102,7 +102,7 @@ export class ReadFailures {
     while (at < all.length && all[at].offset !== fetchOffset) at++;
     if (at === all.length) at = firstBatchBytes === 0 ? 0 : 1 + (this.seekCount++ % trackedSeeks);
     if (!all[at].add(fetchOffset, partition)) return;
-    if (partition.host.mayVerify?.(Math.min(lengthBytes, verifiedBytes)) !== true) return;
+    if (!partition.host.mayVerify(Math.min(lengthBytes, verifiedBytes))) return;
     this.verify(location, all[at]);
   }
 
@@ -119,7 +119,7 @@ export class ReadFailures {
   /** A follower has copied a gap. Unless compaction or a mirror explains it, the other replicas are asked about it. */
   copiedGap(offset: number): void {
     const { host, identity, logConfig, mirror } = this.partition;
-    if (!logConfig.cleanupCompact && mirror === undefined) host.suspectLog?.(identity, offset);
+    if (!logConfig.cleanupCompact && mirror === undefined) host.suspectLog(identity, offset);
   }
 
   /** Returns false if the last suspicion was too recent. */
@@ -129,7 +129,7 @@ export class ReadFailures {
     if (nowMs < this.suspectsAtMs) return false;
     if (!partition.isOnline || partition.log.isKnownCorrupt(offset)) return true;
     this.suspectsAtMs = nowMs + suspicionIntervalMs;
-    partition.host.suspectLog?.(partition.identity, offset);
+    partition.host.suspectLog(partition.identity, offset);
     return true;
   }
 }

@@ -32,9 +32,9 @@ export interface ReplicaParts {
   readonly checkpoints: Readonly<Record<CheckpointFiles, CheckpointRequests>>;
   readonly deadLetters: DeadLetterSink;
   readonly recoveryCalls: BrokerCalls | undefined;
-  readonly suspectLog: NonNullable<ReplicaHost['suspectLog']>;
-  readonly abandoned: NonNullable<ReplicaHost['abandoned']>;
-  readonly mayVerify: NonNullable<ReplicaHost['mayVerify']>;
+  readonly suspectLog: ReplicaHost['suspectLog'];
+  readonly abandoned: ReplicaHost['abandoned'];
+  readonly mayVerify: ReplicaHost['mayVerify'];
   readonly needsTicks: NonNullable<ReplicaHost['needsTicks']>;
   /** A getter, because the tier is created after the replicas. */
   readonly tier: () => ReplicaTier | undefined;
@@ -94,7 +94,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       needsTicks: parts.needsTicks,
       fileDeleteDelayMs: () => config.number('log.segment.delete.delay.ms'),
       writeCheckpoints: (which, done) => checkpoints[which].write(done),
-      logLost: (row) => environment.logLost?.(row),
+      logLost: (row) => environment.logLost(row),
       suspectLog: parts.suspectLog,
       abandoned: parts.abandoned,
       mayVerify: parts.mayVerify,

@@ -131,7 +131,7 @@ export interface ShardEnvironment {
   /** Asks for a journal in the log directory with this index. Without one, each durable log is flushed by itself. */
   readonly createJournal?: (directory: number, done: (journal: NewJournal | null) => void) => void;
   /** Schedules a report to the controller that a log cannot be opened. */
-  readonly logLost?: (row: PartitionRow) => void;
+  readonly logLost: (row: PartitionRow) => void;
   /** Passes the metrics of a client to the thread that serves metrics. */
   readonly clientPushed?: (push: ClientPush) => void;
   /** Creates the shard's side of tiered storage; absent if that is disabled. */

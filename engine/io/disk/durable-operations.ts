@@ -10,6 +10,7 @@ export interface DurableOperations {
   /** Creates missing parents too. */
   makeDirectory(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
+  syncFile(path: string): Promise<void>;
   removeDirectory(path: string): Promise<void>;
   /** With `syncsDirectory` false the new name is durable after the next sync of its directory. */
   replaceFile(path: string, bytes: Uint8Array, syncsDirectory: boolean): Promise<void>;
@@ -39,16 +40,11 @@ export const callByCall: DurableOperations = {
   },
 
   async syncDirectory(path) {
-    if (!canSyncDirectories) return;
-    const handle = await fs.open(path, 'r');
-    try {
-      await handle.sync();
-    } catch (error) {
-      throw new SyncFailure(path, error);
-    } finally {
-      await handle.close();
-    }
+    if (canSyncDirectories) await openAndSync(path, 'r');
   },
+
+  /** Windows can only sync a file that is open for writing. */
+  syncFile: (path) => openAndSync(path, 'r+'),
 
   /** Removes one file at a time, because fs.rm would flood the pool with a task per file. */
   async removeDirectory(path) {
@@ -82,11 +78,23 @@ export const callByCall: DurableOperations = {
   },
 };
 
+async function openAndSync(path: string, flags: 'r' | 'r+'): Promise<void> {
+  const handle = await fs.open(path, flags);
+  try {
+    await handle.sync();
+  } catch (error) {
+    throw new SyncFailure(path, error);
+  } finally {
+    await handle.close();
+  }
+}
+
 /** Runs each operation as a single pool task. */
 function nativeOperations(native: DurableNames): DurableOperations {
   return {
     makeDirectory: async (path) => check(await native.makeDirectory(path), 'mkdir', path),
     syncDirectory: async (path) => check(await native.syncDirectory(path), 'open', path),
+    syncFile: async (path) => check(await native.syncFile(path), 'open', path),
     removeDirectory: async (path) => check(await native.removeDirectory(path), 'rmdir', path),
     replaceFile: async (path, bytes, syncsDirectory) =>
       check(await native.replaceFile(path, bytes, syncsDirectory), 'open', path),
@@ -105,10 +113,6 @@ export const writeFiles =
     ? null
     : async (path: string, writes: readonly SmallWrite[]): Promise<void> =>
         check(await durableNames!.writeFiles(path, packFiles(writes)), 'open', path);
-
-/** Opens, fsyncs and closes a file as one task of libuv's pool; null if this system has no such operation. */
-export const syncFile =
-  durableNames && (async (path: string): Promise<void> => check(await durableNames!.syncFile(path), 'open', path));
 
 /** Throws the error for an outcome other than 0. */
 function check(outcome: number, operation: string, path: string): void {

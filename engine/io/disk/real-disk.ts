@@ -23,7 +23,6 @@ import {
   durableOperations as durable,
   removeFiles,
   SyncFailure,
-  syncFile,
   syncRename,
   writeFiles,
 } from './durable-operations.ts';
@@ -289,15 +288,15 @@ export class RealDisk implements Disk, DescriptorOwner {
     else start();
   }
 
-  readonly syncFile: Disk['syncFile'] =
-    syncFile === null
-      ? undefined
-      : (path, done) => this.#byName(lane.backgroundSync, 'sync', path, nothing, done, syncFile!);
+  syncFile(path: string, done: Done<void>): void {
+    this.#byName(lane.backgroundSync, 'sync', path, nothing, done, (absolute) => durable.syncFile(absolute));
+  }
 
-  readonly openSynchronous = (path: string) =>
-    new RealSynchronousFile(this.root, names.checked(path), this.#descriptors, (operation, done, run) =>
+  openSynchronous(path: string): RealSynchronousFile {
+    return new RealSynchronousFile(this.root, names.checked(path), this.#descriptors, (operation, done, run) =>
       this.#poolByName(lane.journal, operation, path, nothing, done, run),
     );
+  }
 
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void {
     const real = this.#asRealFile(file);

@@ -93,9 +93,8 @@ export function syncSegment(disk: Disk, path: string, isNew: boolean, done: Sync
 
 /** On a busy shard each operation takes a turn, and three of them would not keep up with the journal. */
 function syncFile(disk: Disk, path: string, done: Synced): void {
-  if (disk.syncFile === undefined) syncByHandle(disk, path, done);
   // Only a handle can take the descriptor of another file.
-  else disk.syncFile(path, (error) => (error?.code === 'EMFILE' ? syncByHandle(disk, path, done) : done(error)));
+  disk.syncFile(path, (error) => (error?.code === 'EMFILE' ? syncByHandle(disk, path, done) : done(error)));
 }
 
 function syncByHandle(disk: Disk, path: string, done: Synced): void {

@@ -1,6 +1,6 @@
 /** Creates and reads the file of a journal. */
 import type { Checksum } from '../../base/codec.ts';
-import type { Disk, SynchronousFile } from '../../base/disk.ts';
+import type { Disk } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 import { completed, promised } from '../../base/promised.ts';
 import type { Random } from '../../base/random.ts';
@@ -30,25 +30,13 @@ export function isJournalName(name: string): boolean {
   return journalName.test(name);
 }
 
-/** Uses a write and an fsync on a disk that has nothing better. */
-export function openSynchronous(disk: Disk, path: string): SynchronousFile {
-  if (disk.openSynchronous !== undefined) return disk.openSynchronous(path);
-  const file = disk.file(path);
-  return {
-    allocate: (bytes) => new Uint8Array(bytes),
-    write: (positionBytes, bytes, done) =>
-      disk.write(file, positionBytes, [bytes], (error) => (error === null ? disk.sync(file, done) : done(error))),
-    close: (done) => disk.close(file, done),
-  };
-}
-
 /**
  * Writes every block, so that later writes change no metadata of the file system. The first frame tells the journal
  * from one that was zeroed. The caller syncs the directory. Throws DiskError.
  */
 export async function createJournal(disk: Disk, sizeBytes: number, random: Random, checksum: Checksum) {
   const name = prefix + randomDirectoryId(random).slice(0, 16);
-  const file = openSynchronous(disk, name);
+  const file = disk.openSynchronous(name);
   try {
     const zeros = file.allocate(Math.min(sizeBytes, journalLimits.preallocationBytes));
     for (let at = 0; at < sizeBytes; at += zeros.length) {

@@ -7,7 +7,7 @@ import { journalLimits } from '../../base/io-limits.ts';
 import type { Finished } from '../log-error.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { FrameBuilder, FrameChecksum } from './frames.ts';
-import { type NewJournal, openSynchronous } from './journal-file.ts';
+import type { NewJournal } from './journal-file.ts';
 
 const { blockBytes } = journalLimits;
 
@@ -58,7 +58,7 @@ export class Journal {
     this.#name = name;
     this.#environment = environment;
     this.#checksum = new FrameChecksum(environment.checksum, name);
-    this.#file = openSynchronous(disk, name);
+    this.#file = disk.openSynchronous(name);
     this.#checkpointer = new Checkpointer(disk, sizeBytes, (error) => this.#checkpointed(error));
     const frameBytes = Math.min(journalLimits.frameBytes, Math.floor(sizeBytes / 8 / blockBytes) * blockBytes);
     this.#gathering = new FrameBuilder(this.#file.allocate(frameBytes));

@@ -259,7 +259,7 @@ export class LogComparison implements ComparedLog {
     if (awaited.length > 0 && this.missing === null) return false;
     this.absent = unknown;
     const detail = `${missingEndDetail}, and broker ${unknown.join(' or ')} may have them`;
-    if (detail !== this.missing?.detail) host.suspectLog?.(identity, log.logEndOffset);
+    if (detail !== this.missing?.detail) host.suspectLog(identity, log.logEndOffset);
     this.missing = { firstOffset: log.logEndOffset, nextOffset, state: 'pending', detail };
     return false;
   }
@@ -272,7 +272,7 @@ export class LogComparison implements ComparedLog {
     const reason =
       unsettled.length === 0 ? 'no replica has them' : `broker ${unsettled.join(' or ')} did not provide them`;
     if (log.expectedEnd?.loss === 'evident' && lost.firstOffset < lost.nextOffset && this.missing === null)
-      host.abandoned?.(identity, lost, reason);
+      host.abandoned(identity, lost, reason);
     // Without evidence of a loss, the peer may merely have had records that were not committed yet.
     const kind = log.expectedEnd?.loss === 'evident' ? 'lost' : 'newer';
     if (log.logEndOffset !== fromOffset)

@@ -197,7 +197,7 @@ export class SegmentRepair {
     const fields = { partition: partition.name, logStartOffset: missing[0].nextOffset };
     host.logger.warn(fields, 'no replica has the first records of a log, so its start offset is raised');
     // In these topics, old records are still the current state of their keys.
-    if (logConfig.cleanupCompact || isInternal) host.abandoned?.(partition.identity, missing[0], 'no replica has them');
+    if (logConfig.cleanupCompact || isInternal) host.abandoned(partition.identity, missing[0], 'no replica has them');
     log.deleteRecordsBefore(missing[0].nextOffset);
     partition.logChanged('start');
     this.hasChanged = true;

@@ -134,6 +134,10 @@ export class SmallNode {
         moves: unboundedMoves,
         writeCheckpoints: (_which, done) => void this.#requestedWrites.push(this.writeCheckpoints().then(done)),
         logLost: () => {},
+        suspectLog: ({ topic, partition }) => assert.fail(`${topic}-${partition} seems to be damaged`),
+        abandoned: ({ topic, partition }, _offsets, reason) =>
+          assert.fail(`${topic}-${partition} lost records: ${reason}`),
+        mayVerify: () => false,
         countAppended: () => {},
       },
     });

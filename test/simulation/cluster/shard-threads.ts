@@ -121,6 +121,8 @@ export class ShardFactory {
         createJournal: (_, done) =>
           void journals.create(index).then((journal) => clock.schedule(turnMs, () => done(journal)), failed),
       }),
+      // The periodic scan of the node's DirectoryAssignments finds a lost log.
+      logLost: () => {},
       fatal: failed,
       ...(this.#tier && { tier: this.#tier(index, clock) }),
     });

@@ -5,9 +5,9 @@ const durable = { withDurability: true, seeds: 150 };
 export const durabilityMutations: readonly Mutation[] = [
   {
     name: 'the journal is not synced',
-    file: 'engine/log/journal/journal-file.ts',
-    from: '(error === null ? disk.sync(file, done) : done(error))',
-    to: 'done(error)',
+    file: 'engine/log/journal/journal.ts',
+    from: 'this.#file.write(position % this.sizeBytes, frame, (error) => {',
+    to: 'this.#disk.write(this.#disk.file(this.#name), position % this.sizeBytes, [frame], (error) => {',
     ...durable,
   },
   {
@@ -50,8 +50,8 @@ export const durabilityMutations: readonly Mutation[] = [
   {
     name: 'a checkpoint does not sync its segment',
     file: 'engine/log/journal/checkpointer.ts',
-    from: 'disk.sync(file, synced, true);',
-    to: 'disk.size(path, synced);',
+    from: 'disk.syncFile(path,',
+    to: 'disk.size(path,',
     ...durable,
   },
 ];

@@ -1,6 +1,7 @@
 /** The resident task of a shard whose disks fail or stall while a marker file exists next to the log directory. */
 import { existsSync, writeFileSync } from 'node:fs';
-import { DiskError, type DiskFile, type Done, type FileRegion } from '#engine/base/disk.ts';
+import type { ByteRanges } from '#engine/base/byte-ranges.ts';
+import { DiskError, type DiskFile, type Done, type FileRegion, type SynchronousFile } from '#engine/base/disk.ts';
 import { systemClock } from '#engine/io/clock.ts';
 import type { ShardTask } from '#engine/shard/shard-task.ts';
 import { runShardWith } from '#workers/shard.ts';
@@ -18,9 +19,11 @@ class FaultyDisk extends ForwardingDisk {
   readonly #held: (() => void)[] = [];
 
   override write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
-    const code = faultNow(this.root, 'write');
-    if (code === null) super.write(file, positionBytes, buffers, done);
-    else queueMicrotask(() => done(new DiskError(code, 'write', file.path), 0));
+    if (!this.#fails('write', file.path, done)) super.write(file, positionBytes, buffers, done);
+  }
+
+  override append(file: DiskFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): void {
+    if (!this.#fails('write', file.path, done)) super.append(file, positionBytes, ranges, done);
   }
 
   pin(file: DiskFile, positionBytes: number, lengthBytes: number, recent: boolean): FileRegion | null {
@@ -28,13 +31,28 @@ class FaultyDisk extends ForwardingDisk {
   }
 
   override sync(file: DiskFile, done: Done<void>): void {
-    const code = faultNow(this.root, 'sync');
-    if (code === null) {
-      super.sync(file, done);
-      return;
-    }
-    this.fail(`sync of ${file.path} failed: ${code}`);
-    queueMicrotask(() => done(new DiskError(code, 'sync', file.path), undefined));
+    if (this.#fails('sync', file.path, done)) this.fail(`sync of ${file.path} failed`);
+    else super.sync(file, done);
+  }
+
+  override syncFile(path: string, done: Done<void>): void {
+    if (this.#fails('sync', path, done)) this.fail(`sync of ${path} failed`);
+    else super.syncFile(path, done);
+  }
+
+  override openSynchronous(path: string): SynchronousFile {
+    const file = super.openSynchronous(path);
+    const write: SynchronousFile['write'] = (positionBytes, bytes, done) => {
+      if (!this.#fails('write', path, done) && !this.#fails('sync', path, done)) file.write(positionBytes, bytes, done);
+    };
+    return { ...file, write };
+  }
+
+  /** Fails the operation if its fault is set, and returns whether it did. */
+  #fails(kind: 'write' | 'sync', path: string, done: Done<never>): boolean {
+    const code = faultNow(this.root, kind);
+    if (code !== null) queueMicrotask(() => done(new DiskError(code, kind, path), 0 as never));
+    return code !== null;
   }
 
   protected override forward(operation: ForwardedOperation, run: () => void): void {

@@ -1,4 +1,5 @@
-import type { DirectoryEntry, Disk, DiskFile, Done } from '#engine/base/disk.ts';
+import type { ByteRanges } from '#engine/base/byte-ranges.ts';
+import type { DirectoryEntry, Disk, DiskFile, Done, SynchronousFile } from '#engine/base/disk.ts';
 import { removeEach } from '#engine/base/remove-each.ts';
 
 export type ForwardedOperation =
@@ -7,6 +8,8 @@ export type ForwardedOperation =
       readonly path: string;
       readonly positionBytes: number;
       readonly buffers: readonly Uint8Array[];
+      /** The write is one of a `SynchronousFile`, so it includes a sync. */
+      readonly isDurable?: true;
     }
   | { readonly kind: 'truncate'; readonly path: string; readonly sizeBytes: number }
   | {
@@ -68,6 +71,11 @@ export abstract class ForwardingDisk implements Disk {
     this.forward(operation, () => this.inner.write(file, positionBytes, buffers, done));
   }
 
+  append(file: DiskFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): void {
+    const operation = { kind: 'write', path: file.path, positionBytes, buffers: ranges.views() } as const;
+    this.forward(operation, () => this.inner.append(file, positionBytes, ranges, done));
+  }
+
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
     const run = () => this.inner.read(file, positionBytes, into, recent, done);
     this.forward({ kind: 'read', path: file.path }, run);
@@ -75,6 +83,22 @@ export abstract class ForwardingDisk implements Disk {
 
   sync(file: DiskFile, done: Done<void>): void {
     this.forward({ kind: 'sync', path: file.path }, () => this.inner.sync(file, done));
+  }
+
+  syncFile(path: string, done: Done<void>): void {
+    this.forward({ kind: 'sync', path }, () => this.inner.syncFile(path, done));
+  }
+
+  openSynchronous(path: string): SynchronousFile {
+    const file = this.inner.openSynchronous(path);
+    return {
+      allocate: (bytes) => file.allocate(bytes),
+      write: (positionBytes, bytes, done) => {
+        const operation = { kind: 'write', path, positionBytes, buffers: [bytes], isDurable: true } as const;
+        this.forward(operation, () => file.write(positionBytes, bytes, done));
+      },
+      close: (done) => this.forward({ kind: 'close', path }, () => file.close(done)),
+    };
   }
 
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void {

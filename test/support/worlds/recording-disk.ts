@@ -29,7 +29,8 @@ function stepsOf(operation: ForwardedOperation): StoreStep[] {
   switch (operation.kind) {
     case 'write': {
       const bytes = Uint8Array.from(Buffer.concat(operation.buffers));
-      return [{ kind: 'write', path, positionBytes: operation.positionBytes, bytes }];
+      const write = { kind: 'write', path, positionBytes: operation.positionBytes, bytes } as const;
+      return operation.isDurable ? [write, { kind: 'sync', path }] : [write];
     }
     case 'truncate':
       return [{ kind: 'truncate', path, sizeBytes: operation.sizeBytes }];

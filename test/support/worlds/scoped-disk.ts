@@ -1,6 +1,14 @@
 /** Exposes a subdirectory of another Disk as a Disk, so that several log directories lose power together. */
 
-import { type DirectoryEntry, type Disk, DiskError, type DiskFile, type Done } from '#engine/base/disk.ts';
+import type { ByteRanges } from '#engine/base/byte-ranges.ts';
+import {
+  type DirectoryEntry,
+  type Disk,
+  DiskError,
+  type DiskFile,
+  type Done,
+  type SynchronousFile,
+} from '#engine/base/disk.ts';
 import { removeEach } from '#engine/base/remove-each.ts';
 
 class ScopedFile implements DiskFile {
@@ -62,6 +70,11 @@ export class ScopedDisk implements Disk {
     this.#inner.write((file as ScopedFile).inner, positionBytes, buffers, done);
   }
 
+  append(file: DiskFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): void {
+    if (this.#refuses('write', file.path, done)) return;
+    this.#inner.append((file as ScopedFile).inner, positionBytes, ranges, done);
+  }
+
   read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
     if (this.#refuses('read', file.path, done)) return;
     this.#inner.read((file as ScopedFile).inner, positionBytes, into, recent, done);
@@ -70,6 +83,22 @@ export class ScopedDisk implements Disk {
   sync(file: DiskFile, done: Done<void>): void {
     if (this.#refuses('sync', file.path, done)) return;
     this.#inner.sync((file as ScopedFile).inner, done);
+  }
+
+  syncFile(path: string, done: Done<void>): void {
+    if (this.#refuses('sync', path, done)) return;
+    this.#inner.syncFile(this.#path(path), done);
+  }
+
+  openSynchronous(path: string): SynchronousFile {
+    const file = this.#inner.openSynchronous(this.#path(path));
+    return {
+      allocate: (bytes) => file.allocate(bytes),
+      write: (positionBytes, bytes, done) => {
+        if (!this.#refuses('write', path, done)) file.write(positionBytes, bytes, done);
+      },
+      close: (done) => file.close(done),
+    };
   }
 
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void {

@@ -82,6 +82,8 @@ export class ShardGroup {
             defer: this.defer,
             jobs,
             directories: [{ disk, isClean: true, logs: new Int32Array(new SharedArrayBuffer(4)) }],
+            // There is no controller to report to.
+            logLost: () => {},
             fatal: (error) => this.failures.push(error),
             giveConnection: (leaving) => this.relay(shared.connectionCounts, shard, structuredClone(leaving)),
             ...more,

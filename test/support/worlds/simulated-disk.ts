@@ -1,4 +1,5 @@
 import { assert } from '#engine/base/assert.ts';
+import type { ByteRanges } from '#engine/base/byte-ranges.ts';
 import {
   type DirectoryEntry,
   type Disk,
@@ -8,13 +9,19 @@ import {
   type Done,
   type ReadEntry,
   type SmallWrite,
+  type SynchronousFile,
 } from '#engine/base/disk.ts';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
 import { removeEach } from '#engine/base/remove-each.ts';
 import { type FileNode, parentOf } from './simulated-files.ts';
 import { type Crash, type PendingChange, SimulatedStore, type StoreImage, type StoreStep } from './simulated-store.ts';
+import { blocksOf, keepingUnchanged, SimulatedSynchronousFile, whole } from './simulated-writes.ts';
 
-export type DiskOperationKind = Exclude<keyof Disk, 'root' | 'health' | 'isOnline' | 'fail' | 'file'>;
+/** An append is a `write`, `syncFile` is a `sync`, and the write of a synchronous file is one of each. */
+export type DiskOperationKind = Exclude<
+  keyof Disk,
+  'root' | 'health' | 'isOnline' | 'fail' | 'file' | 'append' | 'syncFile' | 'openSynchronous'
+>;
 
 export interface DiskOperation {
   readonly kind: DiskOperationKind;
@@ -104,8 +111,15 @@ export class SimulatedDisk implements Disk {
   }
 
   write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
-    const own = this.#own(file);
-    const bytes = joinedBytes(buffers);
+    this.#write(this.#own(file), positionBytes, joinedBytes(buffers), done);
+  }
+
+  append(file: DiskFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): void {
+    const buffers = () => ranges.views();
+    this.write(file, positionBytes, buffers(), keepingUnchanged(file.path, buffers, done));
+  }
+
+  #write(own: SimulatedFile, positionBytes: number, bytes: Uint8Array, done: Done<number>): void {
     const inFlight = { file: own, positionBytes, bytes };
     this.#inFlight.add(inFlight);
     const landed: Done<number> = (error, written) => {
@@ -115,7 +129,8 @@ export class SimulatedDisk implements Disk {
     this.#ordered(own, { kind: 'write', path: own.path, bytes: bytes.length }, 0, landed, (fault) => {
       this.#inFlight.delete(inFlight);
       const taken = fault === null ? bytes : bytes.subarray(0, Math.min(bytes.length, fault.writtenBytes ?? 0));
-      if (fault === null || taken.length > 0) this.#writeNow(own.path, positionBytes, taken);
+      const parts = fault === null || taken.length > 0 ? own.partsOf(positionBytes, taken) : [];
+      for (const part of parts) this.#writeNow(own.path, part.positionBytes, part.bytes);
       if (fault !== null) throw new DiskError(fault.code, 'write', own.path);
       return bytes.length;
     });
@@ -134,9 +149,33 @@ export class SimulatedDisk implements Disk {
     const own = this.#own(file);
     this.#ordered<void>(own, { kind: 'sync', path: own.path, bytes: 0 }, nothing, done, (fault) => {
       if (fault !== null) this.fail(`sync of ${own.path} failed`);
-      if (fault !== null) throw new DiskError(fault.code, 'sync', own.path);
-      this.#store.apply({ kind: 'sync', path: own.path });
+      this.#sync(own.path, fault);
     });
+  }
+
+  syncFile(path: string, done: Done<void>): void {
+    const name = normalize(path);
+    const sync = (fault: Fault | null): void => {
+      // A file that cannot be opened has not been synced, so nothing is in doubt.
+      if (fault !== null && fault.code !== 'EMFILE') this.fail(`sync of ${name} failed`);
+      this.#sync(name, fault);
+    };
+    this.#run<void>({ kind: 'sync', path: name, bytes: 0 }, nothing, done, sync, true);
+  }
+
+  openSynchronous(path: string): SynchronousFile {
+    const file = new SimulatedFile(this, normalize(path), blocksOf);
+    const sync = (fault: Fault | null) => this.#sync(file.path, fault);
+    return new SimulatedSynchronousFile(
+      file.path,
+      (positionBytes, bytes, done) => this.#write(file, positionBytes, bytes, done),
+      (done) => this.#run<void>({ kind: 'sync', path: file.path, bytes: 0 }, nothing, done, sync, true),
+    );
+  }
+
+  #sync(path: string, fault: Fault | null): void {
+    if (fault !== null) throw new DiskError(fault.code, 'sync', path);
+    this.#store.apply({ kind: 'sync', path });
   }
 
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void {
@@ -329,8 +368,8 @@ export class SimulatedDisk implements Disk {
     for (const { file, positionBytes, bytes } of this.#inFlight) {
       const node = this.#store.get(file.path);
       if (node === undefined || node.isDirectory) continue;
-      const change = { kind: 'write', positionBytes, bytes } as const;
-      flying.push({ kind: 'data', file: node satisfies FileNode, path: file.path, change });
+      for (const part of file.partsOf(positionBytes, bytes))
+        flying.push({ kind: 'data', file: node, path: file.path, change: { kind: 'write', ...part } });
     }
     return flying;
   }
@@ -425,8 +464,11 @@ class SimulatedFile implements DiskFile {
   closed = false;
   pending = 0;
   readonly waiting: (() => void)[] = [];
+  /** Splits a write into the parts that reach the disk independently. */
+  readonly partsOf: typeof blocksOf;
 
-  constructor(disk: SimulatedDisk, path: string) {
+  constructor(disk: SimulatedDisk, path: string, partsOf = whole) {
+    this.partsOf = partsOf;
     this.disk = disk;
     this.path = path;
   }

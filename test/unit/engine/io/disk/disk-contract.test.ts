@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { ByteRanges } from '#engine/base/byte-ranges.ts';
 import type { Disk } from '#engine/base/disk.ts';
-import { completed } from '#engine/base/promised.ts';
+import { completed, promised } from '#engine/base/promised.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
 import { quickDirectory } from '../../../../support/worlds/quick-directory.ts';
@@ -25,6 +26,7 @@ const kinds: Record<string, (t: TestContext) => Disk> = {
 };
 
 for (const [kind, make] of Object.entries(kinds)) {
+  // biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
   describe(`Disk: ${kind}`, () => {
     it('creates a file on the first write and reads it back', async (t) => {
       const calls = new DiskCalls(make(t));
@@ -74,6 +76,44 @@ for (const [kind, make] of Object.entries(kinds)) {
       ];
       await Promise.all(all);
       assert.equal(plain(await calls.read(file, 0, 100)), 'aaaabc\0\0');
+    });
+
+    it('appends ranges, in order with a sync and a truncation', async (t) => {
+      const calls = new DiskCalls(make(t));
+      const file = calls.disk.file('f');
+      const append = (positionBytes: number, value: string) => {
+        const ranges = new ByteRanges();
+        for (const at of [1, 4]) ranges.add(text(value), at, 2);
+        return promised<number>((done) => calls.disk.append(file, positionBytes, ranges, done));
+      };
+      assert.equal(await append(0, '-ab-cd-'), 4);
+      await Promise.all([append(4, '-ef-gh-'), calls.sync(file), calls.truncate(file, 7)]);
+      assert.equal(plain(await calls.read(file, 0, 100)), 'abcdefg');
+    });
+
+    it('syncs a file by its name, and stays online if there is none', async (t) => {
+      const calls = new DiskCalls(make(t));
+      const syncFile = () => completed((done) => calls.disk.syncFile('f', done));
+      await assert.rejects(syncFile(), code('ENOENT'));
+      assert.equal(await calls.size('f'), -1);
+      await calls.write(calls.disk.file('f'), 0, text('abc'));
+      await syncFile();
+      calls.disk.fail('a test');
+      await assert.rejects(syncFile(), code('EOFFLINE'));
+    });
+
+    it('creates a synchronous file with its first write, and overwrites its blocks', async (t) => {
+      const calls = new DiskCalls(make(t));
+      const file = calls.disk.openSynchronous('f');
+      const memory = file.allocate(8192);
+      const write = (at: number, bytes: Uint8Array) => completed((done) => file.write(at, bytes, done));
+      assert.equal(await calls.size('f'), -1);
+      await write(0, memory);
+      await write(4096, memory.fill(7).subarray(0, 4096));
+      assert.deepEqual(Uint8Array.from(await calls.readFile('f')), new Uint8Array(8192).fill(7, 4096));
+      calls.disk.fail('a test');
+      await assert.rejects(write(0, memory), code('EOFFLINE'));
+      await completed((done) => file.close(done));
     });
 
     it('closes a file after its pending operations, and can reopen it', async (t) => {

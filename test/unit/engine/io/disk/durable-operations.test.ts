@@ -35,6 +35,7 @@ for (const [name, operations] of [
     assert.equal(readFileSync(at('a', 'b', 'file'), 'utf8'), 'second');
     await operations.replaceFile(at('a', 'empty'), new Uint8Array(0), true);
     assert.equal(readFileSync(at('a', 'empty'), 'utf8'), '');
+    await operations.syncFile(at('a', 'empty'));
     await operations.syncDirectory(at('a'));
 
     mkdirSync(at('kept'));
@@ -54,6 +55,7 @@ for (const [name, operations] of [
     await fails(operations.makeDirectory(file), 'EEXIST');
     await fails(operations.makeDirectory(join(file, 'below')), 'ENOTDIR');
     await fails(operations.syncDirectory(join(home, 'absent')), 'ENOENT');
+    await fails(operations.syncFile(join(home, 'absent')), 'ENOENT');
     await fails(operations.replaceFile(join(home, 'absent', 'file'), Buffer.from('x'), true), 'ENOENT');
     await fails(operations.replaceFile(home, Buffer.from('x'), true), 'EISDIR');
     await fails(operations.removeDirectory(file), 'ENOTDIR');

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { ByteRanges } from '#engine/base/byte-ranges.ts';
+import { completed } from '#engine/base/promised.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
+import { holdingDisk } from '../../../../support/worlds/holding-disk.ts';
 import { crashStates, RecordingDisk } from '../../../../support/worlds/recording-disk.ts';
-import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
+import { type Fault, SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
 const text = (value: string) => new TextEncoder().encode(value);
 const nothingSurvives = { survives: () => false };
@@ -88,6 +91,68 @@ it('injects full disks, short writes and sync failures', async () => {
   assert.ok(faulty.isOnline());
   await assert.rejects(onFaulty.sync(faulty.file('f')), { code: 'EIO' });
   assert.ok(!faulty.isOnline() && faulty.offlineReason !== null);
+});
+
+it('makes the contents of a file durable by its name, and goes offline if the fsync fails', async () => {
+  let fault: Fault | null = null;
+  const disk = new SimulatedDisk({ files: { f: text('old') }, fault: () => fault });
+  const syncFile = () => completed((done) => disk.syncFile('f', done));
+  await new DiskCalls(disk).write(disk.file('f'), 0, text('new'));
+  fault = { code: 'EMFILE' };
+  await assert.rejects(syncFile(), fault);
+  assert.deepEqual(shown(disk.crash(nothingSurvives)), { f: 'old' });
+  fault = null;
+  await syncFile();
+  assert.deepEqual(shown(disk.crash(nothingSurvives)), { f: 'new' });
+  fault = { code: 'EIO' };
+  await assert.rejects(syncFile(), fault);
+  assert.ok(!disk.isOnline());
+});
+
+it('keeps any blocks of a synchronous write until it is done, and all of them afterwards', () => {
+  const { disk, held } = holdingDisk(['write', 'sync'], { files: { f: new Uint8Array(8192) } });
+  const file = disk.openSynchronous('f');
+  const blocksAfter = (kept: number) => {
+    const { f } = disk.crashImage({ survives: (_change, index) => index === kept }).files;
+    return [f[0], f[4096]];
+  };
+  let isDone = false;
+  file.write(0, file.allocate(8192).fill(1), () => (isDone = true));
+  for (const step of ['write', 'sync']) {
+    assert.deepEqual([isDone, ...blocksAfter(0), ...blocksAfter(1)], [false, 1, 0, 0, 1], `before the ${step}`);
+    held.shift()!();
+  }
+  assert.deepEqual([isDone, ...blocksAfter(-1)], [true, 1, 1]);
+});
+
+it('neither syncs the name of a synchronous file, nor goes offline when its write fails', async () => {
+  let isFailing = false;
+  const disk = new SimulatedDisk({ fault: ({ kind }) => (isFailing && kind === 'sync' ? { code: 'EIO' } : null) });
+  const file = disk.openSynchronous('f');
+  const write = () => completed((done) => file.write(0, file.allocate(4096), done));
+  await write();
+  assert.deepEqual(shown(disk.crash(nothingSurvives)), {});
+  isFailing = true;
+  await assert.rejects(write(), { code: 'EIO' });
+  assert.ok(disk.isOnline());
+});
+
+it('rejects the uses of appends and synchronous files that would corrupt a real disk', () => {
+  const { disk, held } = holdingDisk(['write']);
+  const file = disk.openSynchronous('journal');
+  const memory = file.allocate(8192);
+  const write = (positionBytes: number, bytes: Uint8Array) => () => file.write(positionBytes, bytes, () => {});
+  assert.throws(write(512, memory), /not aligned/);
+  assert.throws(write(0, memory.subarray(0, 512)), /not aligned/);
+  assert.throws(write(0, memory.subarray(4096)), /other memory/);
+  assert.throws(write(0, new Uint8Array(4096)), /other memory/);
+  write(0, memory)();
+  assert.throws(write(0, memory), /while it is writing/);
+  assert.throws(() => file.close(() => {}), /during a write/);
+  disk.append(disk.file('log'), 0, ByteRanges.of([memory]), () => {});
+  memory[0] = 1;
+  assert.throws(held[0], /write to journal changed/);
+  assert.throws(held[1], /write to log changed/);
 });
 
 it('enumerates crash states, each with the marks reached before the crash', async () => {

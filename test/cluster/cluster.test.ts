@@ -23,6 +23,11 @@ const members: readonly Member[] = ids.map((id) => ({
 }));
 const cluster = await TestCluster.start(members, { after });
 
+test(`the nodes run on Node ${process.version}`, () => {
+  for (const node of cluster.nodes) assert.ok(node.output().includes(`"runtime":"Node ${process.versions.node}"`));
+});
+
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 test('three nodes behave as one cluster, whichever node a client uses', async (t) => {
   const ports = ids.map((id) => cluster.portOf(id));
   const leader = await leaderOfQuorum(ports[0]!);

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, test } from 'node:test';
+import { nodeRelease, nodeReleases } from '#tools/test/node-release.ts';
 import { startApacheKafka } from '../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { installPackage } from '../support/nodes/packed-package.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
-import { nodeRelease, nodeReleases } from './node-release.ts';
 import { checkEmbedded, checkQueueWorker, checkStandalone, installationFor } from './package-checks.ts';
 
 const root = resolve(import.meta.dirname, '../..');

@@ -3,13 +3,14 @@ import { availableParallelism, devNull, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { changedPaths, changedTests } from './changed-tests.ts';
 import { costOf, deadlineMsOf, readFileCosts, writeFileCosts } from './file-costs.ts';
+import { type TestRuntime, testRuntime } from './node-release.ts';
 import { type Options, readOptions } from './options.ts';
 import { type Outcome, totals } from './outcome.ts';
 import { addPassedFile, readPassedFiles, startPassedFiles } from './passed-files.ts';
 import { everyRunFiles, isUnitTest, type Rotation, readRotation, sliceCount } from './rotation.ts';
 import { runFiles } from './run-files.ts';
 import { Schedule } from './schedule.ts';
-import { allTestFiles, defaultFiles, expectedMinutes, rotationRun, sharingFiles } from './selection.ts';
+import { allTestFiles, defaultFiles, expectedMinutes, repeatedFiles, rotationRun, sharingFiles } from './selection.ts';
 import { reportUsageErrors, UsageError } from './usage-error.ts';
 
 const slowestNamed = 20;
@@ -17,6 +18,8 @@ const slowestNamed = 20;
 const fewFiles = 10;
 /** The maximum duration of a quick unit test. */
 const quickSeconds = 2;
+/** The oldest supported release of Node. */
+const oldestNode = 24;
 
 const [all, costs, cores] = [allTestFiles(), readFileCosts(), availableParallelism()];
 const requiresPeers = process.env.MILLRACE_REQUIRE_PEERS === '1';
@@ -28,7 +31,7 @@ process.env.NODE_COMPILE_CACHE ??= join(tmpdir(), 'node-compile-cache');
 for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
 Object.assign(process.env, { AWS_EC2_METADATA_DISABLED: 'true', AWS_CONFIG_FILE: devNull });
 
-function select({ choice, filters, flags }: Options, rotation: Rotation): readonly string[] {
+function select({ choice, filters, node, flags }: Options, rotation: Rotation): readonly string[] {
   if (choice === 'all') return all;
   if (choice === 'default') return defaultFiles(all);
   if (choice === 'quick') {
@@ -39,6 +42,7 @@ function select({ choice, filters, flags }: Options, rotation: Rotation): readon
     if (unmatched.length > 0) throw new UsageError(`No file of tests matches: ${unmatched.join(' ')}`);
     return all.filter((file) => filters.some((filter) => file.includes(filter)));
   }
+  if (choice === 'rotation' && node !== undefined) return repeatedFiles(rotation, all);
   const { counter, base } = rotation;
   const endToEnd = all.filter((file) => !isUnitTest(file));
   const changed = changedTests(endToEnd, changedPaths(base));
@@ -53,11 +57,19 @@ function select({ choice, filters, flags }: Options, rotation: Rotation): readon
 }
 
 /** A file that is part of every run may leave some of its cases to later counters. Any other file runs them all. */
-function environments({ choice, flags, scale }: Options, rotation: Rotation): (file: string) => NodeJS.ProcessEnv {
-  const isRoutine = (choice === 'default' || choice === 'rotation') && !flags.record;
+function environments(
+  { choice, node, flags, scale }: Options,
+  rotation: Rotation,
+  { path }: TestRuntime,
+): (file: string) => NodeJS.ProcessEnv {
+  const isRoutine = (choice === 'default' || (choice === 'rotation' && node === undefined)) && !flags.record;
   const sliced = new Set(isRoutine ? everyRunFiles(rotation, all) : []);
   const slice = String(rotation.counter % sliceCount);
-  return (file) => ({ MILLRACE_SCALE: String(scale), MILLRACE_SLICE: sliced.has(file) ? slice : undefined });
+  return (file) => ({
+    PATH: path,
+    MILLRACE_SCALE: String(scale),
+    MILLRACE_SLICE: sliced.has(file) ? slice : undefined,
+  });
 }
 
 function printSlowest(outcomes: readonly Outcome[]): void {
@@ -69,10 +81,15 @@ function printSlowest(outcomes: readonly Outcome[]): void {
 }
 
 /** Returns the outcomes that this run takes over from the one that it resumes. */
-function earlierOutcomes({ choice, flags, scale }: Options, { counter }: Rotation): readonly Outcome[] {
+function earlierOutcomes(
+  { choice, flags, scale }: Options,
+  { counter }: Rotation,
+  { version }: TestRuntime,
+): readonly Outcome[] {
   if (choice !== 'all') return [];
   const seed = process.env.MILLRACE_SEED ?? 'by counter';
-  const settings = `counter ${counter}, seed ${seed}, ${requiresPeers ? 'required' : 'optional'} peers and scale ${scale}`;
+  const peers = requiresPeers ? 'required' : 'optional';
+  const settings = `counter ${counter}, seed ${seed}, Node ${version}, ${peers} peers and scale ${scale}`;
   if (!flags.resume) startPassedFiles(settings);
   return readPassedFiles(settings);
 }
@@ -80,14 +97,18 @@ function earlierOutcomes({ choice, flags, scale }: Options, { counter }: Rotatio
 /** Returns whether all selected files have run and passed. */
 async function run(selected: readonly string[], options: Options, rotation: Rotation): Promise<boolean> {
   const { choice, flags, scale } = options;
-  const earlier = earlierOutcomes(options, rotation).filter(({ file }) => selected.includes(file));
+  const runtime = testRuntime(options.node);
+  const earlier = earlierOutcomes(options, rotation, runtime).filter(({ file }) => selected.includes(file));
   if (flags.resume) print(`${earlier.length} files passed earlier, and are not run again even if they have changed.`);
   const files = selected.filter((file) => !earlier.some((outcome) => outcome.file === file));
   const minutes = scale === 1 ? `: about ${expectedMinutes(files, costs, cores)} min` : ` at scale ${scale},`;
-  print(`Runs ${files.length} of ${all.length} test files${minutes} on ${cores} processors.\n`);
+  print(
+    `Runs ${files.length} of ${all.length} test files${minutes} on ${cores} processors, with Node ${runtime.version}.\n`,
+  );
   const outcomes = await runFiles(new Schedule(files, sharingFiles(flags.isolate ? [] : files), costs, cores), {
     deadlineMsOf: (file) => deadlineMsOf(file, costs, scale),
-    environmentOf: environments(options, rotation),
+    environmentOf: environments(options, rotation, runtime),
+    node: runtime.program,
     keepsGoing: flags['keep-going'],
     onOutcome: (outcome) => {
       if (choice === 'all' && outcome.failures.length === 0) addPassedFile(outcome);
@@ -97,7 +118,8 @@ async function run(selected: readonly string[], options: Options, rotation: Rota
   const passed = [...earlier, ...outcomes.filter(({ failures }) => failures.length === 0)];
   // A file that lacked Java would seem cheap.
   if (flags.record) writeFileCosts(passed.filter(({ counts }) => requiresPeers || counts.skipped === 0));
-  for (const { file, failures } of outcomes) for (const title of failures) print(`Failed in ${file}: ${title}`);
+  const where = options.node === undefined ? '' : ` with Node ${runtime.version}`;
+  for (const { file, failures } of outcomes) for (const title of failures) print(`Failed in ${file}${where}: ${title}`);
   if (outcomes.length < files.length) {
     const resume = choice === 'all' ? ', and --resume continues this run' : '';
     print(`${files.length - outcomes.length} files did not run to their end. --keep-going runs them${resume}.`);
@@ -106,11 +128,21 @@ async function run(selected: readonly string[], options: Options, rotation: Rota
   return passed.length === selected.length;
 }
 
+/** A rotation's run ends with its repetition on the oldest Node. */
+async function runAll(selected: readonly string[], options: Options, rotation: Rotation): Promise<boolean> {
+  const hasPassed = await run(selected, options, rotation);
+  const { choice, node, flags } = options;
+  if (choice !== 'rotation' || node !== undefined || !(hasPassed || flags['keep-going'])) return hasPassed;
+  const repetition: Options = { ...options, node: oldestNode, flags: { ...flags, record: false } };
+  print('');
+  return (await run(repeatedFiles(rotation, all), repetition, rotation)) && hasPassed;
+}
+
 await reportUsageErrors(async () => {
   const [options, rotation] = [readOptions(), readRotation()];
   const omitted = new Set(options.flags.rest ? defaultFiles(all) : []);
   const selected = select(options, rotation).filter((file) => !omitted.has(file));
   if (options.flags.list) for (const file of selected) print(file);
   else if (selected.length === 0) throw new UsageError('No test file is selected.');
-  else process.exitCode = (await run(selected, options, rotation)) ? 0 : 1;
+  else process.exitCode = (await runAll(selected, options, rotation)) ? 0 : 1;
 });

@@ -1,5 +1,6 @@
 /** The arguments of the test runner. docs/internals/testing.md describes them. */
 import { parseArgs } from 'node:util';
+import { type NodeMajor, nodeReleases } from './node-release.ts';
 import { wholeNumberOf } from './rotation.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -9,6 +10,8 @@ export interface Options {
   readonly filters: readonly string[];
   /** The factor for the numbers of seeds and rounds. */
   readonly scale: number;
+  /** The release of Node that runs the files, if it is not that of the runner. */
+  readonly node: NodeMajor | undefined;
   readonly flags: Readonly<Record<'rest' | 'resume' | 'keep-going' | 'list' | 'isolate' | 'record', boolean>>;
 }
 
@@ -18,11 +21,12 @@ const longScale = 10;
 export function readOptions(): Options {
   const flag = { type: 'boolean', default: false } as const;
   const selectors = { rotation: flag, changed: flag, all: flag, long: flag };
+  const modifiers = { rest: flag, resume: flag, 'keep-going': flag, list: flag, isolate: flag, record: flag };
   const { positionals: filters, values } = parseArgs({
     allowPositionals: true,
-    options: { ...selectors, rest: flag, resume: flag, 'keep-going': flag, list: flag, isolate: flag, record: flag },
+    options: { ...selectors, ...modifiers, node: { type: 'string' } },
   });
-  const { rotation, changed, all, long, ...flags } = values;
+  const { rotation, changed, all, long, node, ...flags } = values;
   const choices: Options['choice'][] = [];
   if (filters.includes('quick')) choices.push('quick');
   if (filters.some((filter) => filter !== 'quick')) choices.push('filters');
@@ -35,5 +39,8 @@ export function readOptions(): Options {
   const scale = wholeNumberOf(process.env, 'MILLRACE_SCALE', 1) ?? (long ? longScale : 1);
   if (flags.resume && choice !== 'all') throw new UsageError('--resume needs --all or --long, and no filter.');
   if (flags.record && scale !== 1) throw new UsageError('--record needs the usual numbers of seeds and rounds.');
-  return { choice, filters, scale, flags };
+  if (node !== undefined && !Object.hasOwn(nodeReleases, node)) {
+    throw new UsageError(`--node takes ${Object.keys(nodeReleases).join(' or ')}, not "${node}".`);
+  }
+  return { choice, filters, scale, node: node === undefined ? node : (Number(node) as NodeMajor), flags };
 }

@@ -15,6 +15,8 @@ export interface RunOptions {
   readonly deadlineMsOf: (file: string) => number;
   /** The variables that a process gets, by its first file. */
   readonly environmentOf?: (file: string) => NodeJS.ProcessEnv;
+  /** The executable of the test processes, if it is not that of the runner. */
+  readonly node?: string;
   /** Otherwise, the first failure ends the run. */
   readonly keepsGoing: boolean;
   /** After the first failure, the running files have this long to finish. */
@@ -65,7 +67,8 @@ class Run {
   }
 
   private start(file: string): void {
-    const host = new TestProcess(file, this.options.environmentOf?.(file) ?? {}, () => this.failed());
+    const { environmentOf, node } = this.options;
+    const host = new TestProcess(file, environmentOf?.(file) ?? {}, () => this.failed(), node);
     const ended = this.runProcess(host, file).then(() => {
       this.schedule.ended();
       this.processes.delete(host);

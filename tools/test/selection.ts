@@ -1,14 +1,16 @@
 /** Chooses the files of `npm test` and of a rotation's run, and the files that share processes. */
 import { globSync } from 'node:fs';
+import { crc32 } from 'node:zlib';
 import { readSource, repositoryRoot } from '../source-files.ts';
 import type { ChangedTests } from './changed-tests.ts';
 import { costOf, type FileCosts } from './file-costs.ts';
-import { everyRunFiles, isUnitTest, type Rotation, sliceFiles } from './rotation.ts';
+import { everyRunFiles, isUnitTest, type Rotation, sliceCount, sliceFiles } from './rotation.ts';
 
+const clusterFile = 'test/cluster/cluster.test.ts';
 /** The end-to-end files of `npm test`, which need only Node: a real client, three nodes, and kill -9. */
 export const endToEndFiles: readonly string[] = [
   'test/clients/kafkajs.test.ts',
-  'test/cluster/cluster.test.ts',
+  clusterFile,
   'test/crash/kill-nine.test.ts',
 ];
 /** A unit test opts out of sharing with this comment, which must give the reason. */
@@ -53,6 +55,15 @@ export function rotationRun(
     leftSeconds -= cpuSeconds;
   }
   return { files: all.filter((file) => chosen.has(file)), deferred: related.filter((file) => !chosen.has(file)) };
+}
+
+/**
+ * Returns the files that a rotation's run repeats on another release of Node: a cluster, and a slice of the unit tests.
+ * A file's slice depends only on its path, so that new files cannot make it miss its turn.
+ */
+export function repeatedFiles({ counter }: Rotation, all: readonly string[]): readonly string[] {
+  const isInSlice = (file: string): boolean => crc32(file) % sliceCount === counter % sliceCount;
+  return all.filter((file) => file === clusterFile || (isUnitTest(file) && isInSlice(file)));
 }
 
 /** Unit tests share processes, because loading the engine takes longer than most of them run. */

@@ -26,10 +26,10 @@ export class TestProcess {
   private onFileEnd: (end: FileEnd) => void = () => {};
 
   /** `firstFile` determines the flags of V8. `onFailure` is called as soon as a test fails. */
-  constructor(firstFile: string, variables: NodeJS.ProcessEnv, onFailure: () => void) {
+  constructor(firstFile: string, variables: NodeJS.ProcessEnv, onFailure: () => void, node = process.execPath) {
     const flags = runsInMemory.test(firstFile) ? throughputFlags : [];
     const parameters = [...flags, '--disable-warning=ExperimentalWarning', join(import.meta.dirname, 'host.ts')];
-    this.child = spawn(process.execPath, parameters, {
+    this.child = spawn(node, parameters, {
       cwd: repositoryRoot,
       env: { ...process.env, ...variables },
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],

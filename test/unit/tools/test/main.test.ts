@@ -1,17 +1,24 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { repositoryRoot } from '#tools/source-files.ts';
-import { endToEndFiles } from '#tools/test/selection.ts';
+import { nodeReleases } from '#tools/test/node-release.ts';
+import { endToEndFiles, repeatedFiles } from '#tools/test/selection.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 
 const passing = (title: string): string => `import test from 'node:test';\ntest('${title}', () => {});\n`;
 
 const named = Object.fromEntries(endToEndFiles.map((file) => [file, passing('named')]));
 const namedTitles = endToEndFiles.map(() => 'named');
+
+const nodePackage = `node-${process.platform}-${process.arch}`;
+/** Where the runner looks for Node 24 before it installs that. */
+const oldNode = `.cache/${nodePackage}-${nodeReleases[24]}/node_modules/${nodePackage}/bin/node`;
+const standInFor = (version: string): string =>
+  `#!/bin/sh\n[ "$1" = --version ] && exec echo ${version}\nSTAND_IN=${version} exec '${process.execPath}' "$@"\n`;
 
 /** Copies the runner into a repository with these files. Returns a function that runs it. */
 function project(t: TestContext, files: Readonly<Record<string, string>>, slices: readonly string[][] = []) {
@@ -31,6 +38,8 @@ function project(t: TestContext, files: Readonly<Record<string, string>>, slices
   };
   const all = { 'tools/test/rotation.json': JSON.stringify(rotation), '.gitignore': '.cache', ...named, ...files };
   for (const [path, text] of Object.entries(all)) write(path, text);
+  write(oldNode, standInFor('v24.0.0'));
+  chmodSync(join(root, oldNode), 0o755);
   const inherited = Object.entries(process.env).filter(([name]) => !/^(NODE_TEST_CONTEXT|MILLRACE_|GIT_)/.test(name));
   const options = { cwd: root, env: Object.fromEntries(inherited), encoding: 'utf8' } as const;
   const identity = ['user.name=Millrace', 'user.email=tests@example.com', 'commit.gpgsign=false'];
@@ -51,7 +60,12 @@ function project(t: TestContext, files: Readonly<Record<string, string>>, slices
       const { status, stdout, stderr } = run(...parameters);
       assert.equal(status, 0, stdout + stderr);
       const titles = [...stdout.matchAll(/^✔ (.*) \(/gm)].map(([, title]) => title).sort();
-      assert.match(stdout, new RegExp(`\\nℹ tests ${titles.length}\\n(?:ℹ \\w+ \\d+\\n){6}$`));
+      const totals = [...stdout.matchAll(/\nℹ tests (\d+)\n(?:ℹ \w+ \d+\n){6}(?=$|\nRuns )/g)];
+      assert.equal(
+        totals.reduce((sum, [, count]) => sum + Number(count), 0),
+        titles.length,
+        stdout,
+      );
       return titles;
     },
     list: (...parameters: string[]) => run('--list', ...parameters).stdout.match(/^test\/\S+/gm),
@@ -108,7 +122,11 @@ test('the counter chooses the slice and the seeds, and only files of every run l
   const files = { [first]: printing('first'), [second]: printing('second'), 'test/crash/new.test.ts': printing('new') };
   const runner = project(t, files, [[first], [second]]);
   const base = runner.commit();
-  assert.deepEqual(runner.titles('--rotation', '--rest'), ['first: seeds 1,2, cases 0,1,2', 'new: seeds 1,2, cases 0']);
+  assert.deepEqual(runner.titles('--rotation', '--rest'), [
+    'first: seeds 1,2, cases 0,1,2',
+    'named',
+    'new: seeds 1,2, cases 0',
+  ]);
   assert.deepEqual(runner.titles('new'), ['new: seeds 1,2, cases 0,1,2']);
 
   runner.write('test/crash/new.test.ts', `${printing('new')}\n`);
@@ -125,8 +143,34 @@ test('the counter chooses the slice and the seeds, and only files of every run l
     slices: [[first], [second], ['test/crash/new.test.ts'], [], [], []],
   });
   const edited = 'new: seeds 3,4, cases 0,1,2';
-  assert.deepEqual(runner.titles('--rotation', '--rest'), [edited, 'second: seeds 3,4, cases 0,1,2']);
+  assert.deepEqual(runner.titles('--rotation', '--rest'), ['named', edited, 'second: seeds 3,4, cases 0,1,2']);
   assert.deepEqual(runner.list('--changed'), ['test/crash/new.test.ts']);
+});
+
+test('a rotation repeats a cluster and a slice of the unit files on Node 24, and fails if they fail there', (t) => {
+  const printing = `import test from 'node:test';
+    import { execSync } from 'node:child_process';
+    import { isInSlice } from '../support/samples/seeds.ts';
+    const versions = [process.env.STAND_IN ?? process.version, execSync('node --version').toString().trim()];
+    test(versions.map((each) => parseInt(each.slice(1))) + ', cases ' + [0, 1].filter(isInSlice), () => {});`;
+  const files = Array.from({ length: 60 }, (_, index) => `test/unit/${index}.test.ts`);
+  const slices = [0, 1, 2, 3, 4, 5].map((counter) => repeatedFiles({ counter, base: '', core: [], slices: [] }, files));
+  assert.deepEqual(slices.flat().sort(), files.toSorted(), 'each file has one turn');
+  assert.ok(slices.every(({ length }) => length > 0));
+  const [[now], [later]] = slices;
+  const runner = project(t, { [now]: printing, [later]: passing('later') });
+  runner.commit();
+  assert.deepEqual(runner.titles('--rotation', '--node', '24'), ['24,24, cases 0,1', 'named']);
+
+  runner.write('test/crash/any.test.ts', passing('any'));
+  runner.write(now, `import test from 'node:test'; test('old', () => { throw new Error('the cause'); });`);
+  const { status, stdout } = runner('--rotation', '--rest');
+  assert.match(
+    stdout,
+    /✔ any [\s\S]*\nRuns 2 of .* with Node v24\.[\s\S]*\nFailed in test\/unit\/\S+ with Node v24\.\S+: old\n/,
+  );
+  assert.equal(status, 1);
+  assert.partialDeepStrictEqual(runner('--node', '22'), { status: 2, stderr: '--node takes 24 or 26, not "22".\n' });
 });
 
 test('a run of the whole suite resumes with the files that have not passed', (t) => {

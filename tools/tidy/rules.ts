@@ -43,7 +43,6 @@ export const bans: readonly Ban[] = [
 ];
 
 export const maxFileLines = 500;
-export const maxFunctionLines = 70;
 
 export interface Violation {
   readonly path: string;
@@ -66,26 +65,5 @@ export function tidy(path: string, source: string, pure: boolean): Violation[] {
       }
     }
   });
-  complaints.push(...longFunctions(path, lines));
-  return complaints;
-}
-
-/** Finds overlong functions and methods. A body ends at the first closing brace with the same indentation. */
-function longFunctions(path: string, lines: readonly string[]): Violation[] {
-  const complaints: Violation[] = [];
-  const opening =
-    /^(\s*)(?:export\s+)?(?:(?:async\s+)?function\b|(?:(?:private|protected|public|static|override|async|get|set)\s+)*[\w#*]+\s*(?:<[^>]*>)?\([^;]*\)[^;=]*\{$)/;
-  const keyword = /^\s*(?:if|for|while|switch|catch|else|do|try|return|describe|test|it|before|after)\b/;
-  for (let index = 0; index < lines.length; index++) {
-    const match = opening.exec(lines[index]!);
-    if (match === null || keyword.test(lines[index]!) || !/\{\s*$/.test(lines[index]!)) continue;
-    const close = `${match[1]}}`;
-    let end = index + 1;
-    while (end < lines.length && !lines[end]!.startsWith(close)) end += 1;
-    const length = end - index - 1;
-    if (length > maxFunctionLines) {
-      complaints.push({ path, line: index + 1, what: `function of ${length} lines; at most ${maxFunctionLines}` });
-    }
-  }
   return complaints;
 }

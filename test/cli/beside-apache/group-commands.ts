@@ -48,7 +48,7 @@ async function compareOnBoth(
 async function fill(client: Client): Promise<undefined> {
   await using producer = client.producer();
   for (const topic of ['orders', 'a-topic-with-a-long-name']) {
-    await client.admin.createTopic({ name: topic, partitions: 2 });
+    await client.admin.createTopic({ name: topic, partitions: 2, configs: { 'retention.ms': '-1' } });
     for (let index = 0; index < 20; index++) {
       await producer.send({ topic, partition: index % 2, value: `${index}`, timestampMs: 1_700_000_000_000 + index });
     }

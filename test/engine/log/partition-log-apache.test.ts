@@ -98,10 +98,12 @@ function checkpointOf(root: string, name: string): CheckpointedOffset[] {
   return entries;
 }
 
+const keepsOldRecords = { 'log.retention.ms': '-1' };
+
 test('Millrace and Apache Kafka each load a partition directory that the other has written', async (t) => {
   if (!requireApacheKafka(t)) return;
   const root = tempDirFor(t);
-  const broker = await startApacheKafka({ logDirectory: root });
+  const broker = await startApacheKafka({ logDirectory: root, properties: keepsOldRecords });
   const topicArgs = ['--bootstrap-server', broker.bootstrap, '--create', '--topic', 'topic', '--partitions', '1'];
   const created = await runTool('org.apache.kafka.tools.TopicCommand', [
     ...topicArgs,
@@ -150,7 +152,7 @@ test('Millrace and Apache Kafka each load a partition directory that the other h
     await completed((done) => log.close(done));
   }
 
-  const again = await startApacheKafka({ logDirectory: root, format: false });
+  const again = await startApacheKafka({ logDirectory: root, format: false, properties: keepsOldRecords });
   const consume = [
     '--bootstrap-server',
     again.bootstrap,

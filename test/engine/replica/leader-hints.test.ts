@@ -25,7 +25,7 @@ interface Topic {
 }
 
 function produce(to: Place, version: number, { name, topicId }: Topic, index: number): Promise<ProduceResponse> {
-  const partitionData = [{ index, records: testBatch() }];
+  const partitionData = [{ index, records: testBatch({ timestampMs: Date.now() }) }];
   const topic = version >= 13 ? { topicId, partitionData } : { name, partitionData };
   return callOnce(to.port, apiKey.Produce, version, { acks: -1, timeoutMs: 5000, topicData: [topic] });
 }

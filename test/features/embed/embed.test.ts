@@ -25,7 +25,7 @@ test('ten concurrent brokers keep their records separate', async () => {
 });
 
 test('records keep their keys, headers, partitions and times, as text or bytes', async () => {
-  await using broker = await startBroker({ topics: { orders: { partitions: 2 } } });
+  await using broker = await startBroker({ topics: { orders: { partitions: 2, configs: { 'retention.ms': -1 } } } });
   const headers = { kind: 'new', empty: null };
   await broker.produce('orders', [
     { key: 'a', value: 'ä', headers, partition: 1, timestampMs: 1_700_000_000_000 },

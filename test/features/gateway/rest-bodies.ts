@@ -14,6 +14,8 @@ export interface Response {
   readonly body: Body;
 }
 
+const dayMs = 86_400_000;
+
 /** The broker and proxy that the test file has started. */
 export interface StartedProxy {
   readonly broker: () => Broker;
@@ -26,8 +28,11 @@ export interface StartedProxy {
 export function testBodies({ broker, root, ask, clusterId, committed }: StartedProxy): void {
   test('a consumer can seek to an offset or a time before its first read, and commits metadata with its offsets', async () => {
     const records = `/v3/clusters/${await clusterId()}/topics/moved/records`;
+    // Retention would delete records with fixed dates.
+    const startMs = Date.now() - 4 * dayMs;
+    const timeOf = (day: number): string => new Date(startMs + day * dayMs).toISOString();
     for (const day of [1, 2, 3]) {
-      const timestamp = `2026-01-0${day}T00:00:00Z`;
+      const timestamp = timeOf(day);
       assert.equal(
         (await ask('POST', records, { timestamp, value: { type: 'STRING', data: `${day}` } })).body.offset,
         day - 1,
@@ -52,7 +57,7 @@ export function testBodies({ broker, root, ask, clusterId, committed }: StartedP
     assert.equal((await ask('POST', `${path}/assignments`, { partitions: [place] })).status, 204);
     assert.equal((await ask('POST', `${path}/positions/beginning`, { partitions: [place] })).status, 204);
     assert.equal(await read(), '123');
-    const timestamps = [{ ...place, timestamp: '2026-01-01T12:00:00+00:00' }];
+    const timestamps = [{ ...place, timestamp: timeOf(1.5).replace(/\.\d+Z/, '+00:00') }];
     assert.equal((await ask('POST', `${path}/positions`, { timestamps })).status, 204);
     assert.equal(await read(), '23');
     const elsewhere = { partitions: [{ topic: 'moved', partition: 7 }] };

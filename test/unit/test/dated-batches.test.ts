@@ -4,11 +4,7 @@ import { test } from 'node:test';
 import { readSource, repositoryRoot } from '#tools/source-files.ts';
 
 /** These never read such a batch from a node. */
-const harmless = [
-  'test/crash/append-crash-states.test.ts',
-  'test/engine/log/compaction-differential.test.ts',
-  'test/engine/replica/leader-hints.test.ts',
-];
+const harmless = ['test/crash/append-crash-states.test.ts', 'test/engine/log/compaction-differential.test.ts'];
 const call = /\btestBatch\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)/g;
 
 test('batches for real nodes have a timestamp, because retention deletes those from 1970 after 30 s', () => {

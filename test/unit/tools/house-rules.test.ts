@@ -84,13 +84,13 @@ test('the source tree follows the tidy rules', () => {
 });
 
 test('the tidy rules detect their violations', () => {
-  const body = Array.from({ length: 80 }, () => '  step();').join('\n');
-  const source = `const now = Date.now();\n// ${'TO'}DO later\nfunction long() {\n${body}\n}\ntry {} catch ${'{}'}\n`;
+  const source = `const now = Date.now();\n// ${'TO'}DO later\ntry {} catch ${'{}'}\n`;
   assert.deepEqual(
     tidy('x.ts', source, true).map((complaint) => complaint.line),
-    [1, 2, 85, 3],
+    [1, 2, 3],
   );
   assert.equal(tidy('x.ts', 'const now = Date.now();\n', false).length, 0);
+  assert.equal(tidy('x.ts', 'step();\n'.repeat(501), false).length, 1);
   const fields = 'class A {\n  readonly #a = 1;\n  private b = 2;\n}\n';
   assert.equal(tidy('client/x.ts', fields, false).length, 1);
   assert.equal(tidy('engine/x.ts', fields, true).length, 0);

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { runningMarkerName } from '#engine/coordinator/running-marker.ts';
 import { cleanShutdownFileName, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { LoadProducer } from '../support/clients/load-producer.ts';
+import { pipeliningProducer } from '../support/clients/loads.ts';
 import { readPartition } from '../support/clients/read-partition.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
@@ -30,7 +30,8 @@ test('SIGTERM under load loses no acknowledged record, and the checkpoints match
   await setUp.call(apiKey.CreateTopics, 7, request);
   setUp.close();
   const producers = Array.from({ length: partitions }, (_, partition) => {
-    return new LoadProducer({ name: `p${partition}`, topic, partition, idempotent: true, inFlight: 5 });
+    const batches = { delivery: 'exactly once', inFlight: 5, recordBytes: () => [200, 200, 200] } as const;
+    return pipeliningProducer(node.port, { name: `p${partition}`, topic, partitions: [partition], ...batches });
   });
   for (let round = 0; round < 3; round++) {
     let left = 300;
@@ -38,7 +39,7 @@ test('SIGTERM under load loses no acknowledged record, and the checkpoints match
       left -= 1;
       if (left === 0) process.kill(node.pid, 'SIGTERM');
     };
-    await Promise.all(producers.map((producer) => producer.run(node.port, acknowledged)));
+    await Promise.all(producers.map((producer) => producer.run(acknowledged)));
     const { code } = await node.ended;
     assert.equal(code, 0, node.output());
     assert.ok(existsSync(join(node.directory, cleanShutdownFileName)));
@@ -54,11 +55,13 @@ test('SIGTERM under load loses no acknowledged record, and the checkpoints match
       // A recovery point lies within its segment, so it may be one below the log end offset.
       assert.ok(recoveryPoints.get(partition)! >= records.length - 1, `${recoveryPoints.get(partition)}`);
       assert.equal(new Set(records.map(({ value }) => value)).size, records.length);
-      for (const { offset, value } of producer.acknowledged) assert.equal(records[offset].value.trimEnd(), value);
+      assert.deepEqual(
+        producer.offsets.map((offset) => records[offset].value.trimEnd()),
+        producer.acknowledged,
+      );
     }
     client.close();
   }
-  for (const producer of producers) producer.end();
-  await Promise.all(producers.map((producer) => producer.run(node.port, () => {})));
+  await Promise.all(producers.map((producer) => producer.settle()));
   await node.stop();
 });

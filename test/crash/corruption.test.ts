@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { tryCreateTopic } from '../support/clients/calls.ts';
-import { PersistentProducer } from '../support/clients/persistent-producer.ts';
+import { retryingProducer } from '../support/clients/loads.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { scrape } from '../support/nodes/read-metrics.ts';
@@ -35,7 +35,7 @@ test('corruption of real files', async (t) => {
   );
   const options = { replicas: [[1, 2]], configs: { 'min.insync.replicas': '2' } };
   await eventually(() => tryCreateTopic(cluster.portOf(1), 'orders', 1, options));
-  const producer = new PersistentProducer(cluster.nodes, 'orders', 0);
+  const producer = retryingProducer(cluster.nodes, 'orders', 0);
   for (let count = 0; count < 10; count++) await producer.send();
   producer.close();
   const pathOf = (id: number) => join(cluster.node(id).directory, 'orders-0', `${'0'.repeat(20)}.log`);

@@ -18,8 +18,8 @@ import type { ProduceResponse } from '#engine/protocol/generated/produce-respons
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import { brokerConditions } from '#features/health/conditions.ts';
 import { createTopic, readAll } from '../support/clients/calls.ts';
+import { underOrderedLoad } from '../support/clients/loads.ts';
 import { batchOf, produceMessage, versions } from '../support/clients/messages.ts';
-import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
 import { until, waitTimeoutMs } from '../support/nodes/until.ts';
@@ -28,6 +28,7 @@ import { freshSeed, scaled } from '../support/samples/seeds.ts';
 import { type BundledNode, bundleEmbeddedNode } from './bundled.ts';
 
 const { EmbeddedNode, resourcesInUse } = await bundleEmbeddedNode();
+const partitions = [0, 1, 2];
 const shards = 3;
 const skip = canMoveConnections(parseBrokerConfig(builtInProperties())) ? false : 'this system has no native code';
 const smallSegments = { configs: { 'segment.bytes': '1048576' } };
@@ -56,15 +57,14 @@ function handOff(embedded: BundledNode, slot: number, random: SeededRandom): Pro
 }
 
 /** Runs a producer, a consumer and a client that asks for offsets until `meanwhile` has ended. */
-async function underLoad(node: BundledNode, topic: string, meanwhile: () => Promise<void>): Promise<number> {
-  await using producer = await open(node);
-  await using consumer = await open(node);
+async function underLoad(node: BundledNode, topic: string, meanwhile: () => Promise<void>): Promise<string[]> {
+  await using producing = await open(node);
+  await using consuming = await open(node);
   await using asker = await open(node);
-  const load = new OrderedLoad(topic);
-  const ask = async (): Promise<void> => {
+  const ask = async (isStopping: () => boolean): Promise<void> => {
     const asked = partitions.map((partitionIndex) => ({ partitionIndex, currentLeaderEpoch: 0, timestamp: -1n }));
     const request = { replicaId: -1, isolationLevel: 0, topics: [{ name: topic, partitions: asked }] };
-    for (let last = 0; !load.isStopping; await sleep(1)) {
+    for (let last = 0; !isStopping(); await sleep(1)) {
       const response: ListOffsetsResponse = await asker.call(apiKey.ListOffsets, 7, request);
       const responses = response.topics[0]!.partitions;
       for (const { errorCode, leaderEpoch } of responses) assert.deepEqual([errorCode, leaderEpoch], [0, 0]);
@@ -72,26 +72,20 @@ async function underLoad(node: BundledNode, topic: string, meanwhile: () => Prom
       last = Number(responses[0]!.offset);
     }
   };
-  const stop = (): void => {
-    load.isStopping = true;
-  };
-  const acting = until(() => load.produced > 0, 'the producer has begun').then(meanwhile);
-  const all = [load.produce(producer, node.port, new SeededRandom(7)), load.consume(consumer), ask(), acting];
-  await Promise.all(all.map((each) => each.finally(stop)));
-  return load.produced;
+  return underOrderedLoad({ topic, partitions, producing, consuming, random: new SeededRandom(7) }, ask, meanwhile);
 }
 
-async function assertHasRecords({ port }: BundledNode, topic: string, count: number): Promise<void> {
+async function assertHasRecords({ port }: BundledNode, topic: string, produced: readonly string[]): Promise<void> {
   for (const partition of partitions) {
-    const sequences = (await readAll(port, topic, partition)).map((value) => value.readInt32BE(0));
-    assert.deepEqual(sequences, [...Array(count).keys()]);
+    const values = (await readAll(port, topic, partition)).map((value) => String(value).trimEnd());
+    assert.deepEqual(values, produced);
   }
 }
 
 test('partitions are handed off between threads', async (t) => {
   const node = await EmbeddedNode.start(t, { properties: { 'num.io.threads': `${shards}` }, shardDeathsAllowed: 100 });
   const random = new SeededRandom(freshSeed);
-  let produced = 0;
+  let produced: readonly string[] = [];
 
   await t.test('no request fails, and no record is lost or reordered', async () => {
     await createTopic(node.port, 'moved', partitions.length, smallSegments);

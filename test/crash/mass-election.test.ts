@@ -4,7 +4,7 @@ import { connect } from '#client/client.ts';
 import { electLeaders } from '#client/elect-leaders.ts';
 import { offlineReplicas } from '#features/health/replicas.ts';
 import { createTopic } from '../support/clients/calls.ts';
-import { viewTopic } from '../support/clients/persistent-producer.ts';
+import { viewTopic } from '../support/clients/view-topic.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { until } from '../support/nodes/until.ts';
 

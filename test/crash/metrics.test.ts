@@ -14,8 +14,8 @@ import { privateMetricKey } from '#engine/protocol/private-api-keys.ts';
 import { awaitCoordinator, commitOf, deletion, joining, RecordingClient } from '../support/apache/group-listener.ts';
 import { smallGroups } from '../support/apache/plain-node.ts';
 import { createTopic, NodeClient } from '../support/clients/calls.ts';
-import { IdempotentLoad } from '../support/clients/idempotent-load.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
+import { startIdempotentLoad } from '../support/clients/loads.ts';
 import { setFault } from '../support/nodes/fault-files.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { MillraceDidNotServe, startMillrace } from '../support/nodes/millrace.ts';
@@ -218,8 +218,7 @@ test('the counts of open and closed connections match the clients', async (t) =>
 test('counters never decrease across shard crashes, and each crash is reported', async (t) => {
   const { node, port } = await embedded(t);
   await createTopic(node.port, 'deaths', 4);
-  const load = new IdempotentLoad(t, node.port, 'deaths', 4);
-  load.start(2);
+  const load = startIdempotentLoad(t, node.port, 'deaths', 4, 2);
   const highest = new Map<string, number>();
   const counts: string[] = [];
   const look = async (): Promise<void> => {

@@ -11,7 +11,7 @@ import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/br
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { createTopic } from '../support/clients/calls.ts';
-import { OrderedLoad, partitions } from '../support/clients/ordered-load.ts';
+import { underOrderedLoad } from '../support/clients/loads.ts';
 import { EmbeddedNode, resourcesInUse } from '../support/nodes/embedded-node.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { admin, jaas, ownAuthentication } from '../support/nodes/sasl-properties.ts';
@@ -20,6 +20,7 @@ import { until, waitTimeoutMs } from '../support/nodes/until.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { scaled } from '../support/samples/seeds.ts';
 
+const partitions = [0, 1, 2];
 const shards = 3;
 const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
 const rounds = scaled(40);
@@ -84,20 +85,15 @@ test('connections move between threads', { skip }, async (t) => {
       for (let shard = 0; shard < shards; shard++) node.command(shard, { kind: 'moveConnections', to: 0, ids: 'all' });
       if (protocol.startsWith('SASL'))
         for (const each of [producer, consumer]) await each.authenticate(ownAuthentication('PLAIN'));
-      const load = new OrderedLoad(protocol);
-      const move = async (): Promise<void> => {
-        await until(() => load.produced > 0, 'the producer has begun');
-        for (let round = 0, to = 0; round < rounds && !load.isStopping; round++) {
+      const move = async (isStopping: () => boolean): Promise<void> => {
+        for (let round = 0, to = 0; round < rounds && !isStopping(); round++) {
           to = (to + 1 + random.below(shards - 1)) % shards;
           await moveConnectionsTo(node, to, 2);
           await sleep(random.below(4));
         }
       };
-      const stop = (): void => {
-        load.isStopping = true;
-      };
-      const producing = load.produce(producer, port, new SeededRandom(seed + 100));
-      await Promise.all([producing, load.consume(consumer), move()].map((each) => each.finally(stop)));
+      const load = { topic: protocol, partitions, producing: producer, consuming: consumer };
+      await underOrderedLoad({ ...load, random: new SeededRandom(seed + 100) }, move);
       assert.deepEqual([producer.isClosed, consumer.isClosed], [false, false]);
     });
   }

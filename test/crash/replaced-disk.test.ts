@@ -5,8 +5,9 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ElectLeadersResponse } from '#engine/protocol/generated/elect-leaders-response.js';
 import { createTopic, readAll } from '../support/clients/calls.ts';
-import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
+import { retryingProducer } from '../support/clients/loads.ts';
 import { callOnce } from '../support/clients/test-connection.ts';
+import { viewTopic } from '../support/clients/view-topic.ts';
 import { ClusterNode, freeNodePorts, reached, startAll } from '../support/nodes/cluster.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -28,7 +29,7 @@ test('a broker with a replaced disk does not lead until it has caught up, even i
     }, `${leader} leads ${topic}, with ${inSync} in sync`);
   await createTopic(replaced.place.port, 'kept', 1, { replicas: [[11, 12]], configs: { 'min.insync.replicas': '1' } });
   await createTopic(replaced.place.port, 'single', 1, { replicas: [[11]] });
-  const producer = new PersistentProducer(brokers, 'kept');
+  const producer = retryingProducer(brokers, 'kept');
   t.after(() => producer.close());
   for (let i = 0; i < 20; i++) await producer.send();
   const onBoth = [...producer.acknowledged];

@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { createTopic, readAll } from '../support/clients/calls.ts';
-import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
+import type { LoadProducer } from '../support/clients/load-producer.ts';
+import { retryingProducer } from '../support/clients/loads.ts';
+import { viewTopic } from '../support/clients/view-topic.ts';
 import { ClusterNode, freeNodePorts, reached, startAll } from '../support/nodes/cluster.ts';
 import { until } from '../support/nodes/until.ts';
 
@@ -38,16 +40,16 @@ async function startBrokers(t: TestContext): Promise<ClusterNode[]> {
 }
 
 /** A producer for each partition. */
-function load(t: TestContext, brokers: readonly ClusterNode[], topic: string): PersistentProducer[] {
-  const producers = replicas.map((_, partition) => new PersistentProducer(brokers, topic, partition));
+function load(t: TestContext, brokers: readonly ClusterNode[], topic: string): LoadProducer[] {
+  const producers = replicas.map((_, partition) => retryingProducer(brokers, topic, partition));
   t.after(async () => {
-    for (const producer of producers) await producer.stop();
+    for (const producer of producers) await producer.abandon();
   });
   for (const producer of producers) producer.start();
   return producers;
 }
 
-async function awaitMore(producers: readonly PersistentProducer[]): Promise<void> {
+async function awaitMore(producers: readonly LoadProducer[]): Promise<void> {
   const wanted = producers.map(({ acknowledged }) => acknowledged.length + 50);
   await until(
     () => producers.every(({ acknowledged }, at) => acknowledged.length >= wanted[at]!),
@@ -84,9 +86,9 @@ test('losing two of three brokers loses no acknowledged record, and min.insync.r
   await awaitMore(openLoad);
 
   for (const producer of carefulLoad) {
-    await until(async () => (await producer.trySend('refused')) === errorCode.NOT_ENOUGH_REPLICAS, 'one is not enough');
+    await until(() => producer.lastErrorCode === errorCode.NOT_ENOUGH_REPLICAS, 'one is not enough');
   }
-  for (const producer of [...openLoad, ...carefulLoad]) await producer.stop();
+  for (const producer of [...openLoad, ...carefulLoad]) await producer.abandon();
   for (const [partition, { acknowledged }] of openLoad.entries()) {
     const read = new Set((await readAll(last.place.port, open, partition)).map(String));
     assert.deepEqual(

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createTopic } from '../support/clients/calls.ts';
 import { requireKcat, runKcat } from '../support/clients/kcat.ts';
-import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
+import { retryingProducer } from '../support/clients/loads.ts';
+import { viewTopic } from '../support/clients/view-topic.ts';
 import { startQuorum } from '../support/nodes/cluster.ts';
 import { eventually } from '../support/nodes/until.ts';
 
@@ -18,7 +19,7 @@ test('kill -9 of leaders under acks=all loses no acknowledged record, and restar
     'broker.heartbeat.interval.ms': '1000',
   });
   await createTopic(nodes[0]!.place.port, topic, 1, { replicas: [[1, 2, 3]], configs: { 'min.insync.replicas': '2' } });
-  const producer = new PersistentProducer(nodes, topic);
+  const producer = retryingProducer(nodes, topic);
   t.after(() => producer.close());
   const produce = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) await producer.send();

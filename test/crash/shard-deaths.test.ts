@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { createTopic, readAll } from '../support/clients/calls.ts';
-import { IdempotentLoad, WatermarkMonitor } from '../support/clients/idempotent-load.ts';
+import { startIdempotentLoad } from '../support/clients/loads.ts';
 import { TestConnection, wasClosed } from '../support/clients/test-connection.ts';
+import { WatermarkMonitor } from '../support/clients/watermark-monitor.ts';
 import { until } from '../support/nodes/until.ts';
 import { scaled } from '../support/samples/seeds.ts';
 import { bundleEmbeddedNode } from './bundled.ts';
@@ -23,9 +24,8 @@ test(`killing a shard ${times} times under idempotent load neither loses nor dup
   const node = await EmbeddedNode.start(t, { shardDeathsAllowed: 100, shardHeapMb: 96 });
   await createTopic(node.port, 'deaths', partitions);
   const before = resourcesInUse(await node.quietStats());
-  const load = new IdempotentLoad(t, node.port, 'deaths', partitions);
   const watch = new WatermarkMonitor(t, node.port, 'deaths', partitions);
-  load.start(3);
+  const load = startIdempotentLoad(t, node.port, 'deaths', partitions, 3);
   await until(() => load.count > 200);
   const descriptors = openDescriptors();
   for (let death = 0; death < times; death++) {
@@ -81,9 +81,8 @@ test('the node exits when shards crash more often than allowed within a minute',
 test('a request that throws closes only its own connection, and is logged once', async (t) => {
   const node = await EmbeddedNode.start(t);
   await createTopic(node.port, 'faulty', 1);
-  const load = new IdempotentLoad(t, node.port, 'faulty', 1);
   const idle = await TestConnection.connect(node.port);
-  load.start(3);
+  const load = startIdempotentLoad(t, node.port, 'faulty', 1, 3);
   await until(() => load.count > 50);
   for (const shard of [0, 1]) await node.inflict({ shard, kind: 'throwInRequest' });
   const count = load.count;
@@ -113,8 +112,7 @@ test('a blocked shard is logged with its current activity, and heartbeats pause 
   const properties = { 'broker.session.timeout.ms': '3000', 'broker.heartbeat.interval.ms': '200' };
   const node = await EmbeddedNode.start(t, { properties });
   await createTopic(node.port, 'blocked', 2);
-  const load = new IdempotentLoad(t, node.port, 'blocked', 2);
-  load.start(2);
+  const load = startIdempotentLoad(t, node.port, 'blocked', 2, 2);
   await until(() => load.count > 20);
   const said = (message: string): boolean => node.logger.lines.some((line) => line.message === message);
   await node.inflict({ shard: 0, kind: 'block', forMs: 5000 });

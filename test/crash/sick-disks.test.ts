@@ -10,8 +10,9 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { unwritableDirectories } from '#features/health/directories.ts';
 import { createTopic, NodeClient, readAll } from '../support/clients/calls.ts';
-import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
+import { retryingProducer } from '../support/clients/loads.ts';
 import { eagerTier } from '../support/clients/tier-calls.ts';
+import { viewTopic } from '../support/clients/view-topic.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
@@ -47,7 +48,7 @@ test('full disks reject produces, while fetches, commits, markers and deletions 
     );
     await using client = await connect({ bootstrap: cluster.bootstrap() });
     await createTopic(cluster.portOf(2), 't', 1, { replicas: [ids], configs });
-    const producer = new PersistentProducer(cluster.nodes, 't');
+    const producer = retryingProducer(cluster.nodes, 't');
     t.after(() => producer.close());
     await producer.send();
 
@@ -94,7 +95,7 @@ test('a hung disk loses its leaderships, and regains them', { skip: process.plat
   const sick = { id: 1, behind, properties: { ...properties, 'log.dirs': data, 'millrace.log.dir.timeout.ms': '500' } };
   const cluster = await TestCluster.start([sick, { id: 2, properties }, { id: 3, properties }], t);
   await createTopic(cluster.portOf(2), 't', 1, { replicas: [ids], configs });
-  const producer = new PersistentProducer(cluster.nodes.slice().reverse(), 't');
+  const producer = retryingProducer(cluster.nodes.slice().reverse(), 't');
   await producer.send();
   writeFileSync(toggle, '1', { flag: 'r+' });
   producer.start();
@@ -104,7 +105,7 @@ test('a hung disk loses its leaderships, and regains them', { skip: process.plat
     await until(() => producer.acknowledged.length > before + 20);
   } finally {
     writeFileSync(toggle, '0', { flag: 'r+' });
-    await producer.stop();
+    await producer.abandon();
   }
   await untilPartitionState(cluster, 1, 3);
   const values = (await readAll(cluster.portOf(1), 't', 0)).map(String);

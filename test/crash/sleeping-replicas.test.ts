@@ -4,7 +4,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { readAll, tryCreateTopic } from '../support/clients/calls.ts';
-import { PersistentProducer, viewTopic } from '../support/clients/persistent-producer.ts';
+import { retryingProducer } from '../support/clients/loads.ts';
+import { viewTopic } from '../support/clients/view-topic.ts';
 import { ClusterNode, freeNodePorts, startAll } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { scrape } from '../support/nodes/read-metrics.ts';
@@ -45,7 +46,7 @@ test('sleeping partitions lose no records when their leader is killed or loses i
   const replicas = Array.from({ length: partitions }, () => [1, 2, 3]);
   const options = { replicas, configs: { 'min.insync.replicas': '2' } };
   await eventually(() => tryCreateTopic(places[0]!.port, topic, partitions, options), 'the topic is made');
-  const producers = [0, 1].map((partition) => new PersistentProducer(nodes, topic, partition));
+  const producers = [0, 1].map((partition) => retryingProducer(nodes, topic, partition));
   const produce = async (): Promise<void> => {
     for (const producer of producers) {
       await producer.send();

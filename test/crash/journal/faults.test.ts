@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { topicNameHashOfString } from '#engine/metadata/columns/placement.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { createTopic, NodeClient, readAll } from '../../support/clients/calls.ts';
-import { IdempotentLoad } from '../../support/clients/idempotent-load.ts';
+import { startIdempotentLoad } from '../../support/clients/loads.ts';
 import { batchOf } from '../../support/clients/messages.ts';
 import { NumberedTopic } from '../../support/clients/numbered-topic.ts';
 import { ClusterNode, freeNodePorts, startAll } from '../../support/nodes/cluster.ts';
@@ -111,8 +111,7 @@ test('one shard replays what three have journaled, across handoffs and the crash
   const embedded = await EmbeddedNode.start(t, { properties, directory: makeTempDir(), shardDeathsAllowed: 1 });
   const { port, directory, node } = embedded;
   await createTopic(port, 'moved', partitionCount, { configs: { ...durable, 'internal.segment.bytes': '16384' } });
-  const load = new IdempotentLoad(t, port, 'moved', partitionCount);
-  load.start(2);
+  const load = startIdempotentLoad(t, port, 'moved', partitionCount, 2);
   const handOffUntil = (isDone: () => boolean) =>
     until(async () => {
       const slot = node.placement!.slotOf(topicNameHashOfString('moved'), random.below(partitionCount));

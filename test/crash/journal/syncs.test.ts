@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NodeClient } from '../../support/clients/calls.ts';
-import { IdempotentLoad, WatermarkMonitor } from '../../support/clients/idempotent-load.ts';
+import { startIdempotentLoad } from '../../support/clients/loads.ts';
 import { connectPatiently, NumberedTopic, valuesOf } from '../../support/clients/numbered-topic.ts';
+import { WatermarkMonitor } from '../../support/clients/watermark-monitor.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
 import { durable, isWithoutJournal, losePower } from '../../support/nodes/journals.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
@@ -76,9 +77,8 @@ test('flush.messages is turned on and off under load, on a leader and a follower
   const client = await NodeClient.connect(port, t);
   const replicas = partitions.map(() => [1, 2]);
   await client.createTopic('toggled', partitions.length, { replicas, configs: { 'min.insync.replicas': '2' } });
-  const load = new IdempotentLoad(t, port, 'toggled', partitions.length);
   const watermarks = new WatermarkMonitor(t, port, 'toggled', partitions.length);
-  load.start(2);
+  const load = startIdempotentLoad(t, port, 'toggled', partitions.length, 2);
   const progress = async () => {
     const counts = load.acknowledged.map(({ length }) => length);
     await until(() => load.acknowledged.every(({ length }, at) => length > counts[at] + 30), 'the load goes on');

@@ -14,7 +14,7 @@ import { describeMembers } from '#client/quorum.ts';
 import { alterReassignments, listReassignments } from '#client/reassignments.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
-import { SteadyWriter } from '../../support/clients/steady-writer.ts';
+import { NumberedTopic, type SteadyWrites } from '../../support/clients/numbered-topic.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
@@ -46,7 +46,7 @@ function supervise(t: TestContext, cluster: TestCluster) {
   return { done, stopWith: flag('stop'), startWith: flag('start') };
 }
 
-async function assertNoRecordLost(millrace: InProcessCli, writer: SteadyWriter): Promise<void> {
+async function assertNoRecordLost(millrace: InProcessCli, writer: SteadyWrites): Promise<void> {
   await writer.stop();
   const found = new Set((await millrace.run('consume orders')).split('\n'));
   assert.deepEqual([writer.failures, writer.acknowledged.filter((value) => !found.has(value))], [[], []]);
@@ -81,7 +81,7 @@ test('the balance and node commands work against Apache Kafka brokers', async (t
   await Promise.all(
     Array.from({ length: 2000 }, (_, at) => producer.send({ topic: 'orders', partition: at % 4, value })),
   );
-  const writer = new SteadyWriter(client, 'orders', 4);
+  const writer = new NumberedTopic('orders', 4).writeSteadily(client);
   await millrace.run('consume orders --group billing');
   await using reader = client.reader({ group: 'billing', topics: ['orders'], autoCommitMs: null });
   await until(async () => (await reader.read()).length > 0, 'the group has a member');
@@ -124,7 +124,7 @@ test('the node commands restart, replace and remove voters that run under a supe
   const millrace = new InProcessCli(cluster.bootstrap());
   await using client = await connect({ bootstrap: cluster.bootstrap() });
   await client.admin.createTopic({ name: 'orders', partitions: 8, replicationFactor: 3 });
-  const writer = new SteadyWriter(client, 'orders', 8);
+  const writer = new NumberedTopic('orders', 8).writeSteadily(client);
   const active = (await describeMembers((key, request) => client.call(key, request))).find(
     ({ role }) => role === 'active',
   )!.id;

@@ -13,8 +13,8 @@ import { groupOffsets } from '#client/groups.ts';
 import { describeMembers } from '#client/quorum.ts';
 import { alterReassignments, listReassignments } from '#client/reassignments.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
+import { NumberedTopic, type SteadyWrites } from '../../support/clients/numbered-topic.ts';
 import { informed } from '../../support/clients/quorum-calls.ts';
-import { SteadyWriter } from '../../support/clients/steady-writer.ts';
 import { isRunning, pidOf } from '../../support/nodes/daemon.ts';
 import { until } from '../../support/nodes/until.ts';
 import { type PageHost, TutorialRunner } from './tutorial-page.ts';
@@ -25,7 +25,7 @@ const millrace = new InProcessCli(page.bootstrap);
 const three = [first, second, third];
 const orders = { type: resourceType.topic, name: 'orders' };
 let client: Client;
-let writer: SteadyWriter;
+let writer: SteadyWrites;
 let hasFailed = false;
 
 after(async () => {
@@ -95,7 +95,7 @@ step('step 2: a topic is declared and used', async () => {
   await Promise.all(
     Array.from({ length: 1200 }, (_, at) => producer.send({ topic: 'orders', partition: at % 12, value })),
   );
-  writer = new SteadyWriter(client, 'orders', 12);
+  writer = new NumberedTopic('orders', 12).writeSteadily(client);
 });
 
 step('step 3: the commands write dashboards, run top and create a debug bundle', async () => {

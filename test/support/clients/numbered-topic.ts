@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '#client/client.ts';
 import { readStored } from '#client/read-stored.ts';
 import { entriesIn } from '../nodes/journals.ts';
 import { until, waitTimeoutMs } from '../nodes/until.ts';
+
+const steadyPauseMs = 100;
 
 export function connectPatiently(bootstrap: string): Promise<Client> {
   return connect({ bootstrap, callTimeoutMs: waitTimeoutMs, requestTimeoutMs: waitTimeoutMs });
@@ -13,6 +16,8 @@ export async function valuesOf(client: Client, topic: string, partition: number)
   const records = await Array.fromAsync(readStored(client, { topic, partition }));
   return records.map(({ value }) => Buffer.from(value!).toString());
 }
+
+export type SteadyWrites = ReturnType<NumberedTopic['writeSteadily']>;
 
 /** A topic that is written in rounds, each with one record for every partition, so that its contents are known. */
 export class NumberedTopic {
@@ -46,6 +51,38 @@ export class NumberedTopic {
   write(bootstrap: string, roundCount: number): Promise<void> {
     const end = this.roundCount + roundCount;
     return this.writeUntil(bootstrap, () => this.roundCount >= end);
+  }
+
+  /**
+   * Writes a record to each partition in turn, in the background. Its rounds are not counted, because a send may fail.
+   */
+  writeSteadily(client: Client) {
+    const producer = client.producer();
+    const [acknowledged, failures]: [string[], unknown[]] = [[], []];
+    let isStopping = false;
+    const writing = (async () => {
+      for (let number = 0; !isStopping; number++, await sleep(steadyPauseMs)) {
+        const partition = number % this.partitions.length;
+        const value = this.valueAt(partition, Math.floor(number / this.partitions.length));
+        await producer.send({ topic: this.name, partition, value }).then(
+          () => acknowledged.push(value),
+          (error: unknown) => failures.push(error),
+        );
+      }
+    })();
+    return {
+      acknowledged,
+      failures,
+      async untilMoreAcknowledged(count: number): Promise<void> {
+        const wanted = acknowledged.length + count;
+        await until(() => acknowledged.length >= wanted, 'records are acknowledged');
+      },
+      async stop(): Promise<void> {
+        isStopping = true;
+        await writing;
+        await producer.close();
+      },
+    };
   }
 
   /** Writes until the journals of these directories have the last round, with `replicaCount` entries for each record. */

@@ -62,6 +62,11 @@ export function wasClosed(error: unknown): error is NoResponse {
   return error instanceof NoResponse && (error.reason === 'disconnected' || error.reason === 'closed');
 }
 
+/** Whether a connection was closed, or could not be opened. */
+export function isLostConnection(error: unknown): error is Error {
+  return wasClosed(error) || (error as NodeJS.ErrnoException).syscall !== undefined;
+}
+
 /** Sends one request over a new connection. */
 export async function callOnce<Response>(
   port: number,

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeConfigsResponse } from '#engine/protocol/generated/describe-configs-response.js';
 import { NodeClient } from '../clients/calls.ts';
-import { LoadProducer } from '../clients/load-producer.ts';
+import type { LoadProducer } from '../clients/load-producer.ts';
+import { pipeliningProducer } from '../clients/loads.ts';
 import { readPartition } from '../clients/read-partition.ts';
 import { TopicChurn } from '../clients/topic-churn.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
@@ -61,12 +62,7 @@ class Run {
   readonly #random: SeededRandom;
   readonly #t: Cleanup;
   readonly #topicChurn = new TopicChurn();
-  readonly #producers = Array.from({ length: partitions * 2 }, (_, index) => {
-    const idempotent = index % 2 === 0;
-    const name = `${idempotent ? 'idempotent' : 'plain'}-${index}`;
-    const inFlight = idempotent ? 5 : 8;
-    return new LoadProducer({ name, topic, partition: index >> 1, idempotent, inFlight, recordBytes: 600 });
-  });
+  readonly #producers: readonly LoadProducer[];
   #configs: Readonly<Record<string, string>> = {};
   #flushedRounds = 0;
   #tornTailsTruncated = 0;
@@ -77,6 +73,16 @@ class Run {
     this.#directories = directories;
     this.#random = random;
     this.#t = t;
+    this.#producers = Array.from({ length: partitions * 2 }, (_, index) =>
+      pipeliningProducer(node.port, {
+        ...(index % 2 === 0
+          ? { name: `idempotent-${index}`, delivery: 'exactly once', inFlight: 5 }
+          : { name: `plain-${index}`, delivery: 'at most once', inFlight: 8 }),
+        topic,
+        partitions: [index >> 1],
+        recordBytes: () => [600, 600, 600],
+      }),
+    );
   }
 
   async prepare(): Promise<void> {
@@ -97,7 +103,7 @@ class Run {
       left -= 1;
       if (left === 0) process.kill(node.pid, 'SIGKILL');
     };
-    const loads = this.#producers.map((producer) => producer.run(node.port, acknowledged));
+    const loads = this.#producers.map((producer) => producer.run(acknowledged));
     await Promise.all([...loads, this.#topicChurn.run(node.port)]);
     await node.kill();
     const torn = this.#lastSegment(round % partitions);
@@ -116,7 +122,7 @@ class Run {
   }
 
   async #settle(): Promise<void> {
-    await Promise.all(this.#producers.map((producer) => producer.settle(this.#node.port)));
+    await Promise.all(this.#producers.map((producer) => producer.settle()));
   }
 
   async end(rounds: number): Promise<KillSummary> {
@@ -169,8 +175,9 @@ class Run {
     });
     const known = new Set<string>();
     for (const producer of this.#producers) {
-      if (producer.options.partition !== partition) continue;
-      for (const { offset, value } of producer.acknowledged) {
+      if (!producer.options.partitions.includes(partition)) continue;
+      for (const [index, value] of producer.acknowledged.entries()) {
+        const offset = producer.offsets[index];
         assert.equal(values[offset], value, `${name} at ${offset}: acknowledged and lost`);
         known.add(value);
       }

@@ -31,11 +31,11 @@ export async function growthRound(name: 'ours' | 'peer', options: Options): Prom
     await fillTopic(port, topic, batch, Math.ceil(filledBytes / partitions / batch.bytes.length));
     const half = Array.from({ length: partitions / 2 }, (_, index) => 2 * index);
     const startedAtMs = performance.now();
-    await cluster.startNode(second);
+    await cluster.local.start([second]);
     await move(cluster, topic.name, half, second);
     const movedAtMs = performance.now();
     await move(cluster, topic.name, half, first);
-    await cluster.targetOf(second).stop(true);
+    await cluster.local.stop([second], 'SIGTERM');
     await untilTrue('unregistering', async () => {
       const { key, version } = unregisterBroker;
       const response = await sendRequest<UnregisterBrokerResponse>(cluster, key, version, { brokerId: second });

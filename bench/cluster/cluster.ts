@@ -1,105 +1,53 @@
 /** A cluster of three combined broker and controller nodes. Millrace and the peer use the same properties. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import type { ClusterShape } from '#features/common/local-cluster/layout.ts';
-import { type PreparedNode, prepareCluster } from '#features/common/local-cluster/prepare.ts';
+import type { PreparedNode } from '#features/common/local-cluster/prepare.ts';
 import { ClusterClient } from '#test/support/clients/cluster-client.ts';
-import { freeRange } from '#test/support/nodes/free-port.ts';
+import { makeTempDir } from '#test/support/nodes/temp-dir.ts';
+import { LocalNodes } from '../harness/cluster/local-nodes.ts';
 import type { Options } from '../options.ts';
-import { brokerArgs } from '../peer/apache.ts';
+import { writeApacheHome } from '../peer/apache.ts';
 import { logRoot, propertiesOf } from '../peer/node-properties.ts';
-import { launch, type Target } from '../target.ts';
 
 export const clusterNodes = 3;
 
-const entry = join(import.meta.dirname, '../../bin/millrace.js');
-/** The nodes' listener ports, followed by their metrics ports. */
-const portsWanted = 100 + 2 * clusterNodes;
-
 export class BenchCluster {
   readonly name: 'ours' | 'peer';
+  readonly local: LocalNodes;
   readonly nodes: readonly PreparedNode[];
   readonly client: ClusterClient;
-  private readonly directory: string;
-  private readonly javaMemory: readonly string[] | undefined;
-  private readonly byNode = new Map<number, Target>();
 
-  private constructor(
-    name: 'ours' | 'peer',
-    directory: string,
-    nodes: readonly PreparedNode[],
-    javaMemory: readonly string[] | undefined,
-  ) {
-    this.javaMemory = javaMemory;
+  private constructor(name: 'ours' | 'peer', local: LocalNodes) {
     this.name = name;
-    this.nodes = nodes;
-    this.directory = directory;
-    this.client = new ClusterClient(new Map(nodes.map(({ nodeId, port }) => [nodeId, port])));
+    this.local = local;
+    this.nodes = local.nodes;
+    this.client = new ClusterClient(new Map(local.nodes.map(({ nodeId, port }) => [nodeId, port])));
   }
 
   /** Leaves out the nodes that join `later`. */
   static async start(
     name: 'ours' | 'peer',
     options: Pick<Options, 'logRoot' | 'properties' | 'shards'> & { readonly javaMemory?: readonly string[] },
-    shape: Pick<ClusterShape, 'brokers' | 'controllers'> = { brokers: clusterNodes, controllers: 0 },
+    { brokers, controllers }: Pick<ClusterShape, 'brokers' | 'controllers'> = { brokers: clusterNodes, controllers: 0 },
     later: readonly number[] = [],
   ): Promise<BenchCluster> {
-    const directory = mkdtempSync(join(logRoot(options.logRoot), 'millrace-bench-'));
-    const properties = {
-      // Each round's topic must be deleted quickly to free space for the next round.
-      'log.segment.delete.delay.ms': '100',
-      'log.initial.task.delay.ms': '100',
-      'millrace.metrics.listener': '',
-      // The usual HTTP ports lie outside the reserved range, where another cluster may need them.
-      'millrace.http.listeners': '',
-      ...propertiesOf(name, options),
-    };
-    const { nodes } = await prepareCluster({
-      directory,
-      clean: false,
-      asked: { ...shape, basePort: await freeRange(portsWanted) },
-      overrides: Object.entries(properties),
-    });
-    const cluster = new BenchCluster(name, directory, nodes, options.javaMemory);
-    try {
-      const first = nodes.filter(({ nodeId }) => !later.includes(nodeId));
-      await Promise.all(first.map(({ nodeId }) => cluster.startNode(nodeId)));
-    } catch (error) {
-      await cluster.stop();
-      throw error;
-    }
-    return cluster;
+    const home = name === 'peer' ? makeTempDir('millrace-peer-') : undefined;
+    if (home !== undefined) writeApacheHome(home, options.javaMemory);
+    const setup = { parent: logRoot(options.logRoot), properties: propertiesOf(name, options), home };
+    return new BenchCluster(name, await LocalNodes.start({ ...setup, count: brokers, controllers, later }));
   }
 
-  /** Resolves when the node first responds. */
-  async startNode(nodeId: number): Promise<void> {
-    const node = this.nodes.find((each) => each.nodeId === nodeId)!;
-    const port = node.isBroker ? node.port : node.controllerPort;
-    this.byNode.set(nodeId, await launch({ name: this.name, ...this.command(node), ...node, port }));
+  /** The client port and the latest process of a node that has been started. */
+  targetOf(nodeId: number): { readonly port: number; readonly pid: number } {
+    return { port: this.nodes[nodeId - 1].port, pid: this.local.pidOf(nodeId)! };
   }
 
-  targetOf(nodeId: number): Target {
-    return this.byNode.get(nodeId)!;
+  get targets(): { readonly port: number; readonly pid: number }[] {
+    return this.local.ids.filter((id) => this.local.pidOf(id) !== undefined).map((id) => this.targetOf(id));
   }
 
-  get targets(): Target[] {
-    return [...this.byNode.values()];
-  }
-
-  kill(nodeId: number): void {
-    const { pid } = this.targetOf(nodeId);
-    if (existsSync(`/proc/${pid}`)) process.kill(pid, 'SIGKILL');
-  }
-
+  /** The data is thrown away, and a controlled shutdown of all of Apache Kafka's nodes can take minutes. */
   async stop(): Promise<void> {
     this.client.close();
-    // The data is thrown away, and a controlled shutdown of all of Apache Kafka's nodes can take minutes.
-    await Promise.all(this.targets.map((target) => target.stop(true, 'SIGKILL')));
-    rmSync(this.directory, { recursive: true, force: true });
-  }
-
-  private command({ file }: PreparedNode): { readonly command: string; readonly args: readonly string[] } {
-    if (this.name === 'ours') return { command: process.execPath, args: [entry, file] };
-    return { command: 'java', args: [...brokerArgs(this.directory, this.javaMemory), file] };
+    await this.local[Symbol.asyncDispose]();
   }
 }

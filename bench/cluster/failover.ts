@@ -25,7 +25,7 @@ export async function controllerFailover(cluster: BenchCluster, name: string): P
   const controller = await client.activeController();
   if (controller === null) throw new Error('there is no active controller');
   const others = nodes.map(({ nodeId }) => nodeId).filter((nodeId) => nodeId !== controller);
-  cluster.kill(controller);
+  const killed = cluster.local.stop([controller], 'SIGKILL');
   const killedAtMs = performance.now();
   const made = await retryUntilTrue(async (turn) => {
     const nodeId = others[turn % others.length];
@@ -38,6 +38,7 @@ export async function controllerFailover(cluster: BenchCluster, name: string): P
     return code === 0 || code === 36;
   });
   const ms = made - killedAtMs;
+  await killed;
   await restartAndCatchUp(cluster, controller, kept.name);
   await deleteClusterTopic(cluster, kept);
   return { 'controller killed, topic made ms': ms };
@@ -53,7 +54,7 @@ export async function leaderFailover(cluster: BenchCluster, name: string): Promi
   while (leader === controller) leader = await client.leaderOf(name, ++partition);
   if (leader === null) throw new Error('a partition has no leader');
   const { bytes } = await batchOf({ recordBytes: 100, records: 1 }, 0);
-  cluster.kill(leader);
+  const killed = cluster.local.stop([leader], 'SIGKILL');
   const killedAtMs = performance.now();
   const produced = await retryUntilTrue(async () => {
     client.forgetLeader(name, partition);
@@ -65,6 +66,7 @@ export async function leaderFailover(cluster: BenchCluster, name: string): Promi
     return response?.responses[0].partitionResponses[0].errorCode === 0;
   });
   const ms = produced - killedAtMs;
+  await killed;
   await restartAndCatchUp(cluster, leader, name);
   await deleteClusterTopic(cluster, topic);
   return { 'leader killed, produced ms': ms };
@@ -78,7 +80,7 @@ export async function catchUp(cluster: BenchCluster, name: string, options: Opti
   const { client, nodes } = cluster;
   const topic = await createClusterTopic(cluster, name, 1);
   const { nodeId: follower, directory } = nodes[2];
-  await cluster.targetOf(follower).stop(true);
+  await cluster.local.stop([follower], 'SIGTERM');
   const { port, pid } = cluster.targetOf(nodes[0].nodeId);
   const shape = { recordBytes: 1000, batchBytes: 1_000_000 };
   const frames = await produceFrames({ topic, connections: 1, shape, acks: -1 });
@@ -94,7 +96,7 @@ export async function catchUp(cluster: BenchCluster, name: string, options: Opti
   });
   const startedAtMs = performance.now();
   const firstCopied = untilGrown(join(directory, `${name}-0`));
-  await cluster.startNode(follower);
+  await cluster.local.start([follower]);
   const copyingAtMs = await firstCopied;
   await untilInSync(client, name, 1, nodes.length);
   const inSyncAtMs = performance.now();
@@ -127,7 +129,7 @@ async function retryUntilTrue(attempt: (turn: number) => Promise<boolean>): Prom
 }
 
 async function restartAndCatchUp(cluster: BenchCluster, nodeId: number, topic: string): Promise<void> {
-  await cluster.startNode(nodeId);
+  await cluster.local.start([nodeId]);
   const isr = await cluster.client.isrOf(topic).catch(ignoreNoResponse);
   await untilInSync(cluster.client, topic, isr?.size ?? 1, cluster.nodes.length);
 }

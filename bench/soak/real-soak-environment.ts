@@ -56,9 +56,8 @@ export class RealSoakEnvironment implements SoakEnvironment, AsyncDisposable {
   }
 
   async restart(node: number, isKilled: boolean): Promise<void> {
-    if (isKilled) this.cluster.kill(node);
-    await this.cluster.targetOf(node).stop(true);
-    await this.cluster.startNode(node);
+    await this.cluster.local.stop([node], isKilled ? 'SIGKILL' : 'SIGTERM');
+    await this.cluster.local.start([node]);
   }
 
   /** Throws if the node that is never restarted has exited. */

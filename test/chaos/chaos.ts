@@ -7,6 +7,7 @@ import { ClusterClient, NoResponse } from '../support/clients/cluster-client.ts'
 import { versions } from '../support/clients/messages.ts';
 import { mountSmall, unmount } from '../support/nodes/small-file-system.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
+import type { Program } from './chaos-node.ts';
 import type { LibraryName } from './clients/all.ts';
 import { ChaosCluster } from './cluster.ts';
 import {
@@ -20,7 +21,6 @@ import {
 } from './faults.ts';
 import type { Finding, ReplicaLog, SeenRecord } from './history.ts';
 import { Load } from './load.ts';
-import type { Program } from './node-process.ts';
 import type { Recorder } from './recorder.ts';
 import { readReplicaLog } from './replica-logs.ts';
 import { TimeLimit } from './time-limit.ts';

@@ -1,11 +1,10 @@
 /** A cluster of real processes, with a proxy on every link between two nodes. */
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type NodeWatchdog, startWatchdog } from '#bench/harness/cluster/watchdog.ts';
 import type { LocalNode } from '#features/common/local-cluster/layout.ts';
 import { prepareCluster } from '#features/common/local-cluster/prepare.ts';
-import { apacheKafkaClasspath, javaFlags } from '../support/apache/apache-kafka.ts';
 import { freeRange } from '../support/nodes/free-port.ts';
-import { NodeProcess, type Program } from './node-process.ts';
+import { ChaosNode, type Program } from './chaos-node.ts';
 import { Network } from './proxy/network.ts';
 
 export interface ChaosClusterOptions {
@@ -25,7 +24,6 @@ const portsFor = (nodes: number) => 100 + 2 * nodes + 3 * nodes;
 const stopTimeoutMs = 180_000;
 /** The shutdown timeout for a node that has no controller left to approve its controlled shutdown. */
 const aloneTimeoutMs = 10_000;
-const apacheHeapMb = 256;
 
 /** Shorter timeouts than the defaults, so that a run sees more failovers. */
 const quick: Readonly<Record<string, string>> = {
@@ -46,12 +44,19 @@ const quick: Readonly<Record<string, string>> = {
 };
 
 export class ChaosCluster {
-  readonly nodes: readonly NodeProcess[];
+  readonly nodes: readonly ChaosNode[];
   readonly network: Network;
   /** Data directories, by node id. */
   readonly directories: ReadonlyMap<number, string>;
+  readonly #watchdog: NodeWatchdog;
 
-  private constructor(nodes: readonly NodeProcess[], network: Network, directories: ReadonlyMap<number, string>) {
+  private constructor(
+    nodes: readonly ChaosNode[],
+    network: Network,
+    directories: ReadonlyMap<number, string>,
+    watchdog: NodeWatchdog,
+  ) {
+    this.#watchdog = watchdog;
     this.nodes = nodes;
     this.network = network;
     this.directories = directories;
@@ -73,11 +78,10 @@ export class ChaosCluster {
         return { ...listenersOf(node, hidden(node.nodeId)), ...(logs === undefined ? {} : { 'log.dirs': logs }) };
       },
     });
-    const processes = prepared.nodes.map(({ file, ...node }, index) => {
-      const program = options.programs[Math.min(index, options.programs.length - 1)];
-      const output = join(directory, `node-${node.nodeId}.out`);
-      return new NodeProcess(node, program, output, commandOf(program, file));
-    });
+    const watch = () => watchdog.watch([...pidsOf(processes).keys()]);
+    const processes: ChaosNode[] = prepared.nodes.map(
+      (node, index) => new ChaosNode(node, options.programs[Math.min(index, options.programs.length - 1)], watch),
+    );
     const network = new Network(() => pidsOf(processes));
     for (const { nodeId, controllerPort, isBroker, isController } of prepared.nodes) {
       if (isController) await network.listen(controllerPort, nodeId, hidden(nodeId));
@@ -86,23 +90,24 @@ export class ChaosCluster {
     const directories = prepared.nodes.map(
       ({ nodeId, directory: own }) => [nodeId, options.logDirectory?.(nodeId) ?? own] as const,
     );
-    return new ChaosCluster(processes, network, new Map(directories));
+    const watchdog = startWatchdog();
+    return new ChaosCluster(processes, network, new Map(directories), watchdog);
   }
 
-  get brokers(): readonly NodeProcess[] {
-    return this.nodes.filter(({ isBroker }) => isBroker);
+  get brokers(): readonly ChaosNode[] {
+    return this.nodes.filter(({ layout }) => layout.isBroker);
   }
 
-  get controllers(): readonly NodeProcess[] {
-    return this.nodes.filter(({ isController }) => isController);
+  get controllers(): readonly ChaosNode[] {
+    return this.nodes.filter(({ layout }) => layout.isController);
   }
 
   /** Client ports of the brokers, by node id. */
   get ports(): ReadonlyMap<number, number> {
-    return new Map(this.brokers.map(({ nodeId, port }) => [nodeId, port]));
+    return new Map(this.brokers.map(({ layout }) => [layout.nodeId, layout.port]));
   }
 
-  node(nodeId: number): NodeProcess {
+  node(nodeId: number): ChaosNode {
     return this.nodes.find((node) => node.nodeId === nodeId)!;
   }
 
@@ -116,12 +121,12 @@ export class ChaosCluster {
    */
   async stop(): Promise<number[]> {
     const killed: number[] = [];
-    const stop = async (node: NodeProcess) => {
+    const stop = async (node: ChaosNode) => {
       if (!(await node.stop(stopTimeoutMs))) killed.push(node.nodeId);
       await this.#killNodesWithoutQuorum();
     };
     await Promise.all(this.brokers.map(stop));
-    await Promise.all(this.controllers.filter(({ isBroker }) => !isBroker).map(stop));
+    await Promise.all(this.controllers.filter(({ layout }) => !layout.isBroker).map(stop));
     return killed;
   }
 
@@ -139,6 +144,7 @@ export class ChaosCluster {
   async dispose(): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill()));
     this.network.close();
+    this.#watchdog.stop();
   }
 }
 
@@ -160,15 +166,8 @@ function listenersOf(node: LocalNode, hidden: number): Record<string, string> {
   };
 }
 
-function pidsOf(nodes: readonly NodeProcess[]): Map<number, number> {
+function pidsOf(nodes: readonly ChaosNode[]): Map<number, number> {
   const pids = new Map<number, number>();
   for (const { pid, nodeId } of nodes) if (pid !== undefined) pids.set(pid, nodeId);
   return pids;
-}
-
-function commandOf(program: Program, file: string): string[] {
-  if (program === 'millrace') return [process.execPath, join(import.meta.dirname, '../../bin/millrace.js'), file];
-  const classpath = apacheKafkaClasspath();
-  if (classpath === null) throw new Error('Apache Kafka is not at hand');
-  return ['java', ...javaFlags(apacheHeapMb), '-cp', classpath, 'kafka.Kafka', file];
 }

@@ -106,7 +106,7 @@ export const faults: Readonly<Record<string, Fault>> = {
 
 /** Returns the names of the faults that apply to this cluster. */
 export function possibleFaults({ cluster, small }: FaultContext): string[] {
-  const areApart = cluster.controllers.every(({ isBroker }) => !isBroker);
+  const areApart = cluster.controllers.every(({ layout }) => !layout.isBroker);
   return Object.keys(faults).filter(
     (name) => (name !== diskFull || small !== null) && (name !== withoutControllers || areApart),
   );
@@ -184,9 +184,9 @@ async function killNodes({ cluster }: FaultContext, victims: readonly number[]):
 }
 
 async function pauseNodes({ cluster }: FaultContext, victims: readonly number[]): Promise<() => Promise<void>> {
-  for (const nodeId of victims) cluster.node(nodeId).pause();
+  for (const nodeId of victims) cluster.node(nodeId).signal('SIGSTOP');
   return async () => {
-    for (const nodeId of victims) cluster.node(nodeId).resume();
+    for (const nodeId of victims) cluster.node(nodeId).signal('SIGCONT');
   };
 }
 

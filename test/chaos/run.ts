@@ -11,8 +11,8 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { makeTempDir, removeTempDir } from '../support/nodes/temp-dir.ts';
 import { runChaos } from './chaos.ts';
+import type { Program } from './chaos-node.ts';
 import { type LibraryName, libraries } from './clients/all.ts';
-import type { Program } from './node-process.ts';
 
 const shownFindings = 20;
 

@@ -8,7 +8,7 @@ import { CommandError } from '#features/common/command-error.ts';
 import { installation } from '#features/common/installation.ts';
 import { bootstrapServers, type LocalNode, layOut, layoutProperties } from '#features/common/local-cluster/layout.ts';
 import { NodeChild } from '#features/common/local-cluster/node-child.ts';
-import { type PreparedCluster, prepareCluster } from '#features/common/local-cluster/prepare.ts';
+import { type PreparedCluster, type PreparedNode, prepareCluster } from '#features/common/local-cluster/prepare.ts';
 import { formatNode } from '#features/common/storage/format-node.ts';
 import { cpuSeconds, fileSystemOf, residentMb } from './process-stats.ts';
 import { LocalSecurity, writeProperties } from './security.ts';
@@ -32,6 +32,10 @@ const benchProperties = {
 
 export interface LocalOptions {
   readonly count: number;
+  /** The number of dedicated controllers. Without any, the brokers are controllers too. */
+  readonly controllers?: number;
+  /** The IDs of the nodes that are only formatted, until `start` is called for them. */
+  readonly later?: readonly number[];
   /** The directory in which the temporary one is created. */
   readonly parent: string;
   readonly properties: Readonly<Record<string, string>>;
@@ -83,20 +87,25 @@ export class LocalNodes implements AsyncDisposable {
   static async start(options: LocalOptions): Promise<LocalNodes> {
     const nodes = new LocalNodes(options);
     try {
-      const asked = { brokers: options.count, controllers: 0, basePort: await freePorts(2 * options.count + 1) };
+      const { count: brokers, controllers = 0, later = [] } = options;
+      const asked = { brokers, controllers, basePort: await freePorts(2 * (brokers + controllers) + 1) };
       const change = (node: LocalNode) => ({
         ...nodes.security?.propertiesOf(node),
         ...nodes.properties,
         ...options.ofNode?.[node.nodeId]?.properties,
       });
       nodes.prepared = await prepareCluster({ directory: nodes.directory, clean: false, asked, overrides: [], change });
-      await nodes.start(nodes.ids);
+      await nodes.start(nodes.ids.filter((id) => !later.includes(id)));
       await nodes.security?.grant(nodes.bootstrap, nodes.ids, options.securedPrefix!);
       return nodes;
     } catch (error) {
       await nodes[Symbol.asyncDispose]();
       throw error;
     }
+  }
+
+  get nodes(): readonly PreparedNode[] {
+    return this.prepared.nodes;
   }
 
   get ids(): number[] {

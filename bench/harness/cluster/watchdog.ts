@@ -10,6 +10,7 @@ require('node:readline').createInterface({ input: process.stdin })
     for (const pid of pids) {
       try { process.kill(pid, 'SIGKILL'); } catch (error) { if (error.code !== 'ESRCH') throw error; }
     }
+    if (process.argv[1] === undefined) return;
     setTimeout(() => require('node:fs').rmSync(process.argv[1], { recursive: true, force: true, maxRetries: 10 }), 500);
   });`;
 
@@ -18,8 +19,9 @@ export interface NodeWatchdog {
   stop(): void;
 }
 
-export function startWatchdog(directory: string): NodeWatchdog {
-  const child = spawn(process.execPath, ['-e', program, directory], {
+/** Without a directory, it only kills the nodes. */
+export function startWatchdog(directory?: string): NodeWatchdog {
+  const child = spawn(process.execPath, ['-e', program, ...(directory === undefined ? [] : [directory])], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
   });

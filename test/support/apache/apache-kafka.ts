@@ -29,10 +29,10 @@ const classpaths = new Map<KafkaRelease, string | null>();
  * Returns the class path (`<directory>/*`) of Apache Kafka's jars, installing them if needed. Null without Java or
  * Maven.
  */
-export function apacheKafkaClasspath(release: KafkaRelease = 'newest'): string | null {
+export function apacheKafkaClasspath(release: KafkaRelease = 'newest', makesArchive = true): string | null {
   let classpath = classpaths.get(release);
   if (classpath === undefined) {
-    const libs = findProgram('java') === null ? null : libsDirectory(release);
+    const libs = findProgram('java') === null ? null : libsDirectory(release, makesArchive);
     classpath = libs === null ? null : join(libs, '*');
     classpaths.set(release, classpath);
   }
@@ -42,6 +42,14 @@ export function apacheKafkaClasspath(release: KafkaRelease = 'newest'): string |
 /** Skips the test if Apache Kafka cannot run. Returns whether the test can continue. */
 export function requireApacheKafka(t: Skippable, release: KafkaRelease = 'newest'): boolean {
   return apacheKafkaClasspath(release) !== null || skipForWant(t, 'Java or Maven');
+}
+
+/**
+ * Like `requireApacheKafka`, for a test that only runs a small Java program. The class archive saves such a program
+ * little, so the first run in a checkout does not wait for it to be made.
+ */
+export function requireKafkaClasses(t: Skippable): boolean {
+  return apacheKafkaClasspath('newest', false) !== null || skipForWant(t, 'Java or Maven');
 }
 
 function cacheDirectory(release: KafkaRelease): string {
@@ -54,7 +62,7 @@ function classArchive(release: KafkaRelease): string {
   return join(cacheDirectory(release), `classes-${place}.jsa`);
 }
 
-function libsDirectory(release: KafkaRelease): string | null {
+function libsDirectory(release: KafkaRelease, makesArchive: boolean): string | null {
   const named = release === 'newest' ? process.env.MILLRACE_KAFKA_LIBS : undefined;
   if (named !== undefined && named !== '') {
     if (!holdsJars(named)) throw new Error(`MILLRACE_KAFKA_LIBS names ${named}, which holds no kafka-clients jar`);
@@ -63,12 +71,13 @@ function libsDirectory(release: KafkaRelease): string | null {
   const directory = cacheDirectory(release);
   const libs = join(directory, 'libs');
   const archive = classArchive(release);
-  if (holdsJars(libs) && isArchiveTried(archive)) return libs;
+  const lacksArchive = (): boolean => makesArchive && !isArchiveTried(archive);
+  if (holdsJars(libs) && !lacksArchive()) return libs;
   const mvn = findProgram('mvn');
   if (mvn === null && !holdsJars(libs)) return null;
   withInstallLock(directory, () => {
     if (mvn !== null && !holdsJars(libs)) install(mvn, libs, versionOf[release]);
-    if (!isArchiveTried(archive)) makeArchive(archive, release);
+    if (lacksArchive()) makeArchive(archive, release);
   });
   return libs;
 }

@@ -7,7 +7,7 @@ import { type CompressionCodec, CompressionError, compressionCodec } from '#engi
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression, plainCompression } from '#native/compression.ts';
-import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
+import { requireKafkaClasses } from '../../support/apache/apache-kafka.ts';
 import { askJava, type JavaRequest, toBase64 } from '../../support/apache/java-batches.ts';
 import { bombs } from '../../support/samples/bombs.ts';
 import fc from '../../support/samples/fast-check.ts';
@@ -173,7 +173,7 @@ test('concatenated snappy streams, gzip members and zstd frames are accepted', a
 });
 
 test("Apache Kafka and Millrace decompress each other's output", async (t) => {
-  if (!requireApacheKafka(t)) return;
+  if (!requireKafkaClasses(t)) return;
   const records = [...plainRecords(200, 700), ...plainRecords(1, 100_000)];
   const ours: Uint8Array[] = [];
   const requests: JavaRequest[] = [];

@@ -49,13 +49,21 @@ test('at full speed, latency is measured from when a request gets its in-flight 
   const large = { recordBytes: 1000, batchBytes: 1_000_000 };
   const frames = await produceFrames({ topic, connections: 1, shape: large, acks: -1 });
   const target = await serve(t, (socket) => {
-    let [bytes, responded] = [0, 0];
+    let [bytes, responded, maxResponses] = [0, 0, inFlight];
+    const respond = () => {
+      const whole = Math.min(maxResponses, Math.floor(bytes / frames.frames[0].bytes.length));
+      for (; responded < whole; responded++) socket.write(frames.responses[0]);
+    };
     socket.pause().on('data', (chunk) => {
       bytes += chunk.length;
-      const whole = Math.min(inFlight, Math.floor(bytes / frames.frames[0].bytes.length));
-      for (; responded < whole; responded++) socket.write(frames.responses[0]);
+      respond();
     });
     setTimeout(() => socket.resume(), stallMs);
+    // The client waits for the later requests, but does not measure responses that come after the round.
+    setTimeout(() => {
+      maxResponses = Number.POSITIVE_INFINITY;
+      respond();
+    }, 5 * stallMs);
   });
   const load = { ...usual, connections: 1, inFlight, warmUpMs: 0, durationMs: 2 * stallMs };
   const { latencyUs } = await runClient(target, frames, load);

@@ -14,7 +14,7 @@ import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { startApacheKafka } from '../../../../support/apache/apache-broker.ts';
-import { requireApacheKafka } from '../../../../support/apache/apache-kafka.ts';
+import { requireKafkaClasses } from '../../../../support/apache/apache-kafka.ts';
 import { createTopic, NodeClient } from '../../../../support/clients/calls.ts';
 import { TestConnection } from '../../../../support/clients/test-connection.ts';
 import { type HostileTopic, hostileCases, hostileTopics } from '../../../../support/samples/hostile-batches.ts';
@@ -69,7 +69,7 @@ describe('each hostile batch gets the expected response', () => {
 });
 
 test('Apache Kafka responds the same way, and stores the same bytes', async (t) => {
-  if (!requireApacheKafka(t)) return;
+  if (!requireKafkaClasses(t)) return;
   const kafka = await startApacheKafka();
   t.after(() => kafka.kill());
   const client = await TestConnection.connect(kafka.port);

@@ -11,7 +11,7 @@ import {
   propertiesLimits,
 } from '#engine/metadata/config/properties.ts';
 import { askOracle } from '../../../../golden/config/apache-config.ts';
-import { requireApacheKafka } from '../../../../support/apache/apache-kafka.ts';
+import { requireKafkaClasses } from '../../../../support/apache/apache-kafka.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 
 const parse = (text: string) => Object.fromEntries(parseProperties(text));
@@ -62,7 +62,7 @@ test('a file parses the same regardless of BOM, line endings, whitespace, escape
 });
 
 test('any text yields the same entries as java.util.Properties', async (t) => {
-  if (!requireApacheKafka(t)) return;
+  if (!requireKafkaClasses(t)) return;
   const piece = fc.constantFrom(
     ...'aB#!=: \t\f\n\r\\',
     '\\\n',

@@ -9,7 +9,7 @@ import {
 } from '#engine/metadata/config/definitions.ts';
 import { ConfigError, type ConfigKey, parseType, valueToString } from '#engine/metadata/config/types.ts';
 import { askOracle } from '../../../../golden/config/apache-config.ts';
-import { requireApacheKafka } from '../../../../support/apache/apache-kafka.ts';
+import { requireKafkaClasses } from '../../../../support/apache/apache-kafka.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 
 /** The result of parsing and validating a value, in the oracle's format. */
@@ -50,7 +50,7 @@ const pairs = [
 ];
 
 test('every key accepts and rejects the same values as in Apache Kafka, with the same messages', async (t) => {
-  if (!requireApacheKafka(t)) return;
+  if (!requireKafkaClasses(t)) return;
   const texts = [...numbers, ...odd, ...words, ...more, ...pairs];
   const cases: { readonly set: string; readonly key: ConfigKey; readonly text: string }[] = [];
   for (const [set, keys] of Object.entries({ broker: brokerKeys, topic: topicKeys, group: groupKeys })) {
@@ -70,7 +70,7 @@ test('every key accepts and rejects the same values as in Apache Kafka, with the
 });
 
 test('doubles are written as Java writes them', async (t) => {
-  if (!requireApacheKafka(t)) return;
+  if (!requireKafkaClasses(t)) return;
   const values = fc.sample(fc.double({ noNaN: true }), 400).filter((value) => value !== 0);
   const name = 'log.cleaner.io.max.bytes.per.second';
   const commands = values.map((value) => `parse|broker|${name}|${value}\n`).join('');

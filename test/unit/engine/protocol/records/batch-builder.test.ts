@@ -7,7 +7,7 @@ import { controlRecordType, endTxnMarkerValue } from '#engine/protocol/records/c
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { checksum } from '#native/checksum.ts';
-import { requireApacheKafka } from '../../../../support/apache/apache-kafka.ts';
+import { requireKafkaClasses } from '../../../../support/apache/apache-kafka.ts';
 import { askJava, type JavaRequest } from '../../../../support/apache/java-batches.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 import {
@@ -33,7 +33,7 @@ test('appended records are read back by the cursor', () => {
 });
 
 test("batches are byte-identical to Apache Kafka's", async (t) => {
-  if (!requireApacheKafka(t)) return;
+  if (!requireKafkaClasses(t)) return;
   const cases: { request: JavaRequest; ours: Uint8Array }[] = [];
   const add = (records: readonly SampleRecord[], options: Record<string, number | boolean> = {}) => {
     const { producerId, ...others } = options;
@@ -57,7 +57,7 @@ test("batches are byte-identical to Apache Kafka's", async (t) => {
 });
 
 test("a transaction marker is byte-identical to Apache Kafka's", async (t) => {
-  if (!requireApacheKafka(t)) return;
+  if (!requireKafkaClasses(t)) return;
   const options = { baseOffset: 55, partitionLeaderEpoch: 4, producerEpoch: 6 };
   const requests = [true, false].map((commit) => {
     return {
@@ -83,7 +83,7 @@ test("a transaction marker is byte-identical to Apache Kafka's", async (t) => {
 });
 
 test("a leader change record is byte-identical to Apache Kafka's", async (t) => {
-  if (!requireApacheKafka(t)) return;
+  if (!requireKafkaClasses(t)) return;
   const timestampMs = 1_700_000_000_000;
   const options = { baseOffset: 3, partitionLeaderEpoch: 8 };
   const leaderId = 2;

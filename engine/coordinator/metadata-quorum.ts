@@ -102,20 +102,14 @@ export async function openQuorum(
   const endpoints = config.isController ? namedEndpoints(config.advertisedControllerListeners) : [];
   // If voters are configured, the quorum is found there, and bootstrap servers are ignored.
   const bootstrapServers = config.voters.length > 0 ? [] : config.bootstrapServers;
-  const requestTimeoutMs = values.number('controller.quorum.request.timeout.ms');
   const raft: RaftDriver = new RaftDriver(storage, {
     raft: {
-      ...defaultRaftTimings,
+      ...raftTimings(config),
       local: { id: nodeId as NodeId, directoryId: metadataDirectoryId },
       endpoints,
       canBeVoter: config.isController,
       autoJoin: values.boolean('controller.quorum.auto.join.enable'),
       bootstrapServers: bootstrapServers.length,
-      electionTimeoutMs: values.number('controller.quorum.election.timeout.ms'),
-      electionBackoffMaxMs: values.number('controller.quorum.election.backoff.max.ms'),
-      fetchTimeoutMs: values.number('controller.quorum.fetch.timeout.ms'),
-      requestTimeoutMs,
-      retryBackoffMs: values.number('controller.quorum.retry.backoff.ms'),
     },
     clusterId,
     staticVoters: staticVoters(config.voters, config.controllerListenerNames[0] ?? ''),
@@ -124,12 +118,7 @@ export async function openQuorum(
     checksum,
     codec,
     logger,
-    snapshots: {
-      maxBytesBetween: values.number('metadata.log.max.record.bytes.between.snapshots'),
-      maxIntervalMs: values.number('metadata.log.max.snapshot.interval.ms'),
-      retentionBytes: values.number('metadata.max.retention.bytes'),
-      retentionMs: values.number('metadata.max.retention.ms'),
-    },
+    snapshots: snapshotSettings(config),
     send: (correlation, to, request) => {
       channel.sent(correlation, to);
       network.send(correlation, to, request);
@@ -166,10 +155,30 @@ export async function openQuorum(
       fetchSnapshotMaxBytes: values.number('controller.quorum.fetch.snapshot.max.bytes'),
       endpoints,
     },
-    requestTimeoutMs,
+    requestTimeoutMs: raftTimings(config).requestTimeoutMs,
     requester: channel,
   });
   return { raft, book, network, traffic: channel.traffic };
+}
+
+function raftTimings({ values }: BrokerConfig) {
+  return {
+    ...defaultRaftTimings,
+    electionTimeoutMs: values.number('controller.quorum.election.timeout.ms'),
+    electionBackoffMaxMs: values.number('controller.quorum.election.backoff.max.ms'),
+    fetchTimeoutMs: values.number('controller.quorum.fetch.timeout.ms'),
+    requestTimeoutMs: values.number('controller.quorum.request.timeout.ms'),
+    retryBackoffMs: values.number('controller.quorum.retry.backoff.ms'),
+  };
+}
+
+function snapshotSettings({ values }: BrokerConfig) {
+  return {
+    maxBytesBetween: values.number('metadata.log.max.record.bytes.between.snapshots'),
+    maxIntervalMs: values.number('metadata.log.max.snapshot.interval.ms'),
+    retentionBytes: values.number('metadata.max.retention.bytes'),
+    retentionMs: values.number('metadata.max.retention.ms'),
+  };
 }
 
 function namedEndpoints(listeners: BrokerConfig['advertisedControllerListeners']): VoterEndpoint[] {

@@ -15,6 +15,7 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
 const launcher = join(import.meta.dirname, '../../bin/millrace.js');
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 test('an application gets a user, ACLs and settings', async (t) => {
   const properties = {
     ...saslNode(),

@@ -23,31 +23,26 @@ const properties = {
   'transaction.partition.verification.enable': 'false',
 };
 
-test("kafka-transactions has the same output and effects as Apache Kafka's", async (t) => {
-  if (!requireApacheKafka(t)) return;
-  const tools = new ApacheTools();
-  t.after(() => tools.close());
-  const { bootstrap } = await startMillrace({ properties }, t);
-  await using client = await connect({ bootstrap });
-  for (const name of ['orders', 'lost-apache', 'lost-native']) await client.admin.createTopic({ name, partitions: 3 });
-  const committed = await openTransaction(client, 'committed', 'orders');
-  const end = { transactionalId: 'committed', ...committed, committed: true };
-  const coordinatorOf = { transaction: 'committed' };
-  throwIfError((await client.call(apiKey.EndTxn, end, { coordinatorOf, newestVersion: 4 })).errorCode, 'EndTxn');
-  for (const id of ['open-apache', 'open-native']) await openTransaction(client, id, 'orders');
-  // A producer unknown to the coordinator, and one whose transaction does not include this topic.
-  const unknown = { producerId: 777_777n, producerEpoch: 3 };
-  const stray = await openTransaction(client, 'stray', 'orders');
-  for (const name of ['lost-apache', 'lost-native']) {
-    await writeInTransaction(client, 'unknown', name, unknown);
-    await writeInTransaction(client, 'stray', name, stray);
-  }
-  const shortTimeout = join(tempDirFor(t), 'short-timeout.properties');
-  writeFileSync(shortTimeout, 'default.api.timeout.ms=1000\nrequest.timeout.ms=900\n');
+const replace: [RegExp, string | ((found: string) => string)][] = [
+  [/^usage: [\s\S]*/g, usageError],
+  [/^kafka-transactions\.sh: error: /g, 'error: '],
+  [/^4\.4\.0.*/g, '4.4.0'],
+  [/\.+( Enable debug logging for additional detail\.)?$/gm, ''],
+  // Here Apache Kafka's command gives a less specific reason, or prints its internal calls.
+  [/(?<=^Failed to (list transactions|describe 1 topics): ).*/gm, 'REASON'],
+  [/(?<=^Failed to describe producers for partition \S+ on (leader|broker 9): ).*/gm, 'REASON'],
+  // The producer's id, and how long the transaction has been open.
+  [/(?<=^1 +\topen@ +\t)\d+/gm, 'ID'],
+  [/(?<=\t\d{13} +\t)\d+ +(?=\t(orders| +\t$))/gm, 'DURATION'],
+  [/\b\d{13}\b/g, 'TIME'],
+  // A minute may pass between the two commands.
+  [/(?<=\tTIME\t)6\d(?= +\t$)/gm, 'MINUTES'],
+];
 
+function commandLines(shortTimeout: string, strayProducerId: bigint): Line[] {
   const orders = '--topic orders --partition 0';
   const lost = '--topic lost@ --partition 0';
-  const lines: Line[] = [
+  return [
     'list',
     'list --duration-filter 100000000',
     'list --duration-filter -1 --transactional-id-pattern c.*d',
@@ -82,7 +77,7 @@ test("kafka-transactions has the same output and effects as Apache Kafka's", asy
     `abort ${lost} --start-offset 0`,
     `describe-producers ${lost}`,
     'find-hanging --topic lost@',
-    `abort ${lost} --producer-id ${stray.producerId} --producer-epoch 0 --coordinator-epoch -1`,
+    `abort ${lost} --producer-id ${strayProducerId} --producer-epoch 0 --coordinator-epoch -1`,
     'find-hanging --topic lost@',
     'forceTerminateTransaction',
     'forceTerminateTransaction --transactionalId open@',
@@ -90,26 +85,35 @@ test("kafka-transactions has the same output and effects as Apache Kafka's", asy
     'unheard-of',
     '-v',
   ];
-  const commands = lines.map((each): Line => {
+}
+
+test("kafka-transactions has the same output and effects as Apache Kafka's", async (t) => {
+  if (!requireApacheKafka(t)) return;
+  const tools = new ApacheTools();
+  t.after(() => tools.close());
+  const { bootstrap } = await startMillrace({ properties }, t);
+  await using client = await connect({ bootstrap });
+  for (const name of ['orders', 'lost-apache', 'lost-native']) await client.admin.createTopic({ name, partitions: 3 });
+  const committed = await openTransaction(client, 'committed', 'orders');
+  const end = { transactionalId: 'committed', ...committed, committed: true };
+  const coordinatorOf = { transaction: 'committed' };
+  throwIfError((await client.call(apiKey.EndTxn, end, { coordinatorOf, newestVersion: 4 })).errorCode, 'EndTxn');
+  for (const id of ['open-apache', 'open-native']) await openTransaction(client, id, 'orders');
+  // A producer unknown to the coordinator, and one whose transaction does not include this topic.
+  const unknown = { producerId: 777_777n, producerEpoch: 3 };
+  const stray = await openTransaction(client, 'stray', 'orders');
+  for (const name of ['lost-apache', 'lost-native']) {
+    await writeInTransaction(client, 'unknown', name, unknown);
+    await writeInTransaction(client, 'stray', name, stray);
+  }
+  const shortTimeout = join(tempDirFor(t), 'short-timeout.properties');
+  writeFileSync(shortTimeout, 'default.api.timeout.ms=1000\nrequest.timeout.ms=900\n');
+
+  const commands = commandLines(shortTimeout, stray.producerId).map((each): Line => {
     const { line, ...more } = typeof each === 'string' ? { line: each } : each;
     const server = line === '-v' ? '' : `--bootstrap-server ${bootstrap} `;
     return { ...more, line: `kafka-transactions ${server}${line}` };
   });
-  const replace: [RegExp, string | ((found: string) => string)][] = [
-    [/^usage: [\s\S]*/g, usageError],
-    [/^kafka-transactions\.sh: error: /g, 'error: '],
-    [/^4\.4\.0.*/g, '4.4.0'],
-    [/\.+( Enable debug logging for additional detail\.)?$/gm, ''],
-    // Here Apache Kafka's command gives a less specific reason, or prints its internal calls.
-    [/(?<=^Failed to (list transactions|describe 1 topics): ).*/gm, 'REASON'],
-    [/(?<=^Failed to describe producers for partition \S+ on (leader|broker 9): ).*/gm, 'REASON'],
-    // The producer's id, and how long the transaction has been open.
-    [/(?<=^1 +\topen@ +\t)\d+/gm, 'ID'],
-    [/(?<=\t\d{13} +\t)\d+ +(?=\t(orders| +\t$))/gm, 'DURATION'],
-    [/\b\d{13}\b/g, 'TIME'],
-    // A minute may pass between the two commands.
-    [/(?<=\tTIME\t)6\d(?= +\t$)/gm, 'MINUTES'],
-  ];
   const server = ['--bootstrap-server', bootstrap];
   const hanging = async () => {
     const found = await runOurs(run, [...server, 'find-hanging', '--topic', 'lost-native']);

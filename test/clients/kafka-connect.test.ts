@@ -130,6 +130,35 @@ function follow(t: TestContext, client: Client, name: string) {
   };
 }
 
+type StartedWorker = Awaited<ReturnType<typeof startWorker>>;
+
+async function createConnectors({ worker, url }: StartedWorker, configs: ReturnType<typeof connectors>): Promise<void> {
+  const api = (path: string, init?: RequestInit) => fetch(`${url}/${path}`, init).catch(() => null);
+  await worker.until(async () => (await api('health'))?.ok === true, 'the worker is ready');
+  for (const [name, config] of Object.entries(configs)) {
+    const request = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(config) };
+    await worker.until(async () => {
+      const response = await api(`connectors/${name}/config`, request);
+      // The worker rebalances after each new connector.
+      assert.notEqual(response?.status, 400, await response?.text());
+      return response?.ok === true;
+    }, `connector ${name} is created`);
+  }
+}
+
+async function assertRunning({ url }: StartedWorker, names: readonly string[]): Promise<void> {
+  for (const name of names) {
+    const { tasks } = (await (await fetch(`${url}/connectors/${name}/status`)).json()) as {
+      tasks: { state: string }[];
+    };
+    assert.deepEqual(
+      tasks.map(({ state }) => state),
+      ['RUNNING'],
+      name,
+    );
+  }
+}
+
 test('Debezium, a sink and MirrorMaker 2 deliver every row of PostgreSQL while brokers are killed', async (t) => {
   const classpath = requireConnect(t);
   const debezium = requireJars(t, `debezium-postgres-${debeziumVersion}`, [
@@ -141,7 +170,8 @@ test('Debezium, a sink and MirrorMaker 2 deliver every row of PostgreSQL while b
     startQuorum(t, 3, brokerProperties(3)),
     startQuorum(t, 1, brokerProperties(1)),
   ]);
-  const { worker, url } = await startWorker(t, classpath, debezium, bootstrapOf(nodes));
+  const started = await startWorker(t, classpath, debezium, bootstrapOf(nodes));
+  const { worker } = started;
   const [client, mirrorClient] = await Promise.all(
     [nodes, standby].map((each) => connect({ bootstrap: bootstrapOf(each) })),
   );
@@ -157,17 +187,7 @@ test('Debezium, a sink and MirrorMaker 2 deliver every row of PostgreSQL while b
 
   const file = join(tempDirFor(t), 'orders.txt');
   const configs = connectors(postgres, bootstrapOf(nodes), bootstrapOf(standby), file);
-  const api = (path: string, init?: RequestInit) => fetch(`${url}/${path}`, init).catch(() => null);
-  await worker.until(async () => (await api('health'))?.ok === true, 'the worker is ready');
-  for (const [name, config] of Object.entries(configs)) {
-    const request = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(config) };
-    await worker.until(async () => {
-      const response = await api(`connectors/${name}/config`, request);
-      // The worker rebalances after each new connector.
-      assert.notEqual(response?.status, 400, await response?.text());
-      return response?.ok === true;
-    }, `connector ${name} is created`);
-  }
+  await createConnectors(started, configs);
   await worker.until(
     async () => (await mirrorClient.admin.topics()).includes(`main.${topic}`),
     'the topic is mirrored',
@@ -209,14 +229,7 @@ test('Debezium, a sink and MirrorMaker 2 deliver every row of PostgreSQL while b
   assert.deepEqual(await mirrored(), await source());
   // A sink gets each record at least once.
   assert.deepEqual(sorted(sunk()), all);
-  for (const name of Object.keys(configs)) {
-    const { tasks } = (await (await api(`connectors/${name}/status`))!.json()) as { tasks: { state: string }[] };
-    assert.deepEqual(
-      tasks.map(({ state }) => state),
-      ['RUNNING'],
-      name,
-    );
-  }
+  await assertRunning(started, Object.keys(configs));
   t.diagnostic(`${rowCount} rows, from PostgreSQL ${await postgres.sql('show server_version')}`);
   await worker.stop('SIGKILL');
 });

@@ -27,6 +27,7 @@ const nodeOf = (cluster: Cluster, id: number) => cluster.nodes.find((node) => no
 const valuesIn = async (cluster: Cluster, topic: string) => (await cluster.read(topic)).map(({ value }) => value);
 const from = ({ address }: Cluster) => `--from ${address} --refresh-interval 200ms`;
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 test('a mirror', async (t) => {
   t.after(stop);
 

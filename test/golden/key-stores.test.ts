@@ -118,6 +118,7 @@ function randomMappingRules(count: number): (readonly [rules: string, name: stri
 const encoded = (text: string): string => Buffer.from(text).toString('base64');
 const decoded = (word: string): string => Buffer.from(word, 'base64').toString();
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('certificates are treated as in Java', () => {
   const certificates = new TestCertificates();
   const { directory, authority } = certificates;

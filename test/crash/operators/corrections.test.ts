@@ -66,6 +66,7 @@ async function assertServed(nodes: readonly ClusterNode[], labels: readonly stri
   for (const node of nodes) assert.deepEqual(labelsOn(node), labels, `node ${node.place.id}`);
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('a mistake and its correction', { concurrency: 2 }, () => {
   test('two volumes are mounted late, and the third replica sets aside what was written without them', async (t) => {
     const nodes = await startQuorum(t, 3, { 'min.insync.replicas': '2' });

@@ -101,6 +101,7 @@ after(async () => {
   await kdc?.stop();
 });
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 suite('clients', () => {
   withKdc('ACLs apply to the mapped principal, on connections to several shards', async () => {
     const clients = await Promise.all(Array.from({ length: 12 }, () => connectAs('alice')));
@@ -307,6 +308,7 @@ suite('the server', () => {
   });
 });
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 suite('failures', () => {
   withKdc('cached tickets outlast a KDC outage, and expired ones are replaced when it ends', async () => {
     await using open = await connectAs('alice');

@@ -29,6 +29,7 @@ import { until, waitTimeoutMs } from '../../support/nodes/until.ts';
 
 const shortSessionMs = 5000;
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 suite('SASL', () => {
   const ends: (() => unknown)[] = [];
   const context = { after: (run: () => unknown) => void ends.push(run) };

@@ -31,6 +31,7 @@ function clientFile(name: string, keyStore?: string, more: Record<string, string
   return path;
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('a node whose listeners use TLS', () => {
   const anonymous = clientFile('anonymous');
   const alice = clientFile('alice', clientStore);

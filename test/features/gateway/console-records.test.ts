@@ -141,9 +141,8 @@ test("the history counts a partition without a commit as the group's page does",
   await until(async () => (await ask('/console/api/topics/lagging/history')).groups[0]?.behind.at(-1) === 80);
 });
 
-test('the page shows the newest records, pages both ways, decodes as chosen, and gives hints', async (t) => {
-  await using browser = await startBrowser(t);
-  if (browser === null) return;
+/** Writes 120 records to the topic `wide`, and this value and one with an unknown schema to `odd`. */
+async function fillTopics(json: string): Promise<void> {
   await broker.createTopics({ wide: { partitions: 1000 }, odd: { partitions: 1 } });
   const startMs = Date.now() - 86_400_000;
   const partitionOf = (at: number) => (at < 90 ? (at * 11) % 1000 : 777);
@@ -155,11 +154,17 @@ test('the page shows the newest records, pages both ways, decodes as chosen, and
       timestampMs: startMs + at,
     })),
   );
-  const json = '{"b":"<img src=x>","2":1,"b":"Oslo"}';
   await broker.produce('odd', [
     { key: Buffer.of(0, 0, 0, 0, 0, 0, 1, 44), value: json },
     { value: Buffer.of(0, 0, 0, 0, 99, 1) },
   ]);
+}
+
+test('the page shows the newest records, pages both ways, decodes as chosen, and gives hints', async (t) => {
+  await using browser = await startBrowser(t);
+  if (browser === null) return;
+  const json = '{"b":"<img src=x>","2":1,"b":"Oslo"}';
+  await fillTopics(json);
   const page = await browser.newPage({ baseURL: root, viewport: { width: 1280, height: 800 } });
   page.setDefaultTimeout(waitTimeoutMs);
   const errors: unknown[] = [];

@@ -63,6 +63,7 @@ async function produceRaw(client: typeof local, topic: string, builder: BatchBui
   return responses[0].partitionResponses[0];
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('a mirror', { concurrency: 3 }, () => {
   test('has the same batches on all replicas, and follows new partitions and deleted records', async () => {
     await east.createTopics({ orders: { partitions: 2 } });

@@ -21,6 +21,7 @@ const start: StartContainer = (t, script, variables) => {
   return runImage(t, image, { command: ['bash', '-c', script], env, mounts, writes: 'discarded' });
 };
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('the image', () => {
   testContainerStarts(start, requireImage);
 

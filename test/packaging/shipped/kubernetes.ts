@@ -29,6 +29,7 @@ const objects = objectsIn(text);
 const set = only<StatefulSet>(objects, 'StatefulSet');
 const idMap = { kind: 'ConfigMap', metadata: { name: 'millrace-cluster' }, data: { id: clusterId } };
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('the Kubernetes manifests', () => {
   test('pass schema validation, which a mistyped key would fail', async (t) => {
     const env = requirePythonPackage(t, 'kubernetes-validate', '1.37.0');

@@ -33,6 +33,7 @@ function newUser(t: TestContext) {
   return { program, cwd, env, run, output, cache: join(cwd, '.cache/millrace') };
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('the single executable', () => {
   test('is a broker with its threads, native code, console and commands', async (t) => {
     const user = newUser(t);

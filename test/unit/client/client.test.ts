@@ -39,6 +39,7 @@ const produced = (code: number, baseOffset = 0n) => ({
   responses: [{ name: 't', topicId, partitionResponses: [{ index: 0, errorCode: code, baseOffset }] }],
 });
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('the client', () => {
   it('lists groups when their coordinator has loaded them', async () => {
     const codes = [errorCode.COORDINATOR_LOAD_IN_PROGRESS];

@@ -24,6 +24,7 @@ function failsWith(reason: NoResponse['reason'], text: RegExp) {
 /** Never responds automatically. */
 const silent: Script = () => null;
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('Connection', () => {
   it('gives each request its own response when many are sent at once', async () => {
     const script: Script = ({ message }) => ({ errorCode: 0, groups: [{ groupId: JSON.stringify(message) }] });

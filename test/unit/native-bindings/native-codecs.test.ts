@@ -67,6 +67,7 @@ const behindIt = fc
   )
   .map((bytes) => Uint8Array.from(bytes));
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('inflate.c and its TypeScript fallbacks', { skip: skipWithoutPrebuilt }, () => {
   test('the binary is built from the current source, with all codecs', () => {
     assert.ok(!staleNatives().includes('inflate'), 'type `npm run natives`');
@@ -260,6 +261,7 @@ test('without inflate.c, small batches are decompressed in TypeScript', async ()
   }
 });
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
   const { gzip, lz4, zstd } = compressionCodec;
 

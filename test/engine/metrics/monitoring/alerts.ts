@@ -130,6 +130,29 @@ async function diskFillsUp(t: TestContext): Promise<[Phase, Phase]> {
   return [full, pages];
 }
 
+/** These alerts are tested in the other files of this folder. */
+const testedElsewhere = [
+  'MillraceDeadLettersDropped',
+  'MillraceCertificateExpiring',
+  'MillraceRevocationListExpiring',
+  'MillraceReplicaStalled',
+  'MillraceTierFailing',
+  'MillraceTierSegmentsUnlisted',
+  'MillraceMirrorLagging',
+  'MillraceMirrorFailed',
+  'MillraceLogDamaged',
+  'MillraceJournalLost',
+  'MillraceRecordsAbandoned',
+  'MillraceMetadataLost',
+  'MillracePartitionsWaiting',
+  'MillraceCorruptionFound',
+  'MillraceCorruptionUnrepaired',
+  'MillraceLeaderLostRecords',
+  'MillraceSchemaTopicRefused',
+  'MillraceHealthCheckFailing',
+  'MillraceBackupLate',
+];
+
 test('each alert fires on its fault, and resolves after the repair', async (t) => {
   if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
   const { rules, queries } = await written(t);
@@ -194,26 +217,7 @@ test('each alert fires on its fault, and resolves after the repair', async (t) =
     ...(ballast === null
       ? ['MillraceDiskNearlyFull', 'MillraceLogDirectoryUnwritable', 'MillraceLogDirectoryOffline']
       : []),
-    // These alerts are tested in the other files of this folder.
-    'MillraceDeadLettersDropped',
-    'MillraceCertificateExpiring',
-    'MillraceRevocationListExpiring',
-    'MillraceReplicaStalled',
-    'MillraceTierFailing',
-    'MillraceTierSegmentsUnlisted',
-    'MillraceMirrorLagging',
-    'MillraceMirrorFailed',
-    'MillraceLogDamaged',
-    'MillraceJournalLost',
-    'MillraceRecordsAbandoned',
-    'MillraceMetadataLost',
-    'MillracePartitionsWaiting',
-    'MillraceCorruptionFound',
-    'MillraceCorruptionUnrepaired',
-    'MillraceLeaderLostRecords',
-    'MillraceSchemaTopicRefused',
-    'MillraceHealthCheckFailing',
-    'MillraceBackupLate',
+    ...testedElsewhere,
   ]);
   if (ballast === null) t.diagnostic('no file system can be mounted here, so no disk was filled');
 });

@@ -131,6 +131,7 @@ const errors: readonly (readonly [type: number, name: string, change: Change, co
     [32, '', ['consumer.session.timeout.ms', set, '50000'], 42, 'Default group resources are not allowed.'],
   ];
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('IncrementalAlterConfigs', () => {
   for (const [type, name, change, code, message] of errors) {
     it(`refuses ${change[0]} of ${type}:${name} with ${code}: ${message}`, () => {

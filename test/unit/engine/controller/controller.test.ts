@@ -144,6 +144,7 @@ function untouched(name: string, value: unknown): boolean {
 const codes = ({ response }: { response?: { topics?: readonly { errorCode: number }[] } }) =>
   response?.topics?.map(({ errorCode }) => errorCode);
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('controller', () => {
   it('writes the same bootstrap records as Apache Kafka, and only to an empty log', () => {
     const fixture = new Fixture();

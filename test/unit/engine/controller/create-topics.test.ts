@@ -118,6 +118,7 @@ const errors: readonly (readonly [TopicSpec, number, string])[] = [
   [{ name: 'z', partitions: 0, factor: 5, configs: [['foo', 'bar']] }, 40, 'Unknown topic config name: foo'],
 ];
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('CreateTopics', () => {
   for (const [topic, code, message] of errors) {
     it(`refuses with ${code}: ${message.slice(0, 60)}`, () => {

@@ -20,6 +20,7 @@ function advanceTime(cluster: FakeBrokers, ms: number, ...alive: readonly number
   }
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('a controller with many brokers', () => {
   it('fences brokers in the order of their last heartbeats', () => {
     const cluster = new FakeBrokers();

@@ -41,6 +41,7 @@ function count(cluster: FakeBrokers): Record<string, number> {
 
 const all = topics.length * partitionsEach;
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('a controller with very many partitions', () => {
   it('fences a broker in parts, and commits each part before computing the next', () => {
     const cluster = largeCluster([11, 12]);

@@ -172,6 +172,7 @@ class Fixture {
   }
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('publisher', () => {
   it('publishes the full state at startup, and then deltas', () => {
     const fixture = new Fixture();

@@ -48,6 +48,7 @@ function frame(correlationId: number, body: string, tags = Buffer.from([0])): Bu
   return Buffer.concat([head, tags, Buffer.from(body)]);
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('RpcClient', () => {
   it('logs each reason for a failure once with the peer, counts every failure, and logs the recovery', () => {
     const { clock, transports, send, logger, counted } = fixture();

@@ -74,6 +74,7 @@ class Fixture {
   }
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('broker registration', () => {
   it('registers as controller and broker, and reports unfencing once', () => {
     const fixture = new Fixture();

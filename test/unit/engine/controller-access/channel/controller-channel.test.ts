@@ -102,6 +102,7 @@ function versions(apiKeys: { apiKey: number; minVersion: number; maxVersion: num
   return writer.toBytes();
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('the channel to the active controller', () => {
   it('negotiates versions once, and uses the highest common one', () => {
     const fixture = new Fixture();

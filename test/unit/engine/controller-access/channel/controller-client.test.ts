@@ -93,6 +93,7 @@ const topic = (name: string): object => ({
   timeoutMs: 30_000,
 });
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('the channels of a broker to the active controller', () => {
   it('the response to a forwarded request waits until this broker has published the change', async () => {
     const cluster = new ChannelCluster([1, 2]);

@@ -110,6 +110,7 @@ const responseTo = (request: Request, code: number): void => {
   });
 };
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('Envelope on the controller', () => {
   it('serves the request on behalf of the client, and embeds the response with its header', async () => {
     const fixture = new Fixture();

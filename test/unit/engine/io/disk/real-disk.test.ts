@@ -83,6 +83,7 @@ it('opens files while a rename is being synced, and completes the rename only af
   assert.deepEqual(synced, [root, `${root}/a-0`]);
 });
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('a directory that responds at memory speed', () => {
   it('is written synchronously, until it stalls', async (t) => {
     let readings = 0;
@@ -241,6 +242,7 @@ describe('a directory that stalls', { skip: !isLinux }, () => {
   });
 });
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('failures', { skip: !isLinux }, () => {
   it('a failed fsync takes that directory offline on all threads, and no other', async (t) => {
     const root = tempDirFor(t);

@@ -79,6 +79,7 @@ function openFile(t: TestContext, content: Uint8Array): number {
   return fd;
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('transport', () => {
   it('reads into the buffer that the owner provides', async (t) => {
     const { server, serverEvents, client, clientEvents } = await pair(t);

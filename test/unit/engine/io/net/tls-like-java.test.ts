@@ -62,6 +62,7 @@ async function outcomeOf(t: TestContext, trusted: BareCertificate[], chain: Bare
   return (await open({ key: chain[0].key, cert, ciphers: 'DEFAULT:@SECLEVEL=0' })).outcome;
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('certificate chains', { skip: threadTls() === null && 'tls.c was not compiled' }, () => {
   it('are verified against every CA that has the name of the issuer', async (t) => {
     for (const issuer of [old, next]) {

@@ -83,6 +83,7 @@ async function connected(t: TestContext, port: number, material: TlsMaterial, to
   return { transport, events, isConnected: () => isConnected };
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('TLS', () => {
   it('transfers data of any length in order in both directions, with backpressure', async (t) => {
     const { listener, accepted } = await served(t);
@@ -264,6 +265,7 @@ describe('TLS', () => {
   });
 });
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('native TLS', { skip: threadTls() === null && 'tls.c was not compiled' }, () => {
   it('encrypts a large response over many turns', async (t) => {
     const { listener, accepted } = await served(t);

@@ -98,6 +98,7 @@ function drain(records: Iterator<MetadataRecord>, into: MetadataRecord[], max = 
 
 const steps = fc.array(fc.tuple(fc.nat(9), fc.nat(1000)), { maxLength: 60 });
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('metadata image', () => {
   it('matches a replay of the committed and written records, even after uncommitted ones are dropped', () => {
     fc.assert(

@@ -72,7 +72,11 @@ async function underLoad(node: BundledNode, topic: string, meanwhile: () => Prom
       last = Number(responses[0]!.offset);
     }
   };
-  return underOrderedLoad({ topic, partitions, producing, consuming, random: new SeededRandom(7) }, ask, meanwhile);
+  return await underOrderedLoad(
+    { topic, partitions, producing, consuming, random: new SeededRandom(7) },
+    ask,
+    meanwhile,
+  );
 }
 
 async function assertHasRecords({ port }: BundledNode, topic: string, produced: readonly string[]): Promise<void> {

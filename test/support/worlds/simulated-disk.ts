@@ -116,7 +116,8 @@ export class SimulatedDisk implements Disk {
 
   append(file: DiskFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): void {
     const buffers = () => ranges.views();
-    this.write(file, positionBytes, buffers(), keepingUnchanged(file.path, buffers, done));
+    const isImmediate = this.#options.defer === undefined;
+    this.write(file, positionBytes, buffers(), isImmediate ? done : keepingUnchanged(file.path, buffers, done));
   }
 
   #write(own: SimulatedFile, positionBytes: number, bytes: Uint8Array, done: Done<number>): void {

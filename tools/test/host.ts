@@ -14,7 +14,7 @@ import { getHeapStatistics } from 'node:v8';
 import { channelFd, encodeMessage, type FileEnd, type TestMessage } from './messages.ts';
 
 /** Imported modules are never freed, and a large heap slows every collection, so a full process takes no more files. */
-const maxHeapBytes = 300 * 2 ** 20;
+const maxHeapBytes = 400 * 2 ** 20;
 const maxPathBytes = 4096;
 const ticksPerSecond = 100;
 const forwarded = /^test:(?:dequeue|complete|start|pass|fail|diagnostic)$/;

@@ -9,8 +9,15 @@ import { channelFd, decodeMessage, type FileEnd, type TestMessage } from './mess
 
 /** The threads of an embedded node would inherit the flags, so other files run without them. */
 const runsInMemory = /^test\/(?:simulation|unit)\/|crash-states\.test\.ts$/;
-/** These tests allocate quickly, and every core is busy. The flags save the unit tests about a seventh of their CPU time. */
-const throughputFlags = ['--min-semi-space-size=64', '--max-semi-space-size=64', '--single-threaded-gc'];
+const throughputFlags = [
+  // These tests allocate quickly, and every core is busy.
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--single-threaded-gc',
+  // Otherwise the buffers of each simulated node, which are mostly untouched, cause a collection of the whole heap.
+  '--external-memory-accounted-in-global-limit',
+  '--initial-old-space-size=256',
+];
 
 export class TestProcess {
   /** The files that this process has started, in order. */

@@ -22,7 +22,7 @@ export function plainRecords(count: number, valueBytes = 100, firstTimestampMs =
   return Array.from({ length: count }, (_, index) => ({
     timestampMs: firstTimestampMs + index,
     key: utf8(`key-${index}`),
-    value: Uint8Array.from({ length: valueBytes }, (_unused, at) => 97 + ((at * (index + 7)) % 26)),
+    value: new Uint8Array(valueBytes).map((_zero, at) => 97 + ((at * (index + 7)) % 26)),
     headers: [],
   }));
 }

@@ -64,7 +64,7 @@ export function explore(start: () => Execution, options: ExploreOptions): Explor
     const outcome = run.toEnd();
     totals.steps += run.steps;
     totals.longest = Math.max(totals.longest, run.steps);
-    if (outcome instanceof Error) return { ...totals, failure: { error: outcome, schedule: run.trace } };
+    if (outcome instanceof Error) return { ...totals, failure: { error: outcome, schedule: run.trace.map(describe) } };
     if (outcome === 'ended') totals.schedules++;
     if (outcome === 'truncated') totals.truncated++;
     if (totals.schedules + totals.truncated > (options.maxSchedules ?? 2_000_000)) {
@@ -89,7 +89,8 @@ function backtrack(path: Node[]): boolean {
 
 class Run {
   steps = 0;
-  readonly trace: string[] = [];
+  /** Only a failing schedule is described, because the text costs more than the steps. */
+  readonly trace: (readonly [Choice, Step])[] = [];
   private readonly execution: Execution;
   private readonly options: ExploreOptions;
   private readonly path: Node[];
@@ -155,7 +156,7 @@ class Run {
     const { thread, outside } = choice;
     const step = this.pending[thread]!;
     this.steps++;
-    this.trace.push(`${thread}: ${describe(step)}${outside ? ' (outside event)' : ''}`);
+    this.trace.push([choice, step]);
     if (step !== park) {
       this.resume(thread, this.perform(step, thread));
       return;
@@ -252,9 +253,8 @@ function sameWord(a: Int32Array, indexA: number, b: Int32Array, indexB: number):
   return a.buffer === b.buffer && atA < atB + b.BYTES_PER_ELEMENT && atB < atA + a.BYTES_PER_ELEMENT;
 }
 
-function describe(step: Step): string {
-  const [kind, , ...rest] = step;
-  return `${kind} ${rest.join(' ')}`;
+function describe([{ thread, outside }, [kind, , ...rest]]: readonly [Choice, Step]): string {
+  return `${thread}: ${kind} ${rest.join(' ')}${outside ? ' (outside event)' : ''}`;
 }
 
 /** A non-atomic access. It yields so that other threads can interleave. */

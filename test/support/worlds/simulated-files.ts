@@ -93,6 +93,8 @@ export function applyData(content: GrowingBytes, change: DataChange): void {
 /** Maps paths to nodes, with '' as the root. A child only exists while its parent does. */
 export class NameTable {
   readonly #nodes = new Map<string, SimulatedNode>([['', new DirectoryNode()]]);
+  /** The paths in each directory, so that a listing does not visit the files of thousands of other partitions. */
+  readonly #children = new Map<string, Set<string>>();
 
   get(path: string): SimulatedNode | undefined {
     return this.#nodes.get(path);
@@ -101,14 +103,14 @@ export class NameTable {
   /** A change whose source or parent is missing has no effect, which models a lost directory entry. */
   apply(change: NameChange): void {
     if (change.kind === 'link') {
-      if (this.#nodes.get(parentOf(change.path))?.isDirectory) this.#nodes.set(change.path, change.node);
+      if (this.#nodes.get(parentOf(change.path))?.isDirectory) this.#set(change.path, change.node);
     } else if (change.kind === 'unlink') {
-      for (const path of this.under(change.path)) this.#nodes.delete(path);
+      for (const path of this.under(change.path)) this.#delete(path);
     } else if (this.#nodes.has(change.from) && this.#nodes.get(parentOf(change.to))?.isDirectory) {
       const moving = this.under(change.from).map((path) => [path, this.#nodes.get(path)!] as const);
-      for (const path of this.under(change.to)) this.#nodes.delete(path);
-      for (const [path] of moving) this.#nodes.delete(path);
-      for (const [path, node] of moving) this.#nodes.set(change.to + path.slice(change.from.length), node);
+      for (const path of this.under(change.to)) this.#delete(path);
+      for (const [path] of moving) this.#delete(path);
+      for (const [path, node] of moving) this.#set(change.to + path.slice(change.from.length), node);
     }
   }
 
@@ -123,14 +125,8 @@ export class NameTable {
 
   /** Returns the sorted names of a directory's direct children. */
   children(path: string): string[] {
-    const prefix = path === '' ? '' : `${path}/`;
-    const names: string[] = [];
-    for (const name of this.#nodes.keys()) {
-      if (name === '' || !name.startsWith(prefix) || name === path) continue;
-      const rest = name.slice(prefix.length);
-      if (!rest.includes('/')) names.push(rest);
-    }
-    return names.sort();
+    const prefixLength = path === '' ? 0 : path.length + 1;
+    return Array.from(this.#children.get(path) ?? [], (child) => child.slice(prefixLength)).sort();
   }
 
   entries(): IterableIterator<[string, SimulatedNode]> {
@@ -139,22 +135,28 @@ export class NameTable {
 
   copy(): NameTable {
     const copy = new NameTable();
-    for (const [path, node] of this.#nodes) copy.#nodes.set(path, node);
+    for (const [path, node] of this.#nodes) copy.#set(path, node);
     return copy;
+  }
+
+  #set(path: string, node: SimulatedNode): void {
+    this.#nodes.set(path, node);
+    if (path === '') return;
+    const parent = parentOf(path);
+    const paths = this.#children.get(parent);
+    if (paths === undefined) this.#children.set(parent, new Set([path]));
+    else paths.add(path);
+  }
+
+  #delete(path: string): void {
+    this.#nodes.delete(path);
+    this.#children.get(parentOf(path))?.delete(path);
   }
 }
 
-/** Whether an fsync of this directory makes the change durable. */
-export function isSyncedWith(change: NameChange, directory: string): boolean {
-  if (change.kind !== 'move') return hasParent(change.path, directory);
-  return hasParent(change.from, directory) || hasParent(change.to, directory);
-}
-
-/** Avoids `parentOf` where it can, because every fsync calls this for every pending change. */
-function hasParent(path: string, directory: string): boolean {
-  return (
-    (directory === '' || path[directory.length] === '/') && path.startsWith(directory) && parentOf(path) === directory
-  );
+/** The directories whose fsync makes the change durable. */
+export function directoriesOf(change: NameChange): string[] {
+  return change.kind === 'move' ? [parentOf(change.from), parentOf(change.to)] : [parentOf(change.path)];
 }
 
 export function parentOf(path: string): string {

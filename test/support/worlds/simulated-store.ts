@@ -4,9 +4,9 @@ import {
   applyData,
   type DataChange,
   DirectoryNode,
+  directoriesOf,
   FileNode,
   GrowingBytes,
-  isSyncedWith,
   type NameChange,
   NameTable,
   parentOf,
@@ -52,7 +52,11 @@ export interface StoreImage {
 export class SimulatedStore {
   readonly #names = new NameTable();
   readonly #durableNames: NameTable;
-  #nameChanges: NameChange[] = [];
+  /** The unsynced changes to names, by their sequence numbers. */
+  readonly #nameChanges = new Map<number, NameChange>();
+  /** The sequence numbers by directory, because a node may have thousands of directories with unsynced changes. */
+  readonly #changesIn = new Map<string, Set<number>>();
+  #nextSequence = 0;
 
   constructor(image: StoreImage) {
     for (const path of image.directories) this.#makeDirectories(path);
@@ -60,7 +64,8 @@ export class SimulatedStore {
       this.#makeDirectories(parentOf(path));
       this.#nameChange({ kind: 'link', path, node: new FileNode(bytes) });
     }
-    this.#nameChanges = [];
+    this.#nameChanges.clear();
+    this.#changesIn.clear();
     this.#durableNames = this.#names.copy();
   }
 
@@ -123,7 +128,7 @@ export class SimulatedStore {
 
   /** Returns the unsynced changes. Name changes, and each file's data changes, are listed oldest first. */
   pendingChanges(): PendingChange[] {
-    const pending: PendingChange[] = this.#nameChanges.map((change) => ({
+    const pending: PendingChange[] = Array.from(this.#nameChanges.values(), (change) => ({
       kind: 'name',
       path: change.kind === 'move' ? change.from : change.path,
       change,
@@ -201,24 +206,35 @@ export class SimulatedStore {
 
   #nameChange(change: NameChange): void {
     this.#names.apply(change);
-    this.#nameChanges.push(change);
+    this.#track(this.#nextSequence++, change);
+  }
+
+  #track(sequence: number, change: NameChange): void {
+    this.#nameChanges.set(sequence, change);
+    for (const directory of directoriesOf(change))
+      this.#changesIn.set(directory, (this.#changesIn.get(directory) ?? new Set<number>()).add(sequence));
   }
 
   #syncNames(directory: string): void {
-    let later: NameChange[] = [];
-    for (const change of this.#nameChanges) {
-      if (!isSyncedWith(change, directory)) {
-        later.push(change);
-        continue;
-      }
+    const sequences = [...(this.#changesIn.get(directory) ?? [])].sort((a, b) => a - b);
+    this.#changesIn.delete(directory);
+    for (const sequence of sequences) {
+      const change = this.#nameChanges.get(sequence);
+      // Another fsync may have covered the change, or it may have moved along with its directory.
+      if (change === undefined || !directoriesOf(change).includes(directory)) continue;
+      this.#nameChanges.delete(sequence);
       this.#durableNames.apply(change);
-      // Pending changes in a directory follow it when it is renamed.
-      if (change.kind === 'move' && later.some((earlier) => reachesUnder(earlier, change.from))) {
-        later = later.map((earlier) => movedWith(earlier, change));
-      }
-      if (change.kind === 'unlink') later = later.filter((earlier) => !isUnder(pathOf(earlier), change.path));
+      if (change.kind !== 'link') this.#carryAlong(sequence, change);
     }
-    this.#nameChanges = later;
+  }
+
+  /** Earlier changes in a directory follow it when it is renamed, and end with it when it is removed. */
+  #carryAlong(sequence: number, change: NameChange): void {
+    for (const [at, earlier] of this.#nameChanges) {
+      if (at > sequence) return;
+      if (change.kind === 'move' && reachesUnder(earlier, change.from)) this.#track(at, movedWith(earlier, change));
+      if (change.kind === 'unlink' && isUnder(pathOf(earlier), change.path)) this.#nameChanges.delete(at);
+    }
   }
 
   #makeDirectories(path: string): string[] {

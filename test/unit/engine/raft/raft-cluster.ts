@@ -164,12 +164,19 @@ export class Node {
 
   step(event: RaftEvent): void {
     if (this.raft === null) return;
-    const before = `${this.raft.roleName} epoch=${this.raft.epoch} leader=${this.raft.leaderId}`;
+    const before = this.#describe(this.raft);
     const effects = this.raft.step(event, this.cluster.nowMs);
-    const after = `${this.raft.roleName} epoch=${this.raft.epoch} leader=${this.raft.leaderId}`;
+    const after = this.#describe(this.raft);
     if (before !== after || event.type === 'start') this.cluster.note(`${this.id}: ${after}`);
     for (const effect of effects) this.#perform(effect);
     if (this.autoFlush) this.flush();
+  }
+
+  /** Returns nothing if nobody reads the notes, because the text costs more than most steps. */
+  #describe(raft: Raft): string {
+    return this.cluster.options.note === undefined
+      ? ''
+      : `${raft.roleName} epoch=${raft.epoch} leader=${raft.leaderId}`;
   }
 
   flush(): void {
@@ -344,7 +351,7 @@ export class Cluster {
   }
 
   isCut(from: number, to: number): boolean {
-    return this.cuts.has(`${from}-${to}`);
+    return this.cuts.size > 0 && this.cuts.has(`${from}-${to}`);
   }
 
   sendRequest(from: Node, correlation: number, to: number, request: RaftRequest): void {

@@ -30,7 +30,7 @@ export function changedTests(files: readonly string[], changed: readonly string[
     const changedModules = changed.filter((path) => modules.has(path));
     // Shared helpers import most of the engine, so their imports say nothing about a test's subject.
     const own = [...modules].filter(([path]) => !isShared(path));
-    const imported = new Set(own.flatMap(([path, source]) => importsOf(path, source).map(({ target }) => target)));
+    const imported = new Set(own.flatMap(([path]) => moduleAt(path)!.imports));
     const isNamed = (path: string): boolean => path.includes('/') && own.some(([, source]) => source.includes(path));
     if (changedModules.some((path) => path === file || (!isShared(path) && declaresTests(modules.get(path)!)))) {
       edited.push(file);
@@ -40,18 +40,32 @@ export function changedTests(files: readonly string[], changed: readonly string[
   return { edited, related: [...direct, ...nearby] };
 }
 
-const sources = new Map<string, string>();
+interface Module {
+  readonly source: string;
+  readonly imports: readonly string[];
+}
+
+/** Hundreds of test files import the same helpers. */
+const knownModules = new Map<string, Module>();
+
+/** An import inside a string, such as a program that a test writes, may name a file that does not exist. */
+function moduleAt(path: string): Module | undefined {
+  if (!knownModules.has(path) && existsSync(join(repositoryRoot, path))) {
+    const source = readSource(path);
+    knownModules.set(path, { source, imports: importsOf(path, source).flatMap(({ target }) => target ?? []) });
+  }
+  return knownModules.get(path);
+}
 
 /** Returns the sources of a test file and of all modules under test/ that it imports, by path. */
 export function testModulesOf(file: string): ReadonlyMap<string, string> {
   const modules = new Map<string, string>();
   const paths = new Set([file]);
   for (const path of paths) {
-    // An import inside a string, such as a program that a test writes, may name a file that does not exist.
-    if (!sources.has(path) && !existsSync(join(repositoryRoot, path))) continue;
-    if (!sources.has(path)) sources.set(path, readSource(path));
-    modules.set(path, sources.get(path)!);
-    for (const { target } of importsOf(path, sources.get(path)!)) if (target?.startsWith('test/')) paths.add(target);
+    const module = moduleAt(path);
+    if (module === undefined) continue;
+    modules.set(path, module.source);
+    for (const target of module.imports) if (target.startsWith('test/')) paths.add(target);
   }
   return modules;
 }

@@ -1,3 +1,4 @@
+// This file needs its own process, because it would otherwise start last, and prolong the run while a core is idle.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -75,7 +75,7 @@ export function writeApacheHome(directory: string, memory: readonly string[] = h
 }
 
 /** The arguments of `java` before the properties file. It writes the logging configuration into the directory. */
-export function brokerArgs(directory: string, memory: readonly string[] = heap): string[] {
+function brokerArgs(directory: string, memory: readonly string[] = heap): string[] {
   return [...memory, ...flags, logFlag(directory), '-cp', classpath(), 'kafka.Kafka'];
 }
 

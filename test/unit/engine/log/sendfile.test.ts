@@ -128,6 +128,11 @@ describe('records sent with sendfile', () => {
     assert.equal(endOf(bytes), 4);
   });
 
+  it('may be a single batch whose last record is the requested one', async (t) => {
+    const log = await filledLog(t, {}, [10, 100 * kib, 10]);
+    assert.equal(endOf((await regionFrom(log, 3, 64 * kib)).bytes), 4);
+  });
+
   it('stay intact during retention, close, deletion and full truncation, without delaying them', async (t) => {
     const stays = { same: true, wasTruncated: false };
     const retention = (log: PartitionLog) => promised<number>((done) => log.applyRetention(10_000_000, done));

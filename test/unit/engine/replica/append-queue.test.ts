@@ -222,3 +222,12 @@ test('a turn recompresses only cheap batches, up to its budget', { skip: skipWit
   ];
   assert.equal(turnOf(expensive, { targetCodec }).offloadedCount, 2);
 });
+
+test('a turn that has used exactly its budget recompresses no further batch', (t) => {
+  const costOf = t.mock.method(compression, 'costOf', () => batchLimits.compressionCostPerTurn / 4);
+  const batches = Array(5).fill(testBatch());
+  const config = { targetCodec: compressionCodec.gzip };
+  assert.equal(turnOf(batches, config).offloadedCount, 1);
+  costOf.mock.mockImplementation(() => batchLimits.inlineCompressionCost);
+  assert.equal(turnOf(batches.slice(4), config).offloadedCount, 0);
+});

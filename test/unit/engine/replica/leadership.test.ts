@@ -177,3 +177,11 @@ test('ISR expansion backs off while the controller rejects it, without holding b
   made.fetched(2, 110, 0, 20, 110, 80_600);
   assert.equal(made.highWatermark(110, 100, 1, 80_600), 110);
 });
+
+test('an assignment with an older leader epoch or partition epoch is ignored', () => {
+  const made = leadership();
+  const stale = { replicas: [1, 2, 3], isr: [1] };
+  assert.equal(made.assign({ ...stale, leaderEpoch: 4, partitionEpoch: 8 }, 100, 0), false);
+  assert.equal(made.assign({ ...stale, leaderEpoch: 5, partitionEpoch: 6 }, 100, 0), false);
+  assert.deepEqual(made.isr, [1, 2]);
+});

@@ -67,3 +67,14 @@ test('the index matches a plain list as it grows and shrinks', () => {
     );
   }
 });
+
+test('a record counts as due from its due time until its delivery is in the log', () => {
+  const index = new WaitingIndex();
+  index.add(recordAt(5, 20));
+  index.release(5, 5);
+  assert.deepEqual([index.hasDue(19), index.hasDue(20)], [false, true]);
+  index.takeDue(20, 1, 100, 0);
+  assert.equal(index.hasDue(20), true);
+  index.settle(5, 5);
+  assert.equal(index.hasDue(20), false);
+});

@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { markerEpochOf, mirrorEpochLead } from '#engine/base/mirror.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { MirroredLogChange } from '#engine/protocol/generated/write-txn-markers-request.js';
+import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';
+import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
+import { alterMirroredLog } from '#engine/replica/mirrored-log.ts';
+import { type TestBatch, testBatch, testTopicId } from '../../../support/worlds/log-fixture.ts';
+import type { ReplicaClusterOptions } from '../../../support/worlds/replica-cluster.ts';
+import { leaderInEpoch } from './read-only-cluster.ts';
+
+const { append, describe, skip, stop, truncate } = mirrorAction;
+const batchAt = (baseOffset: number, batch: TestBatch = {}) =>
+  testBatch({ baseOffset, partitionLeaderEpoch: 3, count: 2, ...batch });
+const offsetsOf = (log: MirroredLog) => [log.errorCode, log.logStartOffset, log.endOffset];
+
+async function mirrored(options: ReplicaClusterOptions = {}) {
+  const world = await leaderInEpoch(mirrorEpochLead, options);
+  const { cluster, partition, configure } = world;
+  const setStopped = (isStopped: boolean) => configure({ mirror: { name: 'east', isStopped } });
+  setStopped(false);
+  const send = (action: number, given: Partial<MirroredLogChange> = {}, mirror = 'east') => {
+    const usual = { topicId: testTopicId, partition: 0, afterOffset: partition.log.nextOffset, offset: 0 };
+    const change = { ...usual, batches: new Uint8Array(0), ...given };
+    return new Promise<MirroredLog>((done) =>
+      alterMirroredLog(partition, { mirror, action, timeoutMs: 50 }, change, done),
+    );
+  };
+  const alter = (...args: Parameters<typeof send>) => cluster.finish(send(...args));
+  return { ...world, setStopped, send, alter };
+}
+
+test('mirrored batches are appended once, and the log start follows that of the source', async () => {
+  const { alter } = await mirrored();
+  for (let attempt = 0; attempt < 2; attempt++)
+    assert.deepEqual(offsetsOf(await alter(append, { afterOffset: 0, batches: batchAt(0) })), [0, 0, 2]);
+  assert.deepEqual(offsetsOf(await alter(append, { offset: 1, batches: batchAt(4, { timestampMs: 2e6 }) })), [0, 1, 6]);
+  const { epochs, maxTimestampMs } = await alter(describe);
+  assert.deepEqual([epochs, maxTimestampMs], [[{ epoch: 3, startOffset: 1 }], 2e6]);
+  assert.deepEqual(offsetsOf(await alter(append, { offset: 50 })), [0, 6, 6]);
+});
+
+test('a mirror may not append overlapping batches, or those with the epoch of its markers', async () => {
+  const { alter, partition } = await mirrored();
+  await alter(append, { batches: batchAt(0) });
+  for (const batches of [batchAt(1), batchAt(2, { partitionLeaderEpoch: markerEpochOf(mirrorEpochLead) })])
+    assert.equal((await alter(append, { batches })).errorCode, errorCode.INVALID_RECORD);
+  assert.equal((await alter(99)).errorCode, errorCode.INVALID_REQUEST);
+  assert.equal(partition.log.nextOffset, 2);
+});
+
+test('only the running mirror of a topic changes its log, and only on the leader', async () => {
+  const { alter, setStopped, configure, partition } = await mirrored();
+  const batches = batchAt(0);
+  assert.match((await alter(append, { batches }, 'west')).errorMessage!, /does not belong to mirror west/);
+  assert.match((await alter(stop)).errorMessage!, /not stopped yet/);
+  setStopped(true);
+  assert.match((await alter(append, { batches })).errorMessage!, /is stopped/);
+  assert.equal((await alter(describe)).errorCode, 0);
+  configure({});
+  assert.match((await alter(append, { batches })).errorMessage!, /does not belong/);
+  assert.equal((await alter(stop)).errorCode, 0);
+  setStopped(false);
+  partition.follow(mirrorEpochLead + 1);
+  assert.equal((await alter(append, { batches })).errorCode, errorCode.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(partition.log.nextOffset, 0);
+});
+
+test('a second append is refused while the first is being written', async () => {
+  const { cluster, send, alter } = await mirrored({ diskMs: 1 });
+  const first = send(append, { batches: batchAt(0) });
+  assert.equal((await send(append, { batches: batchAt(2) })).errorCode, errorCode.REQUEST_TIMED_OUT);
+  assert.deepEqual(offsetsOf(await cluster.finish(first)), [0, 0, 2]);
+  assert.deepEqual(offsetsOf(await alter(append, { batches: batchAt(2) })), [0, 0, 4]);
+});
+
+test('truncation moves only backwards, skipping only forwards, and followers do the same', async () => {
+  const { alter, cluster, replicas } = await mirrored({ nodes: 2 });
+  const isFollowerAt = (offset: number) => cluster.until(() => replicas[1].log.logEndOffset === offset, `${offset}`);
+  await alter(append, { batches: Buffer.concat([batchAt(0), batchAt(2)]) });
+  await isFollowerAt(4);
+  for (const offset of [-1, 4, 5])
+    assert.equal((await alter(truncate, { offset })).errorCode, errorCode.OFFSET_OUT_OF_RANGE);
+  for (const offset of [3, 4]) assert.equal((await alter(skip, { offset })).errorCode, errorCode.OFFSET_OUT_OF_RANGE);
+  assert.deepEqual(offsetsOf(await alter(truncate, { offset: 2 })), [0, 0, 2]);
+  await isFollowerAt(2);
+  assert.deepEqual(offsetsOf(await alter(skip, { offset: 101 })), [0, 101, 101]);
+  assert.deepEqual(offsetsOf(await alter(append, { batches: batchAt(100) })), [0, 101, 102]);
+  await isFollowerAt(102);
+});
+
+const openTransaction = { producerId: 7n, producerEpoch: 2, baseSequence: 0, isTransactional: true };
+
+test('stopping aborts the open transactions, and succeeds when the followers have the markers', async () => {
+  const { alter, setStopped, replicas } = await mirrored({ nodes: 2 });
+  await alter(append, { batches: batchAt(0, openTransaction) });
+  setStopped(true);
+  const stopped = await alter(stop);
+  assert.deepEqual([offsetsOf(stopped), stopped.aborted], [[0, 0, 3], [{ producerId: 7n, firstOffset: 0 }]]);
+  for (const { log } of replicas)
+    assert.deepEqual([log.logEndOffset, log.hasOpenTransaction, log.mayHaveAborts], [3, false, true]);
+});
+
+test('a stop that times out still reports the transactions that it has aborted', async () => {
+  const { alter, setStopped, cluster } = await mirrored({ nodes: 2 });
+  cluster.kill(2);
+  await alter(append, { batches: batchAt(0, openTransaction) });
+  setStopped(true);
+  const { errorCode: code, aborted } = await alter(stop);
+  assert.deepEqual([code, aborted.length], [errorCode.REQUEST_TIMED_OUT, 1]);
+});
+
+test('producers fail at once while a mirror runs, and retry during its promotion', async () => {
+  const { cluster, setStopped, partition } = await mirrored();
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.POLICY_VIOLATION);
+  assert.match(partition.appendErrorDetail(errorCode.POLICY_VIOLATION)!.message!, /until the mirror east is promoted/);
+  assert.equal(partition.mayDeleteRecords, false);
+  setStopped(true);
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.NOT_ENOUGH_REPLICAS);
+});

@@ -33,10 +33,12 @@ export class Gate {
     for (const action of waiting) action();
   }
 
-  /** Closes the gate until `release`. */
-  hold(): void {
+  /** Closes the gate until `release`. Returns false if it has a holder already, whose release would open it. */
+  hold(): boolean {
+    if (this.isHeld) return false;
     this.isHeld = true;
     this.waiting ??= [];
+    return true;
   }
 
   release(): void {

@@ -248,10 +248,10 @@ export class Partition implements AppendTarget {
     return this.delayedRecords !== null || this.settings.log.flushMs < Number.MAX_SAFE_INTEGER;
   }
 
-  /** Requests wait, and nothing new changes the log, until `release`. */
-  hold(): void {
+  /** Requests wait, and nothing new changes the log, until `release`. Returns false if it is held already. */
+  hold(): boolean {
     this.publisher.unlist();
-    this.gate.hold();
+    return this.gate.hold();
   }
 
   /** Whether nothing that changes the log is in flight. */

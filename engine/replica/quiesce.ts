@@ -3,18 +3,20 @@ import type { Partition } from './partition.ts';
 
 /**
  * Quiesces a partition: holds it until nothing changes its log any more, and keeps it held for the caller.
- * `done(false)` means that this took longer than `maxMs`, and the partition was released.
+ * A log move and a leader's truncation may both ask for that, so the later one waits until the earlier has released it.
+ * `done(false)` means that this took longer than `maxMs`, and the caller does not hold the partition.
  */
 export function quiesce(partition: Partition, clock: Clock, maxMs: number, done: (isQuiescent: boolean) => void): void {
   const untilMs = clock.monotonicMs() + maxMs;
+  let isHolding = false;
   const check = (): void => {
-    if (partition.isQuiescent) done(true);
+    isHolding ||= partition.hold();
+    if (isHolding && partition.isQuiescent) done(true);
     else if (clock.monotonicMs() < untilMs) clock.schedule(1, check);
     else {
-      partition.release();
+      if (isHolding) partition.release();
       done(false);
     }
   };
-  partition.hold();
   check();
 }

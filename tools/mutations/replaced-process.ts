@@ -11,7 +11,7 @@ import type { Replacements } from './register.ts';
 export interface Limits {
   /** Ends a loop. Unlike a deadline, it does not depend on how busy the machine is. */
   readonly cpuSeconds: number;
-  /** Ends a wait. */
+  /** Ends a wait. It counts from the last second of CPU time, because a busy machine delays a test that is not waiting. */
   readonly wallSeconds: number;
 }
 
@@ -69,10 +69,13 @@ export class ReplacedProcess {
   async run(file: string, limits: Limits): Promise<FileRun> {
     const startedAtMs = performance.now();
     const wallSeconds = (): number => (performance.now() - startedAtMs) / 1000;
+    let progress = { cpuSeconds: 0, wallSeconds: 0 };
     const watchdog = setInterval(() => {
-      const isOver = (): boolean => this.cpuSecondsSoFar() - this.usedCpuSeconds > limits.cpuSeconds;
-      if (wallSeconds() > limits.wallSeconds) this.host.kill('timed out while waiting');
-      else if (wallSeconds() > limits.cpuSeconds && isOver()) this.host.kill('timed out while running');
+      if (wallSeconds() <= Math.min(limits.cpuSeconds, limits.wallSeconds)) return;
+      const cpuSeconds = Math.floor(this.cpuSecondsSoFar() - this.usedCpuSeconds);
+      if (cpuSeconds > progress.cpuSeconds) progress = { cpuSeconds, wallSeconds: wallSeconds() };
+      if (cpuSeconds > limits.cpuSeconds) this.host.kill('timed out while running');
+      else if (wallSeconds() - progress.wallSeconds > limits.wallSeconds) this.host.kill('timed out while waiting');
     }, pollMs);
     const { problem, isReusable, cpuSeconds } = await this.host.run(relative(repositoryRoot, join(this.root, file)));
     clearInterval(watchdog);

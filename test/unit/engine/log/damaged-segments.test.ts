@@ -151,3 +151,10 @@ test('the indexes of a segment below the log start offset are leftovers, not a l
   const { log, disk, suspected } = await openStored(without(await storedLog(), pathOf(0)), { logStartOffset: 4 });
   assert.deepEqual([log.segmentCount, suspected, pathOf(0, '.index') in disk.contents()], [2, [], false]);
 });
+
+test('a zeroed index is no evidence that a segment which compaction has emptied has lost records', async () => {
+  const files = without(await storedLog(), pathOf(4, '.timeindex'));
+  const emptied = { ...files, [pathOf(4)]: new Uint8Array(0), [pathOf(4, '.index')]: new Uint8Array(8) };
+  const { log, suspected } = await openStored(emptied, { config: { cleanupCompact: true }, cleanedOffset: 8 });
+  assert.deepEqual([await nextAfter(log, 4), suspected], [10, []]);
+});

@@ -8,6 +8,7 @@ import { Writer } from '#engine/protocol/writer.ts';
 import {
   PartitionRecordCache,
   partitionChangeRecords,
+  partitionIdIfOtherwiseEqual,
   partitionRecords,
 } from '#engine/quorum/partition-record-cache.ts';
 import fc from '../../../support/samples/fast-check.ts';
@@ -78,4 +79,15 @@ test('caching does not change how partition records are encoded and decoded, how
 
 test('caching does not change how partition change records are encoded and decoded', () => {
   checkAgainst(changeCodec, () => new PartitionRecordCache(changeCodec, partitionChangeRecords), change);
+});
+
+test('only a partition record of the same version counts as a copy of another with a new partition ID', () => {
+  const message = { partitionId: 0, topicId: uuids[0], replicas: [1], isr: [1], leader: 1 };
+  const first = { apiKey: partitionRecords.apiKey, version: 2, message };
+  const second = { ...first, message: { ...message, partitionId: 1 } };
+  assert.equal(partitionIdIfOtherwiseEqual(first, second), 1);
+  for (const change of [{ version: 1 }, { apiKey: partitionChangeRecords.apiKey }]) {
+    assert.equal(partitionIdIfOtherwiseEqual(first, { ...second, ...change }), -1);
+    assert.equal(partitionIdIfOtherwiseEqual({ ...first, ...change }, second), -1);
+  }
 });

@@ -7,7 +7,7 @@ import { batchAttributes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { Append } from '#engine/replica/append.ts';
-import { diskError, diskRejectsBytes, followerLacksSpace } from '#engine/replica/disk-admission.ts';
+import { diskError, diskRejection, diskRejectsBytes, followerLacksSpace } from '#engine/replica/disk-admission.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { checksum } from '#native/checksum.ts';
 
@@ -72,4 +72,13 @@ test('a leader with a hung fsync accepts produce requests as long as its writes 
   assert.ok(!diskRejectsBytes(replica, 100));
   health.setWritesHung(true);
   assert.ok(diskRejectsBytes(replica, 100));
+});
+
+test('a storage error is attributed to a full directory only while the log itself works', () => {
+  const messageOf = (isOnline: boolean, failure: Error | null) => {
+    const partition = { ...replicaOf('t', 10), isOnline, log: { failure }, host: { replication: { nodeId: 1 } } };
+    return diskRejection(partition as unknown as Partition)?.message;
+  };
+  assert.match(messageOf(true, null)!, /of broker 1 is full/);
+  assert.deepEqual([messageOf(true, new Error('EIO')), messageOf(false, null)], [undefined, undefined]);
 });

@@ -86,8 +86,9 @@ test('a first batch beyond the budget is read only for the first partition, and 
 test('only committed records are sent with sendfile, because the others may be truncated in the socket', async (t) => {
   const { log, read } = await leader();
   let releasedCount = 0;
+  let isShared = false;
   const pin: PartitionLog['pin'] = ({ lengthBytes }, _minOne, done) =>
-    done({ lengthBytes, release: () => releasedCount++ } as never, 3);
+    done({ lengthBytes, release: () => releasedCount++, share: () => isShared } as never, 3);
   t.mock.method(log, 'pin', pin);
   const sent = (options: Read) => {
     const { batches, words } = read({ sender: 'thisThread', ...options });
@@ -98,6 +99,8 @@ test('only committed records are sent with sendfile, because the others may be t
   assert.equal(sent({ reader: follower, budget: 3 * batchBytes }), '3 from the file');
   assert.equal(sent({ sender: 'thisThreadWithoutFiles' }), '3 copied');
   assert.deepEqual([sent({ sender: 'otherThread' }), releasedCount], ['3 copied', 1]);
+  isShared = true;
+  assert.equal(sent({ sender: 'otherThread' }), '3 from the file');
 });
 
 test('a read_committed consumer gets no records without their aborted transactions', async () => {

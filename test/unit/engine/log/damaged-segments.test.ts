@@ -4,7 +4,8 @@ import { completed, promised } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import type { ReadLocation } from '#engine/log/reader.ts';
 import type { CorruptRange } from '#engine/log/scrub/verification.ts';
-import { readFrom } from '../../../support/worlds/log-fixture.ts';
+import { holdingDisk } from '../../../support/worlds/holding-disk.ts';
+import { appendTo, logFixture, openTestLog, readFrom } from '../../../support/worlds/log-fixture.ts';
 import { batchBytes, openStored, pathOf, storedLog, without } from './stored-log.ts';
 
 const locate = (log: PartitionLog, offset: number) =>
@@ -157,4 +158,19 @@ test('a zeroed index is no evidence that a segment which compaction has emptied 
   const emptied = { ...files, [pathOf(4)]: new Uint8Array(0), [pathOf(4, '.index')]: new Uint8Array(8) };
   const { log, suspected } = await openStored(emptied, { config: { cleanupCompact: true }, cleanedOffset: 8 });
   assert.deepEqual([await nextAfter(log, 4), suspected], [10, []]);
+});
+
+test('no read begins while the log is being closed', async () => {
+  const { disk, kinds, held } = holdingDisk([]);
+  const log = await openTestLog(disk, logFixture());
+  await appendTo(log);
+  const location = await locate(log, 0);
+  kinds.add('syncDirectory');
+  log.close(assert.ifError);
+  assert.equal(held.length, 1);
+  await assert.rejects(
+    promised((done) => log.readInto(location, new Uint8Array(batchBytes), done)),
+    { reason: 'gone' },
+  );
+  await assert.rejects(locate(log, 0), { reason: 'closed' });
 });

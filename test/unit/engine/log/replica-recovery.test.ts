@@ -93,7 +93,7 @@ test('a bad sector among the last batches starts a repair, and the log still ope
   const files = await storedLog(10, (offset) => ({ producerId: 1n, producerEpoch: 0, baseSequence: offset }));
   let hasReadSnapshot = false;
   const failing =
-    (code: 'EIO' | 'EMFILE'): SimulatedDiskOptions['fault'] =>
+    (code: 'EIO' | 'EMFILE'): NonNullable<SimulatedDiskOptions['fault']> =>
     ({ kind, path }) => {
       if (kind === 'readFile' && path.endsWith('.snapshot')) hasReadSnapshot = true;
       return hasReadSnapshot && kind === 'read' && path === pathOf(8) ? { code } : null;

@@ -129,7 +129,13 @@ describe('records sent with sendfile', () => {
   });
 
   it('may be a single batch whose last record is the requested one', async (t) => {
-    const log = await filledLog(t, {}, [10, 100 * kib, 10]);
+    const fixture = logFixture();
+    const log = await openTestLog(realDisk(tempDirFor(t), { policy: quickDirectory() }), fixture, {
+      config: { indexIntervalBytes: 1 << 30 },
+    });
+    for (const valueBytes of [10 * kib, 100 * kib, 10, 10]) await appendTo(log, { valueBytes, count: 2 });
+    // In a log that has been quiet, only the batch's header shows where the region ends.
+    fixture.clock.advance(3_600_000);
     assert.equal(endOf((await regionFrom(log, 3, 64 * kib)).bytes), 4);
   });
 

@@ -119,7 +119,7 @@ test('requests for a snapshot and for changes of the voters have their fields', 
   assert.partialDeepStrictEqual(await sent(snapshot), { replicaId: 1, maxBytes: 8, topics: [{ partitions }] });
   const add = { kind: 'add-voter', voter: described, ackWhenCommitted: false, timeoutMs: 5 } as const;
   assert.partialDeepStrictEqual(await sent(add), { ...ofSender, timeoutMs: 5, listeners: endpoints });
-  assert.partialDeepStrictEqual(await sent({ kind: 'remove-voter', voter: sender }), ofSender);
+  assert.partialDeepStrictEqual(await sent({ kind: 'remove-voter', voter: sender, timeoutMs: 5 }), ofSender);
 });
 
 test('a message counts only if it is about the metadata partition and no other', () => {

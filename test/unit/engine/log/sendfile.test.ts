@@ -83,6 +83,7 @@ async function filledLog(t: TestContext, config: Partial<LogConfig>, sizes: read
   return log;
 }
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: It only groups tests.
 describe('records sent with sendfile', () => {
   it('are whole batches below the upper bound, and cover at least half the bytes of a normal read', async (t) => {
     const random = new SeededRandom(7);

@@ -30,7 +30,14 @@ export class Gate {
     const { waiting } = this;
     if (waiting === undefined || this.isHeld || this.replicationCount > 0) return;
     this.waiting = undefined;
-    for (const action of waiting) action();
+    for (const [index, action] of waiting.entries()) {
+      // An action may hold the log, and the later ones must not change it then.
+      if (this.isHeld) {
+        this.waiting = [...waiting.slice(index), ...(this.waiting ?? [])];
+        return;
+      }
+      action();
+    }
   }
 
   /** Closes the gate until `release`. Returns false if it has a holder already, whose release would open it. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { truncateLeader } from '#engine/replica/copied-batches.ts';
+import { Gate } from '#engine/replica/gate.ts';
 import { quiesce } from '#engine/replica/quiesce.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
@@ -38,4 +39,18 @@ test('a caller that gives up waiting leaves the partition held for its present h
   for (let caller = 0; caller < 2; caller++) quiesce(partition, cluster.clock, 5, (isHeld) => outcomes.push(isHeld));
   await cluster.run(10);
   assert.deepEqual([outcomes, partition.isOpen], [[true, false], false]);
+});
+
+test('requests keep waiting, in order, if an earlier one of them holds the partition again', () => {
+  const gate = new Gate();
+  const passed: string[] = [];
+  gate.pass(() => {
+    gate.hold();
+    gate.pass(() => passed.push('later'));
+  });
+  gate.pass(() => passed.push('append'));
+  gate.open();
+  assert.equal(passed.length, 0);
+  gate.release();
+  assert.deepEqual(passed, ['append', 'later']);
 });

@@ -29,6 +29,22 @@ export function rewrap(accepted: Socket, onread: () => OnRead): Socket | null {
   return new Socket(options as unknown as ConstructorParameters<typeof Socket>[0]);
 }
 
+const placeholder = new ArrayBuffer(0);
+
+/** Node 26.15 asks the `buffer` of an `onread` view whether it is detached, which throws for shared memory. */
+class SharedView extends Uint8Array<ArrayBufferLike> {
+  override get buffer(): ArrayBuffer {
+    return placeholder;
+  }
+}
+
+/** Returns a view of the same bytes that `onread` accepts. Only Node may use it. */
+export function readableInto(bytes: Uint8Array): Uint8Array {
+  return bytes.buffer instanceof SharedArrayBuffer
+    ? new SharedView(bytes.buffer, bytes.byteOffset, bytes.length)
+    : bytes;
+}
+
 function isStreamHandle(handle: unknown): handle is StreamHandle {
   return (
     typeof handle === 'object' &&

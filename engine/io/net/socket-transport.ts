@@ -4,6 +4,7 @@ import { transportLimits } from '../../base/io-limits.ts';
 import type { Transport, TransportEvents } from '../../base/transport.ts';
 import { Addressed } from './addressed.ts';
 import { detach } from './hand-over.ts';
+import { readableInto } from './rewrap.ts';
 
 type WriteDone = (failed: boolean) => void;
 
@@ -43,7 +44,7 @@ export class SocketTransport extends Addressed implements Transport {
     const events = this.#events;
     assert(events !== null, 'events are set before a socket is made');
     return {
-      buffer: () => events.receiveBuffer(),
+      buffer: () => readableInto(events.receiveBuffer()),
       callback: (length) => {
         if (!this.#closed && !this.#socket?.destroyed) events.received(length);
         return true;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { manualAssignmentProblem, placeReplicas } from '#engine/controller/placement.ts';
+import { hasOnlineDirectory, manualAssignmentProblem, placeReplicas } from '#engine/controller/placement.ts';
+import { directoryId } from '#engine/protocol/uuid.ts';
 import fc from '../../../support/samples/fast-check.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { brokerRecord, DecisionFixture, directory1 } from '../../../support/worlds/controller-fixture.ts';
@@ -102,6 +103,28 @@ describe('placement', () => {
       const others = list.flatMap((one, other) => (one.rack === rack ? [] : [other + 1]));
       assert.deepEqual([...next.keys()], others);
     }
+  });
+});
+
+describe('placement on a single broker', () => {
+  it('draws no random numbers, however many partitions there are', (t) => {
+    const random = new SeededRandom(1);
+    const { mock } = t.mock.method(random, 'below');
+    const placed = placeReplicas(new DecisionFixture().image.written, 3, 1, random);
+    assert.deepEqual([placed, mock.callCount()], [{ assignments: [[1], [1], [1]] }, 0]);
+  });
+});
+
+describe("a replica's directory", () => {
+  it('is offline if it is lost, or if its broker is not registered or has only other directories', () => {
+    const broker = new DecisionFixture().image.written.broker(1)!;
+    const { lost, unassigned, migrating } = directoryId;
+    const [other, undecided] = ['4L6g3nShT-eMCtK--X86sw', [unassigned, migrating]];
+    const onlineOn = (state: typeof broker | undefined) =>
+      [lost, ...undecided, directory1, other].filter((directory) => hasOnlineDirectory(state, directory));
+    assert.deepEqual(onlineOn(broker), [...undecided, directory1]);
+    assert.deepEqual(onlineOn({ ...broker, logDirs: [] }), [...undecided, directory1, other]);
+    assert.deepEqual(onlineOn(undefined), []);
   });
 });
 

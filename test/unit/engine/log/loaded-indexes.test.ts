@@ -5,6 +5,7 @@ import { LoadedIndexes } from '#engine/log/loaded-indexes.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { appendTo, logFixture, openTestLog, readFrom } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
+import { smallSegments, storedLog } from './stored-log.ts';
 
 const logs = 10;
 const batches = 300;
@@ -69,4 +70,23 @@ test('segments without timestamps are not scanned each time their indexes are lo
     for (const baseOffset of sealed) assert.notEqual(await readFrom(again, baseOffset + 5, 100), 'out-of-range');
   }
   assert.ok(sealed.length > 4 && rebuilt() <= sealed.length, `${rebuilt()} times in ${sealed.length} segments`);
+});
+
+test('the indexes that recovery rebuilds count towards the memory limit', async () => {
+  const files = await storedLog(18);
+  const indexReadsWith = async (maxBytes: number): Promise<number> => {
+    let count = 0;
+    const fault = ({ kind, path }: { kind: string; path: string }): null => {
+      if (kind === 'readFile' && path.endsWith('.index')) count++;
+      return null;
+    };
+    const fixture = logFixture();
+    const environment = { ...fixture.environment, loadedIndexes: new LoadedIndexes(maxBytes) };
+    const options = { config: smallSegments, cleanShutdown: false };
+    const log = await openTestLog(new SimulatedDisk({ files, fault }), { ...fixture, environment }, options);
+    count = 0;
+    for (const offset of [2, 6, 10]) assert.notEqual(await readFrom(log, offset), 'out-of-range');
+    return count;
+  };
+  assert.deepEqual([await indexReadsWith(1 << 20), await indexReadsWith(0)], [0, 3]);
 });

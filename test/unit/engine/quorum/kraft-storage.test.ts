@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defaultFeatureLevels } from '#engine/quorum/bootstrap-checkpoint.ts';
+import {
+  bootstrapFeatureRecord,
+  defaultFeatureLevels,
+  encodeBootstrapCheckpoint,
+  encodeFirstSnapshot,
+} from '#engine/quorum/bootstrap-checkpoint.ts';
 import {
   claimDirectory,
   type FormatOptions,
@@ -71,6 +76,31 @@ test('empty directories are formatted for a single node, and loaded again', asyn
       featureLevel: level,
       unknownTaggedFields: 0,
     })),
+  );
+});
+
+test('a bootstrap file without records is passed over, so that a cluster never begins without features', async () => {
+  const writing = { ...environment, nowMs: 0 };
+  const recordsOf = (levels: number[]) =>
+    levels.map((level) => bootstrapFeatureRecord({ name: 'metadata.version', level }));
+  const levelsWith = async (inCheckpoint: number[], inSnapshot: number[]) => {
+    const quorum = { kraftVersion: 1, voters: [testVoter()] };
+    const files = {
+      'bootstrap.checkpoint': encodeBootstrapCheckpoint(recordsOf(inCheckpoint), writing),
+      '__cluster_metadata-0/00000000000000000000-0000000000.checkpoint': encodeFirstSnapshot(
+        quorum,
+        recordsOf(inSnapshot),
+        writing,
+      ),
+    };
+    const records = await readBootstrapRecords(new SimulatedDisk({ files }), environment);
+    return records.map(({ message }) => (message as { featureLevel: number }).featureLevel);
+  };
+  assert.deepEqual(await levelsWith([25], [27]), [25]);
+  assert.deepEqual(await levelsWith([], [27]), [27]);
+  assert.deepEqual(
+    await levelsWith([], []),
+    defaultFeatureLevels().map(({ level }) => level),
   );
 });
 

@@ -34,3 +34,17 @@ test('a commit follows its replay in the same turn, unless that has replayed man
 test('a gap in the metadata log stops the delivery', () => {
   assert.deepEqual(delivered(2, 1), ['the metadata log is corrupt at offset 0']);
 });
+
+test("a leader that resigns before its first commit delivers its successor's batch instead of its own", () => {
+  const batchOf = (partitionLeaderEpoch: number) =>
+    new BatchBuilder({ partitionLeaderEpoch, isControl: true }).append(0, null, null).build(checksum);
+  const read = (_from: number, _to: number, _max: number, done: (error: null, bytes: Uint8Array) => void) =>
+    done(null, batchOf(2));
+  const log = { read, end: () => ({ offset: 1, epoch: 1 }) };
+  const delivery = new RaftDelivery({ log, checksum, failed: assert.ifError } as unknown as DeliveryOptions);
+  delivery.writtenControl(batchOf(1));
+  delivery.becameLeader(1);
+  delivery.resigned();
+  delivery.highWatermark(1);
+  assert.deepEqual([delivery.committed, delivery.committedEpoch, delivery.leads], [1, 2, null]);
+});

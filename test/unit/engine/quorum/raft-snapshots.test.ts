@@ -51,3 +51,18 @@ test('fetching a superseded snapshot returns an error, and the leader keeps runn
   await until(node, () => response !== undefined || node.failures.length > 0);
   assert.deepEqual([response?.error, node.failures], ['snapshot-not-found', []]);
 });
+
+for (const maxIntervalMs of [0, 100]) {
+  test(`an idle controller with a snapshot interval of ${maxIntervalMs} ms does not keep waking up`, async (t) => {
+    const node = await openNode(new SimulatedDisk(), { staticVoters: [testVoter()], snapshots: { maxIntervalMs } });
+    await node.driver.start();
+    await until(node, () => node.listener.leads !== null);
+    node.clock.advance(100);
+    await node.driver.snapshotsSettled();
+    assert.equal(node.driver.latestSnapshot()?.offset, maxIntervalMs === 0 ? undefined : node.driver.endOffset());
+    node.clock.advance(100);
+    const { mock } = t.mock.method(node.clock, 'schedule');
+    node.clock.advance(100);
+    assert.deepEqual([mock.callCount(), node.failures], [0, []]);
+  });
+}

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { batchAttributes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { RestoreBatchesRequest } from '#engine/protocol/generated/write-txn-markers-request.js';
 import type { RestoreBatchesResponse } from '#engine/protocol/generated/write-txn-markers-response.js';
+import { recordMark } from '#engine/protocol/records/delay-marks.ts';
 import { restoreStep } from '#engine/replica/restore.ts';
+import { checksum } from '#native/checksum.ts';
+import { builderOf, seenIn } from '../../../support/samples/delayed-batches.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, type ReplicaClusterOptions } from '../../../support/worlds/replica-cluster.ts';
 import { leaderInEpoch } from './read-only-cluster.ts';
@@ -83,4 +87,23 @@ test('producers and consumers get retriable errors until the restore has ended',
   configure({});
   assert.deepEqual(await cluster.produceAndWait(1, 0, testBatch()), { errorCode: 0, baseOffset: 2 });
   assert.equal((await cluster.fetchAndWait(1, 0, 0, '')).errorCode, 0);
+});
+
+test('a restored delayed record is hidden until it is due, even if the topic accepts no new ones', async () => {
+  const { cluster, step, configure, partition } = await restoring();
+  const nowMs = cluster.clock.wallMs();
+  const record = { value: 'delayed', headers: [['millrace.deliver-at', String(nowMs + 500)]] } as const;
+  const options = { baseOffset: 2, partitionLeaderEpoch: 3, marks: batchAttributes.hides };
+  await step({ batches: batchAt(0) });
+  assert.equal(partition.delays, null);
+  const batches = builderOf([record], nowMs, options).markLast(recordMark.waiting).build(checksum);
+  assert.deepEqual(await step({ afterOffset: 2, batches }), restored(3));
+  configure({});
+  const visible = async () => {
+    const { records } = seenIn((await cluster.fetchAndWait(1, 0, 2, '')).records!, 2);
+    return records.map(({ offset, value }) => [offset, value]);
+  };
+  assert.deepEqual(await visible(), []);
+  await cluster.run(600, 10);
+  assert.deepEqual(await visible(), [[3, 'delayed']]);
 });

@@ -51,6 +51,23 @@ test('a duplicate marker completion does not end the next transaction of the sam
   assert.equal(stateOf(host, 'a'), 'Ongoing');
 });
 
+test('a marker completion counts once, and only for the producer ID and epoch of its markers', () => {
+  const host = new TransactionHost();
+  const producer = newProducer(host, 'a');
+  add(host, producer, 1);
+  host.writesMarkers = false;
+  end(host, producer, true, 1);
+  host.commitsAtOnce = false;
+  const appendsAfter = (changes: object): number => {
+    host.send({ api: 'markersWritten', ...producer, ...changes });
+    return host.appends.length;
+  };
+  const others = [{ transactionalId: 'b' }, { producerId: producer.producerId + 1n }, { epoch: producer.epoch + 1 }];
+  assert.deepEqual([...others, {}, {}].map(appendsAfter), [0, 0, 0, 1, 1]);
+  host.commit();
+  assert.equal(stateOf(host, 'a'), 'CompleteCommit');
+});
+
 test('a failed append does not show that the loaded decision to commit is durable', () => {
   const host = new TransactionHost();
   const producer = newProducer(host, 'a');

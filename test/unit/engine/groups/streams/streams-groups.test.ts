@@ -282,3 +282,34 @@ test('joined repartition topics get the only fixed partition count of the topolo
   assert.deepEqual(partitionsWith(3), [3, 3]);
   assert.deepEqual(partitionsWith(3, 7), [4, 4]);
 });
+
+test('a repartition topic with a fixed partition count can be joined only with a source topic of that count', () => {
+  const statusWith = (partitions: number) => {
+    const world = new StreamsWorld();
+    const subtopologies = [
+      { ...reading('0', ['other']), repartitionSinkTopics: ['fixed'] },
+      {
+        ...reading('1', ['in']),
+        repartitionSourceTopics: [{ name: 'fixed', partitions }],
+        copartitionGroups: [{ sourceTopics: [0], repartitionSourceTopics: [0] }],
+      },
+    ];
+    world.topics.set('fixed', partitions);
+    const a = world.thread('a');
+    return [codes(world.beat(a, { topology: { subtopologies } })), a.tasks.size];
+  };
+  assert.deepEqual(statusWith(4), [[], 6]);
+  assert.deepEqual(statusWith(3), [[statusCode.incorrectlyPartitionedTopics], 0]);
+});
+
+test("a restarted static member may keep its member ID, but not take another member's", () => {
+  const world = new StreamsWorld();
+  const [a, b] = [world.thread('a', 'i'), world.thread('b')];
+  world.rounds(a, b);
+  const before = [shown(a), shown(b)];
+  world.beat(a, { memberEpoch: -2 });
+  assert.equal(world.beat(world.thread('b', 'i')).errorCode, errorCode.INVALID_REQUEST);
+  const again = world.thread('a', 'i');
+  world.rounds(again, b);
+  assert.deepEqual([shown(again), shown(b), again.tasks.size], [...before, 3]);
+});

@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
-import { TailCache, type TailLimits, tailExpiryMs } from '#engine/log/tail/tail-cache.ts';
+import { LogTail } from '#engine/log/tail/log-tail.ts';
+import { positionsOnly, TailCache, type TailLimits, tailExpiryMs } from '#engine/log/tail/tail-cache.ts';
 import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { walkStored } from '#engine/protocol/records/split-batches.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { freshSeeds } from '../../../../support/samples/seeds.ts';
-import { appendTo, logFixture, openTestLog, readFrom } from '../../../../support/worlds/log-fixture.ts';
+import { appendTo, logFixture, openTestLog, readFrom, testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
 async function logsWithTail(count: number, limits: TailLimits, segmentBytes = 1 << 30) {
@@ -107,4 +108,26 @@ test('a log keeps bytes only after a reader has missed them, and only until they
   clock.advance(tailExpiryMs);
   clock.advance(tailExpiryMs);
   assert.equal(isKept(1), false);
+});
+
+test('a reader that lags by several batches gets them all from the tail', async () => {
+  const { logs } = await logsWithTail(2, { entries: 16, bytes: 32_768 });
+  for (let round = 0; round < 3; round++) for (const log of logs) await appendTo(log, { count: 2 });
+  for (const log of logs)
+    assert.partialDeepStrictEqual({ ...log.selectTail(0, 1 << 20, 6, true) }, { count: 3, nextOffset: 6 });
+});
+
+test('the tail continues over a gap between batches, but starts again if the log end has moved otherwise', () => {
+  const tail = new LogTail(new TailCache(positionsOnly, logFixture().clock));
+  const segment = { sizeBytes: 0, isGone: false };
+  const add = (fromOffset: number, baseOffset: number): void => {
+    const batch = testBatch({ baseOffset });
+    tail.add(segment as never, fromOffset, batch, 0, batch.length);
+  };
+  const countFrom = (offset: number) => tail.select(offset, 1 << 20, 100, true)?.count;
+  add(0, 0);
+  add(1, 5);
+  assert.deepEqual([0, 3].map(countFrom), [2, 1]);
+  add(20, 20);
+  assert.deepEqual([0, 10, 20].map(countFrom), [undefined, undefined, 1]);
 });

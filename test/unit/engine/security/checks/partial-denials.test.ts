@@ -6,7 +6,7 @@ import { freeAccess } from '#engine/security/access.ts';
 import type { AnyCheck } from '#engine/security/checks/check.ts';
 import { checkDeleteGroups, checkDescribeGroups } from '#engine/security/checks/groups.ts';
 import { checkOffsetFetch } from '#engine/security/checks/offset-fetch.ts';
-import { checkCreateTopics } from '#engine/security/checks/topics.ts';
+import { checkCreatePartitions, checkCreateTopics } from '#engine/security/checks/topics.ts';
 import { checkAddPartitionsToTxn } from '#engine/security/checks/transactions.ts';
 import { anonymous } from '#engine/security/principal.ts';
 
@@ -97,4 +97,14 @@ test('the configuration of a new topic is hidden without DescribeConfigs, but an
   assert.deepEqual(complete({ topics: [open, { name: 'hidden', ...created }, taken] }), {
     topics: [open, { name: 'hidden', ...hidden }, taken],
   });
+});
+
+test('only allowed topics get more partitions, and a request with no others is passed on without a copy', () => {
+  const request = { topics: ['orders', 'secret', 'secret'].map((name) => ({ name, count: 2 })), validateOnly: true };
+  const partly = checked(checkCreatePartitions, 3, request, 'Alter orders', 'Describe secret');
+  assert.deepEqual(partly.request, { topics: [request.topics[0]], validateOnly: true });
+  assert.deepEqual(partly.complete({ results: [{ name: 'orders' }] }), {
+    results: [{ name: 'orders' }, { name: 'secret', errorCode: topicDenied, errorMessage: null }],
+  });
+  assert.deepEqual(checked(checkCreatePartitions, 3, request, 'Alter orders', 'Alter secret'), { request });
 });

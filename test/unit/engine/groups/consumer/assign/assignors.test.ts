@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assignRanges } from '#engine/groups/consumer/assign/range.ts';
+import { TopicSubscribers } from '#engine/groups/consumer/assign/topic-subscribers.ts';
 import type { AssignedMember, AssignmentTask, Assignor } from '#engine/groups/consumer/assign/types.ts';
 import { assignUniformly } from '#engine/groups/consumer/assign/uniform.ts';
 import { assertProportional } from '../../../../../support/nodes/growth.ts';
@@ -78,6 +79,27 @@ test('uniform: assignment sizes differ by at most one, and partitions move only 
     assert.ok(moved.every(([, owner]) => owner === `m${joined}`));
     before = owners;
   }
+});
+
+/** The assignment sizes after a member that only reads the first topic has joined one that owns both topics. */
+function sizesAfterJoin(...partitions: [shared: number, other: number]): number[] {
+  const topics = topicsOf(partitions);
+  const first = memberOf('a', { subscribed: new Set(topics.keys()) });
+  const assignment = assignUniformly({ members: [first], topics }).get('a')!;
+  const members = [{ ...first, assignment }, memberOf('b', { subscribed: new Set([topicIdOf(1)]) })];
+  const assignments = assignUniformly({ members, topics });
+  return members.map(({ memberId }) => sizeOf(assignments.get(memberId)!));
+}
+
+test('uniform: a new member with another subscription gets partitions as long as that improves the balance', () => {
+  assert.deepEqual(sizesAfterJoin(6, 2), [4, 4]);
+  assert.deepEqual(sizesAfterJoin(6, 1), [4, 3]);
+  assert.deepEqual(sizesAfterJoin(2, 6), [6, 2]);
+});
+
+test('uniform: the search for the least loaded member ends when nobody has a partition to give', (t) => {
+  const { mock } = t.mock.method(TopicSubscribers.prototype, 'nextLeastLoaded');
+  assert.deepEqual([sizesAfterJoin(2, 6), mock.callCount()], [[6, 2], 2]);
 });
 
 test('uniform: a doubly assigned or nonexistent partition in a record is tolerated', () => {

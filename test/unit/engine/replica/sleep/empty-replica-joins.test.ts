@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { IsrChange } from '#engine/replica/host.ts';
+import { EmptyReplicaJoins } from '#engine/replica/sleep/empty-replica-joins.ts';
+import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
+
+const brokerEpoch = 7;
+
+/** Node 1 with a partition that has no log, in leader epoch 5. `proposed` has the ISRs sent to the controller. */
+function leading(changes: object = {}) {
+  const term = { leader: 1, leaderEpoch: 5, partitionEpoch: 9, replicas: [1, 2, 3], isr: [1], ...changes };
+  const partitions = {
+    leaderAndIsrOf: () => term,
+    partitionEpoch: () => term.partitionEpoch,
+    topicRow: () => 0,
+    partition: () => 0,
+  };
+  const topics = { idOf: () => 'AAAAAAAAAAAAAAAAAAAAAQ', nameOf: () => 'orders' };
+  const proposed: number[][] = [];
+  const replication = {
+    nodeId: 1,
+    brokers: { activeEpoch: () => brokerEpoch, isAlive: () => true },
+    lagTimeMaxMs: () => 30_000,
+    alterPartition: (change: () => IsrChange) => proposed.push(change().isr.map(({ brokerId }) => brokerId)),
+  };
+  const host = { clock: new SteppedClock(), replication };
+  return { term, proposed, joins: new EmptyReplicaJoins({ partitions, topics } as never, host as never) };
+}
+
+test('an empty follower joins only the current leader in its current epoch, and with its current broker epoch', () => {
+  const proposedFor = (changes: object, follower = 2, epoch = brokerEpoch) => {
+    const { joins, proposed } = leading(changes);
+    joins.join(0, 5, follower, epoch);
+    return proposed;
+  };
+  assert.deepEqual(proposedFor({}), [[1, 2]]);
+  for (const changes of [{ leader: 3 }, { leaderEpoch: 4 }, { leaderEpoch: 6 }, { isr: [1, 2] }])
+    assert.deepEqual(proposedFor(changes), [], JSON.stringify(changes));
+  assert.deepEqual(proposedFor({}, 4), []);
+  assert.deepEqual(proposedFor({}, 2, brokerEpoch - 1), []);
+});
+
+test('a second empty follower joins only after the metadata shows the outcome of the first change', () => {
+  const { term, joins, proposed } = leading();
+  for (const follower of [2, 3]) joins.join(0, 5, follower, brokerEpoch);
+  assert.deepEqual([proposed, joins.leadershipOf(0)?.maximalIsr], [[[1, 2]], [1, 2]]);
+  Object.assign(term, { partitionEpoch: 10, isr: [1, 2] });
+  joins.join(0, 5, 3, brokerEpoch);
+  assert.deepEqual(proposed.slice(1), [[1, 2, 3]]);
+});
+
+test('an uncleanly elected leader adds an empty follower only when all live replicas are known to be empty', () => {
+  const { joins, proposed } = leading({ isRecovering: true });
+  for (const follower of [2, 2, 3]) joins.join(0, 5, follower, brokerEpoch);
+  assert.deepEqual(proposed, [[1, 3]]);
+});

@@ -9,6 +9,8 @@ import { writeApacheHome } from '../peer/apache.ts';
 import { logRoot, propertiesOf } from '../peer/node-properties.ts';
 
 export const clusterNodes = 3;
+/** These benchmarks run unattended, so a node that hangs in its start or shutdown must end them. */
+const timeoutMs = 300_000;
 
 export class BenchCluster {
   readonly name: 'ours' | 'peer';
@@ -32,7 +34,7 @@ export class BenchCluster {
   ): Promise<BenchCluster> {
     const home = name === 'peer' ? makeTempDir('millrace-peer-') : undefined;
     if (home !== undefined) writeApacheHome(home, options.javaMemory);
-    const setup = { parent: logRoot(options.logRoot), properties: propertiesOf(name, options), home };
+    const setup = { parent: logRoot(options.logRoot), properties: propertiesOf(name, options), home, timeoutMs };
     return new BenchCluster(name, await LocalNodes.start({ ...setup, count: brokers, controllers, later }));
   }
 

@@ -45,6 +45,8 @@ export interface LocalOptions {
   readonly ofNode?: Readonly<Record<number, Partial<Pick<LocalOptions, 'home' | 'properties'>>>>;
   /** If set, all listeners use TLS, and ACLs grant the load generator access to topics and groups with this prefix. */
   readonly securedPrefix?: string | undefined;
+  /** A node that takes longer to start or stop is killed, and that call throws. By default, it may take any time. */
+  readonly timeoutMs?: number;
 }
 
 export class LocalNodes implements AsyncDisposable {
@@ -55,19 +57,21 @@ export class LocalNodes implements AsyncDisposable {
   private readonly homeOf: (id: number) => string | undefined;
   private readonly watchdog: NodeWatchdog;
   private readonly properties: Readonly<Record<string, string>>;
+  private readonly timeoutMs: number | undefined;
   private readonly children = new Map<number, NodeChild>();
   /** The last reading of each process, including those that have ended. */
   private readonly cpuByPid = new Map<number, { readonly id: number; readonly seconds: number }>();
   private prepared: PreparedCluster = { clusterId: '', nodes: [], isOld: false };
   private isDisposed = false;
 
-  private constructor({ parent, properties, home, ofNode, securedPrefix }: LocalOptions) {
+  private constructor({ parent, properties, home, ofNode, securedPrefix, timeoutMs }: LocalOptions) {
     try {
       this.directory = mkdtempSync(join(resolve(parent), 'millrace-bench-'));
     } catch (error) {
       throw new CommandError(`Cannot create a directory in ${parent}: ${(error as Error).message}`);
     }
     this.properties = { ...benchProperties, ...properties };
+    this.timeoutMs = timeoutMs;
     this.homeOf = (id) => ofNode?.[id]?.home ?? home;
     this.security = securedPrefix === undefined ? null : new LocalSecurity(this.directory);
     // Only numeric and boolean values are shown, because others may be credentials.
@@ -127,11 +131,13 @@ export class LocalNodes implements AsyncDisposable {
   /** Resolves when the processes have ended. */
   async stop(ids: readonly number[], signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
     this.cpuSeconds();
-    const children = ids.flatMap((id) => this.children.get(id) ?? []);
-    for (const child of children) child.signal(signal);
+    const stopping = ids.map((id) => {
+      const child = this.children.get(id);
+      child?.signal(signal);
+      return child && this.inTime(child, child.ended, `node ${id} did not stop`);
+    });
     const polling = setInterval(() => this.cpuSeconds(), stoppingPollMs);
-    await Promise.all(children.map(({ ended }) => ended));
-    clearInterval(polling);
+    await Promise.all(stopping).finally(() => clearInterval(polling));
   }
 
   /** Starts one more node, which is only a broker, and returns its ID. */
@@ -214,14 +220,31 @@ export class LocalNodes implements AsyncDisposable {
         serving.reject(new CommandError(`node ${id} did not start: ${lines.join('\n')}`));
       },
     };
-    // Apache Kafka's start script would otherwise write its logs into the installation.
-    const env = { ...process.env, LOG_DIR: join(this.directory, `logs-${id}`) };
+    const env = {
+      ...process.env,
+      // Apache Kafka's start script would otherwise write its logs into the installation.
+      LOG_DIR: join(this.directory, `logs-${id}`),
+      // A higher level would hide the line that says that the node serves clients.
+      MILLRACE_LOG_LEVEL: process.env.MILLRACE_LOG_LEVEL === 'debug' ? 'debug' : 'info',
+    };
     const home = this.homeOf(id);
     const command =
       home === undefined ? [process.execPath, join(installation, 'bin/millrace.js')] : [startScriptOf(home)];
-    this.children.set(id, new NodeChild([...command, file], events, env));
+    const child = new NodeChild([...command, file], events, env);
+    this.children.set(id, child);
     this.updateWatchdog();
-    return serving.promise;
+    return this.inTime(child, serving.promise, `node ${id} did not start`, lines);
+  }
+
+  private async inTime(child: NodeChild, step: Promise<unknown>, problem: string, lines: readonly string[] = []) {
+    const { timeoutMs } = this;
+    const late = Promise.withResolvers<never>();
+    const giveUp = (): void => {
+      child.signal('SIGKILL');
+      late.reject(new CommandError([`${problem} within ${timeoutMs} ms`, ...lines].join('\n')));
+    };
+    const timer = timeoutMs === undefined ? undefined : setTimeout(giveUp, timeoutMs);
+    await Promise.race([step, late.promise]).finally(() => clearTimeout(timer));
   }
 
   private updateWatchdog(): void {

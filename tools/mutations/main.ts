@@ -5,6 +5,7 @@ import { readSource, repositoryRoot } from '../source-files.ts';
 import { reportUsageErrors, UsageError } from '../test/usage-error.ts';
 import { Coverage } from './coverage.ts';
 import { draw, type Sample } from './draw.ts';
+import { lockCache } from './lock.ts';
 import { describeMutation, describeResult, type Result, summary } from './report.ts';
 import { readProject } from './subsystems.ts';
 import { Tester, type Verdict } from './tester.ts';
@@ -37,6 +38,7 @@ await reportUsageErrors(async () => {
     );
   }
 
+  await using _lock = await lockCache(directory);
   const coverage = new Coverage(project, join(directory, 'coverage'));
   const all: Sample = new Map(
     [...project.subsystems].map(([name, paths]) => [name, paths.flatMap((path) => coverage.mutations.get(path)!)]),
@@ -50,6 +52,7 @@ await reportUsageErrors(async () => {
       ? [...draw(all, seed, count)].filter(([name]) => names?.includes(name) ?? true)
       : [...all].map(([name, mutations]) => [name, mutations.filter(({ id }) => only.includes(id))] as const);
   const chosen = sample.flatMap(([subsystem, mutations]) => mutations.map((mutation) => ({ subsystem, mutation })));
+  if (chosen.length === 0) throw new UsageError(`A sample of ${count} has no share for ${names?.join(' or ')}.`);
   if (values.list) {
     for (const { mutation } of chosen) print(`${mutation.id} ${describeMutation(mutation)}`);
     return;

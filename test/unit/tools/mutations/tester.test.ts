@@ -4,6 +4,7 @@ import { appendFileSync, mkdirSync, readFileSync, realpathSync, writeFileSync } 
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Coverage } from '#tools/mutations/coverage.ts';
+import { lockCache } from '#tools/mutations/lock.ts';
 import { Store } from '#tools/mutations/store.ts';
 import { Tester } from '#tools/mutations/tester.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
@@ -77,6 +78,15 @@ test('a file that fails without the mutation is an error', async (t) => {
     near,
     near,
   ]);
+});
+
+test('a second command is refused until the first has ended', async (t) => {
+  const directory = join(tempDirFor(t), 'mutations');
+  {
+    await using _first = await lockCache(directory);
+    await assert.rejects(lockCache(directory), /^Error: Another command is using /);
+  }
+  await using _next = await lockCache(directory);
 });
 
 test('a store drops the partial line of an interrupted run', (t) => {

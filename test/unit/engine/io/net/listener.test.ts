@@ -10,7 +10,7 @@ import { BindError } from '#engine/io/net/bind-error.ts';
 import { probeBind, supportsReusePort } from '#engine/io/net/bind-probe.ts';
 import { connect } from '#engine/io/net/connect.ts';
 import { type ListenOptions, listen } from '#engine/io/net/listener.ts';
-import { rewrap } from '#engine/io/net/rewrap.ts';
+import { readableInto, rewrap } from '#engine/io/net/rewrap.ts';
 import { freePort } from '../../../../support/nodes/free-port.ts';
 import { skipForWant } from '../../../../support/nodes/skip.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
@@ -420,7 +420,7 @@ describe('re-wrapping an accepted socket', () => {
     let received = 0;
     server.on('connection', (socket) => {
       const onread = () => ({
-        buffer: () => receiveBuffer,
+        buffer: () => readableInto(receiveBuffer),
         callback: (length: number) => {
           received += length;
           return true;

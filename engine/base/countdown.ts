@@ -14,9 +14,10 @@ export function countdown(count: number, done: () => void): Countdown {
   const oneDone = (): void => {
     if (--remaining === 0) done();
   };
-  oneDone.add = (more = 1): void => {
+  const add = (more = 1): void => {
     remaining += more;
   };
   if (count === 0) done();
-  return oneDone;
+  // V8 would allocate `oneDone.add = () => {}` in the old generation, and keep all that `done` refers to until a full GC.
+  return Object.assign(oneDone, { add });
 }

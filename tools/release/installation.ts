@@ -24,6 +24,8 @@ import { type Architecture, hostArchitecture, type TargetPackages, targetPackage
 
 /** Where bin/run-node.sh looks for Node first. */
 export const nodeInInstallation = 'node_modules/.bin/node';
+/** Piscina only loads this for `niceIncrement`, which no pool sets. */
+const threadPriorityPackage = '@napi-rs/nice';
 
 /** @param dist the output of tools/bundle.ts for the current sources. */
 export function makeInstallation(folder: string, processor: Architecture, dist = join(repositoryRoot, 'dist')): void {
@@ -46,6 +48,8 @@ function populate(folder: string, processor: Architecture, dist: string, { root,
     const wanted = ['{LICENSE,LICENCE,license}*', 'package.json', '{.,dist/**}/*.{js,cjs,mjs,node}'];
     copyFiles(join(root, path), join(folder, path), wanted, []);
   }
+  for (const addon of filesIn(folder, ['node_modules/**/*.node']))
+    writeFileIn(folder, addon, stripProgram(readFileSync(join(folder, addon))));
   writeFileIn(folder, nodeInInstallation, stripProgram(readFileSync(join(node, 'bin/node'))), 0o755);
   writeFileIn(folder, 'LICENSE.node', readFileSync(join(node, 'LICENSE')));
   writeFileIn(folder, 'package.json', packedManifest(readSource('package.json')));
@@ -59,7 +63,8 @@ function withDependencies(names: readonly string[], root: string, processor: Arc
   for (const path of paths) {
     if (!existsSync(join(root, path))) throw new Error(`${path} is not installed for ${processor}`);
     const { dependencies = {}, optionalDependencies = {} } = lockedPackages[path];
-    const isWanted = (name: string) => name.endsWith(`-linux-${processor}-gnu`) || isForAllSystems(name);
+    const isWanted = (name: string) =>
+      name !== threadPriorityPackage && (name.endsWith(`-linux-${processor}-gnu`) || isForAllSystems(name));
     const needed = [...Object.keys(dependencies), ...Object.keys(optionalDependencies).filter(isWanted)];
     for (const name of needed) paths.add(`node_modules/${name}`);
   }

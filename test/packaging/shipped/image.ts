@@ -8,7 +8,7 @@ import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { type StartContainer, testContainerStarts } from '../container-scenarios.ts';
 import { hostsFileText, requireImage, runImage, sharedImage, volumesOf } from './built-image.ts';
 
-/** Node alone takes 116 MB of this. */
+/** Node alone takes 120 MB of this. */
 const maxBytes = 145_000_000;
 
 const start: StartContainer = (t, script, variables) => {

@@ -18,8 +18,8 @@ class Terminal {
   readonly ended: Promise<number | null>;
   readonly #child: ChildProcess;
 
-  constructor(args: readonly string[]) {
-    const child = spawn(process.execPath, [entry, 'cluster', ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+  constructor(args: readonly string[], env = process.env) {
+    const child = spawn(process.execPath, [entry, 'cluster', ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
     this.#child = child;
     killOnExit(child);
     for (const stream of [child.stdout, child.stderr]) {
@@ -76,6 +76,15 @@ test('a cluster starts, stops on Ctrl-C, and restarts with its data', async (t) 
   second.close();
   assert.equal(await second.ended, 0, second.output);
   assert.match(second.output, /^all nodes stopped$/m);
+});
+
+test('a cluster reports that it serves at a log level above info', async (t) => {
+  const args = ['--dir', tempDirFor(t), '--base-port', String(await freeRange(110)), '--nodes', '1'];
+  const quiet = new Terminal(args, { ...process.env, MILLRACE_LOG_LEVEL: 'WARN' });
+  await quiet.says('the cluster serves; bootstrap servers: ');
+  quiet.interrupt();
+  assert.equal(await quiet.ended, 0, quiet.output);
+  assert.doesNotMatch(quiet.output, /serving on/);
 });
 
 test('a cluster that cannot start says so and leaves nothing running', async (t) => {

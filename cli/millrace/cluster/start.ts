@@ -5,6 +5,7 @@ import type { ClusterArguments } from './options.ts';
 import { ClusterProcesses } from './run.ts';
 
 const stopTimeoutMs = 60_000;
+const readyMessage = 'ready';
 
 /**
  * Formats and starts a cluster on this machine, and stops it on Ctrl-C. Returns the exit status. Throws CommandError.
@@ -12,6 +13,9 @@ const stopTimeoutMs = 60_000;
 export async function startCluster(options: ClusterArguments, say: (line: string) => void): Promise<number> {
   // The nodes write into pipes, but their lines are shown on a terminal.
   if (process.stdout.isTTY) process.env.MILLRACE_LOG_FORMAT ??= 'text';
+  // At these levels, a node does not log that it is serving.
+  if (/^(warn|error|silent)$/i.test(process.env.MILLRACE_LOG_LEVEL ?? ''))
+    process.env.MILLRACE_READY_MESSAGE = readyMessage;
   const prepared = await prepareCluster(options);
   const { nodes, clusterId, isOld } = prepared;
   say(`${isOld ? 'resuming' : 'formatted'} cluster ${clusterId} of ${nodes.length} nodes in ${options.directory}`);
@@ -24,7 +28,7 @@ export async function startCluster(options: ClusterArguments, say: (line: string
   }
   const cluster = new ClusterProcesses(prepared, {
     command: ({ file }) => [process.execPath, join(installation, 'bin/millrace.js'), file],
-    serves: (line) => line.includes('serving on '),
+    serves: (line) => line === readyMessage || line.includes('serving on '),
     say,
     stopTimeoutMs,
   });

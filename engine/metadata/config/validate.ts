@@ -5,6 +5,7 @@ import { brokerKeys, clientMetricsKeys, dynamicOnlyBrokerKeys, groupKeys, nodeKe
 import { listenerChangeError, listenerKeys } from './dynamic-listeners.ts';
 import { type ConfigProblem, validateClientMetricsConfigs, validateGroupConfigs } from './group-ranges.ts';
 import { guardProblem } from './guard-classes.ts';
+import { rejectVariables } from './providers.ts';
 import { type DynamicBrokerConfigs, type EffectiveBrokerConfig, resolveBroker, valueError } from './resolve.ts';
 import { brokerSynonyms, listenerOverride } from './synonyms.ts';
 import { tierProblem } from './tier-checks.ts';
@@ -145,6 +146,9 @@ function changeError(
     if (to > from * 2) return `${start} not be greater than double the current value ${from}`;
   }
   try {
+    // The effective texts lack passwords and per-listener keys. A stored variable does not prevent other changes.
+    const changed = [...configs].filter(([name, text]) => (ofBroker ? own : clusterWide).get(name) !== text);
+    rejectVariables(new Map([...changed, ['config.providers', next.values.list('config.providers').join(',')]]));
     const wanted = parseBrokerConfig(effectiveTexts(next), next.fixed.workingDirectory);
     // Listeners that another kind of broker has accepted do not prevent changes of other keys.
     const isChanged = listenerKeys.some((key) => dynamic.ofBroker.get(key) !== own.get(key));

@@ -175,3 +175,24 @@ test('append and subtract take time proportional to the length of the list', asy
     assert.deepEqual(apply(`${current},${operand}`, configOperation.subtract), { value: current });
   });
 });
+
+test('a variable of a config provider is rejected in every dynamic config, and never used as a password', () => {
+  const variable = `\${file:/etc/secrets:key}`;
+  const provider = ['config.providers', 'file'] as const;
+  const withProvider = parseBrokerConfig(new Map([...fixed.originals, provider]));
+  const jaas = `org.apache.kafka.common.security.plain.PlainLoginModule required user_app="${variable}";`;
+  for (const entry of [
+    ['listener.name.plaintext.plain.sasl.jaas.config', jaas],
+    ['listener.name.plaintext.ssl.keystore.password', variable],
+    ['listener.name.plaintext.ssl.keystore.location', variable],
+  ] as const) {
+    const message = `${entry[0]} needs file of config.providers, which applies only to a node's own configuration file.`;
+    const change = new Map([entry]);
+    assert.equal(validateBrokerConfigChange(resolveBroker(withProvider, noDynamicConfigs), change, true), message);
+    assert.equal(validateBrokerConfigChange(state, new Map([entry, provider]), true), message);
+    assert.equal(validateBrokerConfigChange(state, change, true), null, 'without its provider, it is text');
+    const stored = resolveBroker(withProvider, { ...noDynamicConfigs, ofBroker: change });
+    const other = new Map([entry, ['log.cleaner.backoff.ms', '1']]);
+    assert.equal(validateBrokerConfigChange(stored, other, true), null, 'a stored one does not block other changes');
+  }
+});

@@ -78,3 +78,39 @@ describe('a broker that returns after an unclean shutdown', () => {
     assert.deepEqual(lines(), ['-1 isr  elr  last 11', '-1 isr  elr 12 last 12']);
   });
 });
+
+describe('the only replica of a partition that is reassigned while its broker is fenced', () => {
+  function reassigned(): FakeBrokers {
+    const cluster = new FakeBrokers();
+    cluster.start(11, 12, 13);
+    cluster.createTopic('t', [[11]]);
+    cluster.heartbeat(11, { fence: true });
+    assert.equal(cluster.reassign('t', 0, [11, 12, 13]), 0);
+    assert.equal(cluster.line('t'), '-1 isr 11 elr  last ');
+    return cluster;
+  }
+
+  for (const [event, incarnation, isClean, line, recovery] of [
+    ['a repeated registration', 0, false, '-1 isr 11 elr  last ', ''],
+    ['a clean restart', 1, true, '-1 isr  elr 11 last 11', ''],
+    ['an unclean restart', 1, false, '-1 isr  elr  last 11', ' recovering'],
+  ] as const) {
+    it(`leads again after ${event}`, () => {
+      const cluster = reassigned();
+      // The session of the previous process expires.
+      cluster.clock.advance(20_000);
+      assert.equal(cluster.register(11, incarnation, isClean), 0);
+      assert.equal(cluster.line('t'), line);
+      cluster.heartbeat(11);
+      assert.equal(cluster.line('t'), `11 isr 11 elr  last ${recovery}`);
+    });
+  }
+
+  it('leads again after the reassignment is cancelled', () => {
+    const cluster = reassigned();
+    assert.equal(cluster.reassign('t', 0, null), 0);
+    cluster.heartbeat(11);
+    assert.equal(cluster.line('t'), '11 isr 11 elr  last ');
+    assert.deepEqual(cluster.partition('t', 0).replicas, [11]);
+  });
+});

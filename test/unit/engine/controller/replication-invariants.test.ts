@@ -199,15 +199,19 @@ describe("the controller's replication decisions", () => {
         cluster.start(...ids);
         for (const one of events) {
           const start = cluster.log.records.length;
+          const epochs = new Map(ids.map((id) => [id, cluster.image.written.broker(id)?.epoch]));
           applyEvent(cluster, one);
           for (const { apiKey, message } of cluster.log.records.slice(start)) {
             if (apiKey !== recordKey.registerBroker) continue;
             const { brokerId, fenced } = message as { brokerId: number; fenced: boolean };
             if (!fenced) continue;
+            const isRetry = cluster.image.written.broker(brokerId)?.epoch === epochs.get(brokerId);
             for (const [topicId] of cluster.image.written.topics()) {
               for (let i = 0; i < cluster.image.written.partitionCount(topicId); i++) {
                 const partition = cluster.image.written.partition(topicId, i);
-                const isOnly = partition?.replicas.length === 1;
+                // An only replica that is reassigned while its broker is fenced stays in the ISR until a restart.
+                const isLast = partition?.leader === -1 && partition.isr.length === 1;
+                const isOnly = partition?.replicas.length === 1 || (isRetry && isLast);
                 assert.ok(
                   isOnly || !partition?.isr.includes(brokerId),
                   `a new registration of ${brokerId} is in no ISR`,

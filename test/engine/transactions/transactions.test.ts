@@ -37,23 +37,39 @@ const properties = {
 };
 
 const randomScenarioCount = scaled(20);
+const stored = storedEpochs(randomScenarioCount);
+
+/**
+ * Returns a function that formats values as JSON, with the producer IDs renumbered from the first one in order of
+ * appearance. Each shard has its own block of IDs, and timing decides when a connection moves to the coordinator's.
+ */
+function renumberingProducerIds(): (value: unknown) => string {
+  const ids: bigint[] = [];
+  const renumber = (_: string, value: unknown) => {
+    if (typeof value !== 'bigint') return value;
+    if (value < 0n) return Number(value);
+    if (!ids.includes(value)) ids.push(value);
+    return Number(ids[0]) + ids.indexOf(value);
+  };
+  return (value) => JSON.stringify(value, renumber);
+}
 
 /** Returns the transaction state records without timestamps, grouped by ID because the order across IDs varies. */
-async function recordsOf(client: Client): Promise<ReadonlyMap<string, readonly string[]>> {
+async function recordsOf(client: Client, format: (record: object) => string): Promise<Map<string, string[]>> {
   await using reader = client.reader({ topics: ['__transaction_state'], from: 'earliest' });
   const records: string[] = [];
   const isComplete = (): boolean => records.filter((record) => record.includes('"fenced"')).length >= 5;
   await until(async () => {
     for (const { key, value } of await reader.read({ maxWaitMs: 500 })) {
       const { transactionalId, value: transaction } = decodeTransactionRecord(key!, value)!;
+      if (Object.hasOwn(stored, transactionalId)) continue;
       const partitions = Array.from(transaction!.partitions, ([name, indexes]) => [name, [...indexes].sort()]);
       const record = { transactionalId, version: value![1], ...transaction, partitions, startMs: 0, updatedMs: 0 };
-      records.push(JSON.stringify(record, (_, each) => (typeof each === 'bigint' ? Number(each) : each)));
+      records.push(format(record));
     }
     return isComplete();
   }, 'all records are read');
   const byId = Map.groupBy(records, (record): string => JSON.parse(record).transactionalId);
-  for (const id of Object.keys(storedEpochs(randomScenarioCount))) byId.delete(id);
   // Millrace repeats a record before it rejects a commit without partitions.
   const isRepeated = (record: string, at: number, all: string[]) =>
     record === all[at - 1] && record.includes('CompleteCommit');
@@ -71,7 +87,7 @@ test("the coordinator's responses and records match Apache Kafka's", async (t) =
   {
     await using client = await connect({ bootstrap: ours.bootstrap });
     await client.admin.createTopic({ name: topic, partitions: 3, replicationFactor: 1 });
-    await storeEpochs(ours.bootstrap, storedEpochs(randomScenarioCount));
+    await storeEpochs(ours.bootstrap, stored);
   }
   await ours.stop();
   cpSync(directory, logDirectory, { recursive: true });
@@ -84,10 +100,11 @@ test("the coordinator's responses and records match Apache Kafka's", async (t) =
   const [actual, expected] = await Promise.all(
     [ours, theirs].map(async ({ bootstrap }) => {
       await using client = await connect({ bootstrap });
+      const format = renumberingProducerIds();
       return {
-        responses: await scenarios(client),
-        records: await recordsOf(client),
-        errors: await errors(client),
+        responses: (await scenarios(client)).map(format),
+        records: await recordsOf(client, format),
+        errors: (await errors(client)).map(format),
         late: await lateScenarios(client),
         random: await randomSteps(client, seed, randomScenarioCount),
       };

@@ -4,6 +4,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Broker } from './brokers.ts';
+import { LatencyPool } from './latency-pool.ts';
 import { type Batch, batchOf } from './load/batches.ts';
 import { type FrameSet, fetchFrames, produceFrames } from './load/frames.ts';
 import type { Load } from './load/load.ts';
@@ -41,9 +42,14 @@ export async function loadRounds(
   const sinks = kinds.map(
     (sinkStores): LoadTarget => ({ name: 'sink', run: () => sinkRound(load, batch, { ...options, sinkStores }) }),
   );
-  const measure = async (place: LoadTarget, round: number): Promise<Figures> =>
-    figures(await place.run(round), load, batch);
-  const measured = await measuredRounds([...brokerPlaces, ...(options.sink ? sinks : [])], options, progress, measure);
+  const pool = new LatencyPool();
+  const measure = async (place: LoadTarget, round: number): Promise<Figures> => {
+    const result = await place.run(round);
+    if (load.rate > 0 && place.name !== 'sink') pool.add(place.name, round, result.latencyBuckets);
+    return figures(result, load, batch);
+  };
+  const places = [...brokerPlaces, ...(options.sink ? sinks : [])];
+  const measured = { ...(await measuredRounds(places, options, progress, measure)), pooled: pool.p99As('p99 us') };
   if (!options.bothSinks) return measured;
   // The last two sides are the plain sink and the one that stores.
   const [rounds, withStoringSink] = [-1, -2].map((other) => mergeRounds(measured.bySide.toSpliced(other, 1)).rounds);

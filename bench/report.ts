@@ -27,6 +27,8 @@ export interface Rounds {
   readonly rounds: readonly SideRound[];
   /** Has no entries if the brokers were not warmed up. */
   readonly warmth?: Readonly<Partial<Record<TargetName, WarmUpResult>>>;
+  /** Percentiles over the records of all rounds together. */
+  readonly pooled?: Readonly<Partial<Record<TargetName, Figures>>>;
   /** If both sinks were measured, the same rounds paired with the storing sink. They form a separate result. */
   readonly withStoringSink?: readonly SideRound[];
 }
@@ -83,6 +85,7 @@ export function lineOf(run: RunResult, options: Options, suite: string): SuiteLi
     summary,
     ratios,
     warmth: run.warmth ?? {},
+    pooled: run.pooled,
     rounds: run.rounds,
   };
   return line;

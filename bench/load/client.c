@@ -415,12 +415,19 @@ int main(int argc, char **argv) {
   double cpu = (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) + (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
   printf("{\"requests\":%llu,\"bytesSent\":%llu,\"bytesReceived\":%llu,\"errors\":%llu,\"seconds\":%.6f,"
          "\"allRequests\":%llu,\"allBytesSent\":%llu,\"allBytesReceived\":%llu,\"allSeconds\":%.6f,\"clientCpuSeconds\":%.3f,"
-         "\"latencyUs\":{\"p50\":%.0f,\"p99\":%.0f,\"p999\":%.0f,\"max\":%lld}}\n",
+         "\"latencyUs\":{\"p50\":%.0f,\"p99\":%.0f,\"p999\":%.0f,\"max\":%lld},\"latencyBuckets\":[",
          (unsigned long long)sum.requests, (unsigned long long)sum.bytes_sent, (unsigned long long)sum.bytes_received,
          (unsigned long long)sum.errors, interval_ns > 0 ? (double)duration_ns / 1e9 : (double)(sum.last_ns - (sum.first_ns ? warm_until_ns : 0)) / 1e9,
          (unsigned long long)sum.all_requests, (unsigned long long)sum.all_bytes_sent,
          (unsigned long long)sum.all_bytes_received, (double)(now_ns() - start_ns) / 1e9, cpu,
          quantile(sum.histogram, sum.requests, 0.5), quantile(sum.histogram, sum.requests, 0.99),
          quantile(sum.histogram, sum.requests, 0.999), (long long)sum.max_us);
+  const char *separator = "";
+  for (int s = 0; s < SLOTS; s++) {
+    if (sum.histogram[s] == 0) continue;
+    printf("%s[%.0f,%llu]", separator, slot_us(s), (unsigned long long)sum.histogram[s]);
+    separator = ",";
+  }
+  printf("]}\n");
   return sum.errors ? 1 : 0;
 }

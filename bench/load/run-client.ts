@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { compile } from '../compile.ts';
 import { cpuSeconds } from '../harness/cluster/process-stats.ts';
+import type { Buckets } from '../harness/load/histogram.ts';
 import { type FrameSet, writeFrames } from './frames.ts';
 import { runProgram } from './run-program.ts';
 
@@ -37,6 +38,7 @@ export interface ClientResult {
   readonly clientCpuSeconds: number;
   /** The time from sending a request to its response. At a fixed rate, it starts at the scheduled send time. */
   readonly latencyUs: { readonly p50: number; readonly p99: number; readonly p999: number; readonly max: number };
+  readonly latencyBuckets: Buckets;
 }
 
 /** The process that a round measures. */

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '#test/support/nodes/until.ts';
 import { cpuSeconds } from '../harness/cluster/process-stats.ts';
+import { bucketsOf, LatencyPool } from '../latency-pool.ts';
 import { batchOf } from '../load/batches.ts';
 import type { Topic } from '../load/topic.ts';
 import { createTopic, fillTopic } from '../load/topics.ts';
@@ -9,7 +10,7 @@ import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Figures, Measured } from '../report.ts';
 import { measuredRounds } from '../rounds.ts';
-import { mirrorLatency } from './latency.ts';
+import { mirrorLatency, percentilesOf } from './latency.ts';
 import { mirrorMakerTuning, mirrorMakerVersion, startMirrorMaker } from './mirror-maker.ts';
 import { type Site, startSite } from './site.ts';
 
@@ -53,15 +54,15 @@ async function copyBacklog(source: Site, { topic, destination, copierPid }: Side
   };
 }
 
-async function measureRound(source: Site, side: Side, bytes: number): Promise<Figures> {
+async function measureRound(source: Site, side: Side, bytes: number) {
   const { topic, destination } = side;
   const backlog = await copyBacklog(source, side, bytes);
-  const latency = await mirrorLatency(source.client, destination.client, partitionsOf(topic), timed);
+  const latenciesMs = await mirrorLatency(source.client, destination.client, partitionsOf(topic), timed);
   // A mirror follows the source's log start offset by itself.
   for (const site of side.name === 'ours' ? [source] : [source, destination])
     await site.client.admin.deleteRecords(await endOffsets(site, topic));
   await sleep(1000);
-  return { ...backlog, ...latency };
+  return { figures: { ...backlog, ...percentilesOf(latenciesMs) }, latenciesMs };
 }
 
 export async function measureCopying(given: Options, progress: Progress): Promise<Measured> {
@@ -84,9 +85,12 @@ export async function measureCopying(given: Options, progress: Progress): Promis
     { name: 'peer', topic: peer!, destination: target, copierPid: mirrorMaker.pid },
   ];
   const asked = sides.filter(({ name }) => options[name]);
-  const rounds = await measuredRounds(asked, options, progress, (side) =>
-    measureRound(source, side, options.maxGb * 1e9),
-  );
+  const pool = new LatencyPool();
+  const rounds = await measuredRounds(asked, options, progress, async (side, round) => {
+    const { figures, latenciesMs } = await measureRound(source, side, options.maxGb * 1e9);
+    pool.add(side.name, round, bucketsOf(latenciesMs));
+    return figures;
+  });
   const shape = { ...batchShape, timed, mirrorMakerVersion, mirrorMakerTuning };
-  return { ...rounds, peerName: 'MirrorMaker 2', details: { shape } };
+  return { ...rounds, pooled: pool.p99As('p99 ms'), peerName: 'MirrorMaker 2', details: { shape } };
 }

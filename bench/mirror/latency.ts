@@ -6,13 +6,13 @@ import type { Figures } from '../report.ts';
 
 const timeoutMs = 120_000;
 
-/** Measures the time from the source's acknowledgement of a record until it is consumed from the destination. */
+/** Measures the milliseconds from the source's acknowledgement of a record until it is consumed from the destination. */
 export async function mirrorLatency(
   source: Client,
   destination: Client,
   partitions: readonly TopicPartition[],
   { count, intervalMs }: { readonly count: number; readonly intervalMs: number },
-): Promise<Figures> {
+): Promise<Float64Array> {
   const ends = await destination.admin.offsets(partitions.map((each) => ({ ...each, at: 'latest' })));
   await using reader = destination.reader({ partitions: ends.map((end) => ({ ...end, from: end.offset })) });
   await using producer = source.producer();
@@ -38,6 +38,9 @@ export async function mirrorLatency(
   };
   await Promise.all([write(), read()]);
   // A record can arrive before its acknowledgement does.
-  const timesMs = readMs.map((atMs, index) => Math.max(0, atMs - acknowledgedMs[index]!));
+  return readMs.map((atMs, index) => Math.max(0, atMs - acknowledgedMs[index]!));
+}
+
+export function percentilesOf(timesMs: Float64Array): Figures {
   return { 'p50 ms': percentile(timesMs, 50), 'p99 ms': percentile(timesMs, 99) };
 }

@@ -6,7 +6,7 @@ import { cpuSeconds, residentMb } from '../harness/cluster/process-stats.ts';
 import type { Options } from '../options.ts';
 import type { Progress } from '../progress.ts';
 import type { Measured } from '../report.ts';
-import { mirrorLatency } from './latency.ts';
+import { mirrorLatency, percentilesOf } from './latency.ts';
 import { startSite } from './site.ts';
 
 const [topicCount, partitionsPerTopic] = [1000, 100];
@@ -44,7 +44,7 @@ export async function measurePartitions(options: Options, progress: Progress): P
   figures['idle CPU %'] = (100 * (cpuSeconds(destination.pid) - before)) / idleSeconds;
   figures['source idle CPU %'] = (100 * (cpuSeconds(source.pid) - sourceBefore)) / idleSeconds;
   figures['memory MB'] = residentMb(destination.pid).now;
-  Object.assign(figures, await mirrorLatency(source.client, client, inUse, timed));
+  Object.assign(figures, percentilesOf(await mirrorLatency(source.client, client, inUse, timed)));
   progress.note(JSON.stringify(figures));
   await time('status s', () => millrace.run('mirror status all'));
   await time('promote s', () => millrace.run('mirror promote all'));

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { percentile } from '../harness/results/figures.ts';
+import { bucketsOf, LatencyPool } from '../latency-pool.ts';
 import type { Figures } from '../report.ts';
 import { measuredRounds } from '../rounds.ts';
 import { runParts } from '../steps.ts';
@@ -29,8 +30,8 @@ async function throughput(queue: OpenQueue, slots: number): Promise<Figures> {
   return { 'processed jobs/s': (1000 * jobCount) / (await done.promise), 'added jobs/s': (1000 * jobCount) / addMs };
 }
 
-/** Measures the time from calling `add` until an idle worker calls the handler. */
-async function latency(queue: OpenQueue): Promise<Figures> {
+/** Measures the microseconds from calling `add` until an idle worker calls the handler. */
+async function latencies(queue: OpenQueue): Promise<number[]> {
   const micros: number[] = [];
   let arrived = Promise.withResolvers<void>();
   await using _ = queue.work(({ addedMs }) => {
@@ -46,7 +47,7 @@ async function latency(queue: OpenQueue): Promise<Figures> {
     adds.push(queue.add({ addedMs: performance.now(), text }));
   }
   await Promise.all([...adds, arrived.promise]);
-  return { 'p50 us': percentile(micros, 50), 'p99 us': percentile(micros, 99) };
+  return micros;
 }
 
 await runParts(
@@ -55,17 +56,22 @@ await runParts(
       await using ours = options.ours ? await startMillraceQueue(options) : null;
       await using peer = options.peer ? await startBullMq(options) : null;
       const contenders = [ours, peer].filter((each) => each !== null);
+      const pool = new LatencyPool();
       const rounds = await measuredRounds(contenders, options, progress, async (contender, round) => {
         await using backlog = await contender.open(`backlog${round}`);
         await using idle = await contender.open(`idle${round}`);
-        const figures = { ...(await throughput(backlog, concurrency)), ...(await latency(idle)) };
+        const figures = { ...(await throughput(backlog, concurrency)) };
+        const micros = await latencies(idle);
+        for (const percent of [50, 99]) figures[`p${percent} us`] = percentile(micros, percent);
+        pool.add(contender.name, round, bucketsOf(micros.map((us) => us / 1000)));
         for (const slots of lowerConcurrencies) {
           await using queue = await contender.open(`backlog${round}-${slots}`);
           figures[`concurrency ${slots} jobs/s`] = (await throughput(queue, slots))['processed jobs/s']!;
         }
         return figures;
       });
-      return { ...rounds, peerName: 'BullMQ', details: { shape: { concurrency, jobCount, intervalMs } } };
+      const details = { shape: { concurrency, jobCount, intervalMs } };
+      return { ...rounds, pooled: pool.p99As('p99 us'), peerName: 'BullMQ', details };
     },
   },
   ['--warm', '15', '--rounds', '7'],

@@ -43,6 +43,14 @@ test('a claim with acks=1 reports the replicated rate as well as the accepted ra
   assert.ok(replicated > 0 && replicated < accepted, `${replicated} replicated, ${accepted} accepted`);
 });
 
+test("a claim at a fixed rate stores the pooled p99, which for one round is that round's", async (t) => {
+  if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
+  const [run] = (await runBriefly(t, 'connections-4')).runs;
+  const quotient = run.pooled!.ours!['p99 us'] / roundValues(run, 'ours', 'p99 us')[0];
+  // The two histograms round to different ends of a bucket.
+  assert.ok(quotient >= 1 && quotient < 1.06, `${quotient}`);
+});
+
 test('every claim is listed, and an unknown name exits with a one-line error and status 2', async () => {
   const { code, stdout } = await claims('--list');
   assert.equal(code, 0);

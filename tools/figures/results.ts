@@ -1,8 +1,8 @@
 /** Finds the result of each row in the stored reports, and refuses results that cannot be published together. */
 import { nodeCpuPrefix } from '#bench/harness/partitions/node-cpu.ts';
-import type { BenchReport, Measurement } from '#bench/harness/results/report.ts';
-import { summaryOf } from '#bench/harness/results/summary.ts';
-import { type FigureVerdict, judgeFigure } from '#bench/harness/results/verdict.ts';
+import type { BenchReport, Figures, Measurement } from '#bench/harness/results/report.ts';
+import { latencyFigures, summaryOf } from '#bench/harness/results/summary.ts';
+import { defaultSignificance, type FigureVerdict, judgeFigure } from '#bench/harness/results/verdict.ts';
 import { unsustainedWarning } from '#bench/harness/scenarios/figures.ts';
 import { originOf, publishedRuns } from '#bench/published/runs.ts';
 import { anyRate, type ResultRow } from './rows.ts';
@@ -68,11 +68,8 @@ function resultOf(row: ResultRow, report: BenchReport | undefined): Result | nul
   const first = report?.measurements.find(({ name }) => name.replace(rateInName, anyRate).startsWith(row.measurement));
   if (report === undefined || first === undefined) return null;
   const listed = report.measurements.filter(({ name }) => name === first.name);
-  const [ours, peer] = [0, 1].map((index): Measurement | undefined => {
-    const found = listed.find(({ cluster }) => cluster === report.clusters[index]?.name);
-    // Without its histograms, the summary of a measurement has the medians of the rounds' percentiles.
-    return found && (row.isPooled ? found : { ...found, latency: undefined });
-  });
+  const [ours, peer] = [0, 1].map((index) => listed.find(({ cluster }) => cluster === report.clusters[index]?.name));
+  const summarize = row.isPooled ? pooledFiguresOf : mediansOf;
   const { warmSeconds } = publishedRuns.find(({ name }) => name === row.run)!;
   const isCold = peer !== undefined && warmUpOf(report, peer.cluster) < warmSeconds;
   const warnings = [
@@ -80,19 +77,28 @@ function resultOf(row: ResultRow, report: BenchReport | undefined): Result | nul
     ...report.warnings.filter((text) => text.startsWith(first.name)),
     ...(isCold ? [`${peer.cluster} had less than its ${warmSeconds} s of warm-up, so there is no verdict.`] : []),
   ];
-  const figures = Object.entries(ours === undefined ? {} : summaryOf(ours));
+  const figures = Object.entries(ours === undefined ? {} : mediansOf(ours));
   // The latency of a peer that fell behind only reflects the length of a round. If only Millrace did, it has lost.
   const isComparable = ours !== undefined && peer !== undefined && !isCold && !isBehind(peer);
   return {
     row,
     condition: conditionOf(first),
-    values: [ours, peer].map((each) => each && summaryOf(each)[row.figure]),
+    values: [ours, peer].map((each) => each && summarize(each)[row.figure]),
     rounds: first.rounds.length,
     nodeCpuSeconds: figures.filter(([name]) => name.startsWith(nodeCpuPrefix(row.figure))).map(([, value]) => value),
-    judged: isComparable ? judgeFigure(ours, peer, row.figure) : null,
+    judged: isComparable ? judgeFigure(ours, peer, row.figure, defaultSignificance, summarize) : null,
     warnings,
     behind: listed.filter(isBehind).map(({ cluster }) => cluster),
   };
+}
+
+/** Without its histograms, the summary of a measurement has the medians of the rounds' percentiles. */
+function mediansOf(measurement: Measurement): Figures {
+  return summaryOf({ ...measurement, latency: undefined });
+}
+
+function pooledFiguresOf({ latency, pooled = {} }: Measurement): Figures {
+  return latency === undefined ? pooled : latencyFigures(latency);
 }
 
 function isBehind({ warnings }: Measurement): boolean {

@@ -16,7 +16,7 @@ export interface ResultRow {
   readonly isHeadline?: boolean;
   /** The percentile covers the records of all rounds. Every other row is the median of the rounds. */
   readonly isPooled?: boolean;
-  /** What a percentile measures, if `millrace bench` also stores a histogram of it. */
+  /** What a median p99 measures. Each such row also has a pooled one. */
   readonly latency?: Label;
   /** The closest figure that Confluent has published. The page explains how its conditions differ. */
   readonly confluentSeconds?: number;
@@ -36,17 +36,16 @@ function having([key, english, chinese, own]: Labelled, more: Partial<ResultRow>
 }
 
 function medianP99(figure: string, english: string, chinese: string): Labelled {
-  return [figure, `${english}, median of the rounds' p99`, `${chinese}，各轮 p99 的中位数`];
+  const latency = { english, chinese };
+  return [figure, `${english}, median of the rounds' p99`, `${chinese}，各轮 p99 的中位数`, { latency }];
 }
 
-const withHistogram = (figure: string, english: string, chinese: string): Labelled =>
-  having(medianP99(figure, english, chinese), { latency: { english, chinese } });
 const headline = (figure: Labelled): Labelled => having(figure, { isHeadline: true });
 const rate = (figure: string): Labelled => [figure, 'throughput', '吞吐量'];
 const cpu = (figure: string): Labelled => [figure, 'CPU time', 'CPU 时间'];
 const memory = (figure: string): Labelled => [figure, 'memory', '内存'];
 const p50: Labelled = ['p50 ms', 'end-to-end p50', '端到端 p50'];
-const p99 = withHistogram('p99 ms', 'end-to-end latency', '端到端延迟');
+const p99 = medianP99('p99 ms', 'end-to-end latency', '端到端延迟');
 const perRecord = cpu('broker CPU µs/record');
 const grown: Labelled[] = [['create s', 'creation', '创建'], memory('memory of all nodes MB')];
 const shutdown: Labelled = ['controlled shutdown of all nodes s', 'controlled shutdown', '受控关闭'];
@@ -80,7 +79,7 @@ export const kafkaRows: readonly ResultRow[] = [
     'backlog',
     ['Backlog', 'Draining a backlog', '消费积压'],
     rate('consumed MB/s'),
-    withHistogram('produce p99 ms', 'produce latency', '生产延迟'),
+    medianP99('produce p99 ms', 'produce latency', '生产延迟'),
   ),
   rows('latency', [`Latency at ${anyRate}`, 'One node', '单节点'], p50, headline(p99)),
   rows(
@@ -142,12 +141,6 @@ export const kafkaRows: readonly ResultRow[] = [
     ['memory after the rejoin MB', 'memory after the rejoin', '重新加入后的内存'],
   ),
 ].flat();
-
-export const pooledRows: readonly ResultRow[] = kafkaRows.flatMap(({ latency, ...row }) => {
-  if (latency === undefined) return [];
-  const quantity = { english: `${latency.english}, pooled p99`, chinese: `${latency.chinese}，各轮合并的 p99` };
-  return [{ ...row, quantity, isPooled: true, isHeadline: false }];
-});
 
 export const queueRows: readonly ResultRow[] = rows(
   'queue',
@@ -237,11 +230,19 @@ export interface ResultTable {
 
 export const apacheKafka = 'Apache Kafka';
 
+function pooled(medians: readonly ResultRow[]): ResultRow[] {
+  return medians.flatMap(({ latency, ...row }) => {
+    if (latency === undefined) return [];
+    const quantity = { english: `${latency.english}, pooled p99`, chinese: `${latency.chinese}，各轮合并的 p99` };
+    return [{ ...row, quantity, isPooled: true, isHeadline: false }];
+  });
+}
+
 export const resultTables: readonly ResultTable[] = [
   { marker: 'figures', peer: apacheKafka, rows: kafkaRows },
-  { marker: 'pooled p99', peer: apacheKafka, rows: pooledRows },
+  { marker: 'pooled p99', peer: apacheKafka, rows: pooled(kafkaRows) },
   { marker: 'everyday work', peer: apacheKafka, rows: everydayRows },
   { marker: 'shards', peer: apacheKafka, rows: scalingRows },
-  { marker: 'mirror', peer: 'MirrorMaker 2', rows: mirrorRows },
-  { marker: 'job queue', peer: 'BullMQ', rows: queueRows },
+  { marker: 'mirror', peer: 'MirrorMaker 2', rows: [...mirrorRows, ...pooled(mirrorRows)] },
+  { marker: 'job queue', peer: 'BullMQ', rows: [...queueRows, ...pooled(queueRows)] },
 ];

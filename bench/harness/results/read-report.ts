@@ -30,6 +30,7 @@ const measurement = json.fields<Measurement>({
   warnings: texts,
   warmUp: json.optional(json.fields({ seconds: json.number, isSteady: json.flag })),
   latency: json.optional(json.fields({ endToEnd: buckets, produce: buckets })),
+  pooled: json.optional(figures),
   verified: json.optional(
     json.fields<Verification>({ records: count, lost: count, duplicates: count, reordered: json.optional(count) }),
   ),

@@ -51,6 +51,8 @@ export interface Measurement {
   readonly warmUp?: { readonly seconds: number; readonly isSteady: boolean } | undefined;
   /** Over all measured rounds. */
   readonly latency?: { readonly endToEnd: Buckets; readonly produce: Buckets } | undefined;
+  /** Percentiles over all measured rounds, from a benchmark without `latency`. Only the results page shows them. */
+  readonly pooled?: Figures | undefined;
   /** Over all rounds, including the warm-up. */
   readonly verified?: Verification | undefined;
   /** Measurements with the same name and different counts form a series. */

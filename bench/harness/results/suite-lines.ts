@@ -30,6 +30,7 @@ export interface SuiteLine {
   /** Rounds that earlier releases left out of their medians. */
   readonly stalled?: readonly SideRound[] | undefined;
   readonly warmth?: Readonly<Partial<Record<SideName, Measurement['warmUp']>>> | undefined;
+  readonly pooled?: Readonly<Partial<Record<SideName, Figures>>> | undefined;
   readonly doubts?: readonly string[] | undefined;
   readonly stealShare?: number | undefined;
 }
@@ -61,6 +62,7 @@ const lineShape = json.fields<SuiteLine>({
   rounds,
   stalled: json.optional(rounds),
   warmth: json.optional(json.mapOf(json.fields({ seconds: json.number, isSteady: json.flag }))),
+  pooled: json.optional(json.mapOf(figures)),
   doubts: json.optional(json.listOf(json.text)),
   stealShare: json.optional(json.number),
 });
@@ -130,6 +132,7 @@ function measurementOf(line: SuiteLine, side: SideName): Measurement | null {
       ...(isCold ? ['there was no warm-up, which flatters Millrace.'] : []),
     ],
     warmUp,
+    pooled: line.pooled?.[side],
     isPaired,
     stealShare: line.stealShare,
   };

@@ -139,8 +139,9 @@ export function judgeFigure(
   other: Measurement,
   figure: string,
   significance = defaultSignificance,
+  summarize = summaryOf,
 ): FigureVerdict | null {
-  const [value, otherValue] = [summaryOf(own)[figure], summaryOf(other)[figure]];
+  const [value, otherValue] = [summarize(own)[figure], summarize(other)[figure]];
   if (value === undefined || otherValue === undefined || unjudgedFigures.test(figure)) return null;
   // Two searches end at different rates, so only those rates are comparable.
   if (own.isSearched === true && !figure.endsWith('/s')) return null;

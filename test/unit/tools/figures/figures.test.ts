@@ -42,7 +42,8 @@ function stored(
         const figures = Object.fromEntries(rows.map(({ figure }) => [figure, index === 0 ? value : 100]));
         return { startedAtMs: 0, endedAtMs: 0, figures };
       });
-      return { name, cluster, workload: '', rounds, warnings, isPaired: true, warmUp: { seconds, isSteady: true } };
+      const warmUp = { seconds, isSteady: true };
+      return { name, cluster, workload: '', rounds, warnings, isPaired: true, warmUp, pooled: rounds[0].figures };
     }),
   );
   const origin = { format: 1, version: '1', commit, startedAt: `2027 ${commit}`, generators: ['a host'] } as const;
@@ -185,6 +186,22 @@ test("a stall shows in the pooled p99 but not in the median of the rounds' p99, 
   assert.doesNotMatch(readmeOf(once), /pooled/);
   const always = stalled(stored('latency', 150));
   assert.match(worstOf(always, stored('start', 200)), /pooled p99 \| [\d,]{3,} ms \| 100 ms \| 10(\.0)?× worse \|$/);
+});
+
+test("every median of the rounds' p99 has a pooled p99, which is never made up from the rounds", () => {
+  const labels = allRows.map(({ workload, quantity }) => `${workload.english}: ${quantity.english}`);
+  assert.deepEqual(
+    labels.filter((label) => label.endsWith('pooled p99')).sort(),
+    labels.flatMap((label) => /^(.*)median of the rounds' p99$/.exec(label)?.[1].concat('pooled p99') ?? []).sort(),
+  );
+  const pooledAs = (pooled: Measurement['pooled']) =>
+    pageOf(changed(stored('connections', 50), 'Millrace', { pooled }));
+  assert.match(
+    pooledAs({ 'p99 us': 25 }),
+    /^\| 5,000 clients.*pooled p99 \| 0\.025 ms \| 0\.1 ms \| 4\.0× better \|$/m,
+  );
+  assert.match(pooledAs({ 'p99 us': 25 }), /^\| 5,000 clients.*rounds' p99 \| 0\.05 ms \| 0\.1 ms \| 2\.0× better /m);
+  assert.match(pooledAs(undefined), /^\| 5,000 clients.*pooled p99 \| not measured \| 0\.1 ms \| not compared \|$/m);
 });
 
 test('a label has the rate of the stored report', () => {

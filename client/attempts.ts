@@ -13,28 +13,34 @@ const staleMetadataErrors: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_ID,
   errorCode.BROKER_NOT_AVAILABLE,
 ]);
+/** How long such errors must persist to be believed. An outage before them does not count. */
 const unknownForMs = 5000;
 
 /** The retry state of one operation: its deadline and exponential backoff. */
 export class Attempts {
   private readonly settings: ClientSettings;
   private readonly signal: AbortSignal;
-  private readonly startMs = monotonicMs();
+  private readonly nowMs: () => number;
+  private readonly startMs: number;
   private readonly endMs: number;
   private failures = 0;
+  /** The latest run of attempts that each had an error of stale metadata. */
+  private stale: { readonly sinceMs: number; readonly lastAttempt: number } | undefined;
 
-  constructor(settings: ClientSettings, signal: AbortSignal, timeoutMs = settings.callTimeoutMs) {
+  constructor(settings: ClientSettings, signal: AbortSignal, timeoutMs = settings.callTimeoutMs, nowMs = monotonicMs) {
     this.settings = settings;
     this.signal = signal;
+    this.nowMs = nowMs;
+    this.startMs = nowMs();
     this.endMs = this.startMs + timeoutMs;
   }
 
   get elapsedMs(): number {
-    return monotonicMs() - this.startMs;
+    return this.nowMs() - this.startMs;
   }
 
   get remainingMs(): number {
-    return Math.max(0, this.endMs - monotonicMs());
+    return Math.max(0, this.endMs - this.nowMs());
   }
 
   /** The remaining time, capped at the request timeout. */
@@ -65,11 +71,14 @@ export class Attempts {
     if (!this.canRetry(error, isRepeatable) || !(await this.another())) throw error;
   }
 
-  /** Whether `error` is retriable. */
+  /** Whether `error`, which the current attempt has had, is retriable. */
   canRetry(error: unknown, isRepeatable: boolean): boolean {
     if (!(error instanceof KafkaError && staleMetadataErrors.has(error.code)))
       return isRetriableError(error, isRepeatable);
-    return this.elapsedMs < unknownForMs;
+    const { stale, failures } = this;
+    const sinceMs = stale !== undefined && stale.lastAttempt >= failures - 1 ? stale.sinceMs : this.nowMs();
+    this.stale = { sinceMs, lastAttempt: failures };
+    return this.nowMs() - sinceMs < unknownForMs;
   }
 }
 

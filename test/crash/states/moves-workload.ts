@@ -64,6 +64,14 @@ class MovesWorkload {
       if (this.#random.oneIn(15)) this.#node.fixture.clock.advance(61_000);
       if (this.#random.oneIn(9)) await this.#restart(this.#random.oneIn(2));
     }
+    // With one seed in six, the random turns complete too few moves, or interrupt none.
+    for (const partition of all) {
+      if (this.moved > 1 && this.restartsWhileMoving > 0) break;
+      await this.#node.move('t', partition, 1 - this.#places[partition]!);
+      await this.#restart(this.#random.oneIn(2));
+      await this.#node.step(200);
+      this.#countMoves();
+    }
   }
 
   #updateMark(change: Partial<MovesMark>): void {

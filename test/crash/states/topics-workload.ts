@@ -21,6 +21,7 @@ interface TopicsMark {
   readonly after?: ReadonlyMap<string, { readonly offset: number; readonly bytes: Uint8Array }>;
 }
 
+/** A workload continues after these turns until it has deleted three topics, which some seeds do late. */
 const turns = 70;
 const names = ['first', 'second', 'third'];
 const partitions = 2;
@@ -46,7 +47,7 @@ class TopicsWorkload {
 
   async run(): Promise<void> {
     this.#node = await SmallNode.start(this.#disk, [], config);
-    for (let turn = 0; turn < turns; turn++) {
+    for (let turn = 0; turn < (this.deleted > 2 ? turns : 10 * turns); turn++) {
       const name = names[this.#random.below(names.length)]!;
       const topic = this.#mark.topics.find((each) => each.name === name);
       if (topic === undefined) await this.#create(name);

@@ -16,6 +16,15 @@ const requestCount = 40;
 const isOfJournal = (call: string) => call.includes('/millrace-journal-');
 const isOfTopic = (call: string, topic: string) => new RegExp(`/${topic}-\\d+(/|$)`).test(call);
 
+/** A log stores its `durable` marker once, in the background. The sync of its directory comes last. */
+function haveDurableMarkers(calls: readonly string[], { name, partitions }: NumberedTopic): boolean {
+  const lastIndexes = new Map(calls.map((call, index) => [call.slice(call.lastIndexOf(`/${name}-`) + 1), index]));
+  return partitions.every((partition) => {
+    const [marker, directory] = ['/durable.tmp', ''].map((file) => lastIndexes.get(`${name}-${partition}${file}`));
+    return marker !== undefined && directory !== undefined && marker < directory;
+  });
+}
+
 /** The syncs during `requestCount` requests, each with a record for every partition. */
 async function countSyncs(client: NodeClient, switches: SyncSwitches, topic: NumberedTopic) {
   switches.turnOn('trace');
@@ -33,8 +42,10 @@ test('the syncs of a request do not grow from 10 to 1,000 partitions', async (t)
   const client = await NodeClient.connect(node.port, t);
   const counts = [];
   for (const topic of [new NumberedTopic('few', 10), new NumberedTopic('many', 1000)]) {
+    switches.turnOn('trace');
     await client.createTopic(topic.name, topic.partitions.length, { configs: durable });
     await topic.writeUntilJournaled(node.bootstrap, [node.directory]);
+    await until(() => haveDurableMarkers(switches.calls('trace'), topic), 'every log has its durable marker');
     counts.push(await countSyncs(client, switches, topic));
     t.diagnostic(`${requestCount} requests to ${topic.partitions.length} partitions: ${JSON.stringify(counts.at(-1))}`);
   }

@@ -98,7 +98,7 @@ export const kafkaRows: readonly ResultRow[] = [
     p99,
     headline(memory('broker memory MB')),
   ),
-  rows('neighbours', ['A small topic', 'A small topic alone', '单独的小主题'], p99),
+  rows('neighbours', ['A small topic', 'A small topic alone', '单独的小主题'], p50, p99),
   beside('bulk', 'bulk producers', '批量生产者'),
   beside('a reconnect', 'a reconnect storm', '重连风暴'),
   beside('a consumer', 'cold reads', '冷数据读取'),

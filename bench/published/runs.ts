@@ -60,8 +60,8 @@ export const publishedRuns: readonly PublishedRun[] = [
   run('partitions-3', 8, 0, 0, 'main.ts against --no-peer --nodes 3 -- partitions 2000000 --in-use 7000'),
   run('queue', 8, 15, 0, 'queue/main.ts --rounds 8'),
   run('mirror', 7, 30, 0, 'mirror/main.ts --rounds 8'),
-  { ...run('everyday', 35, 8, 0, 'everyday/main.ts'), isOnRequest: true },
-  { ...run('scaling', 10, 10, 0, 'scaling/main.ts'), isOnRequest: true },
+  { ...run('everyday', 45, 15, 0, 'everyday/main.ts'), isOnRequest: true },
+  { ...run('scaling', 13, 15, 0, 'scaling/main.ts'), isOnRequest: true },
   {
     ...run('replicated', 10, threeNodes, 130, `main.ts against -- claims --only streams ${rounds}`),
     isOnRequest: true,

@@ -16,7 +16,8 @@ test("the sizing guide's command measures each kind of request on one shard and 
   await promisify(execFile)(process.execPath, [join(repositoryRoot, 'bench/scaling/main.ts'), ...args]);
   const { measurements } = readReport(results);
   // The mixed cluster needs Apache Kafka.
-  const expected = scalingRows.map(({ measurement }) => measurement).filter((name) => !name.startsWith('mixed'));
+  const names = new Set(scalingRows.map(({ measurement }) => measurement));
+  const expected = [...names].filter((name) => !name.startsWith('mixed'));
   assert.deepEqual(measurements.map(({ name }) => name).sort(), expected.sort());
   for (const { figures } of measurements.flatMap(({ rounds }) => rounds))
     assert.ok(figures['busiest thread CPU µs/request'] > 0 && figures['requests/s'] > 0, JSON.stringify(figures));

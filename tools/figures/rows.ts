@@ -47,6 +47,7 @@ const memory = (figure: string): Labelled => [figure, 'memory', '内存'];
 const p50: Labelled = ['p50 ms', 'end-to-end p50', '端到端 p50'];
 const p99 = medianP99('p99 ms', 'end-to-end latency', '端到端延迟');
 const perRecord = cpu('broker CPU µs/record');
+const brokerMemory = memory('broker memory MB');
 const grown: Labelled[] = [['create s', 'creation', '创建'], memory('memory of all nodes MB')];
 const shutdown: Labelled = ['controlled shutdown of all nodes s', 'controlled shutdown', '受控关闭'];
 const restart: Labelled = ['restart, until the partitions in use are served s', 'restart of all nodes', '重启全部节点'];
@@ -63,7 +64,7 @@ function beside(measurement: string, english: string, chinese: string): ResultRo
 
 /** CPU time is only compared at the highest rate. At a fixed rate, a slower broker saves some by batching more. */
 export const kafkaRows: readonly ResultRow[] = [
-  rows('keyed', ['Keyed records at the highest', ...keyed], headline(rate('records/s')), perRecord),
+  rows('keyed', ['Keyed records at the highest', ...keyed], headline(rate('records/s')), perRecord, brokerMemory),
   rows('keyed', [`Keyed records at ${anyRate}`, ...keyed], p50, p99),
   rows(
     'produce',
@@ -79,6 +80,7 @@ export const kafkaRows: readonly ResultRow[] = [
     'backlog',
     ['Backlog', 'Draining a backlog', '消费积压'],
     rate('consumed MB/s'),
+    ['produce p50 ms', 'produce p50', '生产 p50'],
     medianP99('produce p99 ms', 'produce latency', '生产延迟'),
   ),
   rows('latency', [`Latency at ${anyRate}`, 'One node', '单节点'], p50, headline(p99)),
@@ -96,7 +98,7 @@ export const kafkaRows: readonly ResultRow[] = [
     ],
     p50,
     p99,
-    headline(memory('broker memory MB')),
+    headline(brokerMemory),
   ),
   rows('neighbours', ['A small topic', 'A small topic alone', '单独的小主题'], p50, p99),
   beside('bulk', 'bulk producers', '批量生产者'),
@@ -123,12 +125,7 @@ export const kafkaRows: readonly ResultRow[] = [
     ...grown,
     shutdown,
     restart,
-    [
-      'recovery after kill -9, until the partitions in use are served s',
-      'recovery after kill -9',
-      'kill -9 后恢复',
-      { confluentSeconds: 37 },
-    ],
+    ['recovery after kill -9, until the partitions in use are served s', 'recovery after kill -9', 'kill -9 后恢复'],
   ),
   rows(
     'partitions-3',
@@ -136,7 +133,13 @@ export const kafkaRows: readonly ResultRow[] = [
     ...grown,
     headline(having(shutdown, { confluentSeconds: 32 })),
     restart,
-    ['kill -9 of a node, until its partitions in use are served s', 'failover', '故障转移'],
+    ['kill -9 of a node, until its partitions in use are served s', 'failover of those in use', '使用中分区的故障转移'],
+    headline([
+      'kill -9 of a node, until it leads no partition s',
+      'failover of all partitions',
+      '全部分区的故障转移',
+      { confluentSeconds: 37 },
+    ]),
     ['its restart, until it leads and serves again s', 'rejoin', '重新加入'],
     ['memory after the rejoin MB', 'memory after the rejoin', '重新加入后的内存'],
   ),
@@ -174,9 +177,9 @@ export const mirrorRows: readonly ResultRow[] = [
   ),
 ].flat();
 
-const perRequest = cpu('broker CPU µs/request');
-const inAll = cpu('broker CPU ms');
-const elapsed: Labelled = ['elapsed ms', 'elapsed time', '耗时'];
+/** Equal CPU time does not mean equal speed, because the brokers use different numbers of threads. Both are shown. */
+const ofRequests = [rate('requests/s'), cpu('broker CPU µs/request')];
+const ofTask: Labelled[] = [['elapsed ms', 'elapsed time', '耗时'], cpu('broker CPU ms')];
 const codecs: Labelled[] = ['LZ4', 'zstd', 'snappy', 'gzip'].map((name) => [name.toLowerCase(), name, name]);
 const bySize = ([codec, english, chinese]: Labelled): Labelled[] => [
   [`${codec}-small`, `${english}, small batches`, `${chinese}，小批次`],
@@ -185,39 +188,39 @@ const bySize = ([codec, english, chinese]: Labelled): Labelled[] => [
 const everyday = (load: Labelled, ...figures: Labelled[]): ResultRow[] => rows('everyday', load, ...figures);
 
 export const everydayRows: readonly ResultRow[] = [
-  everyday(['produce-lz4', 'Produce, LZ4', '生产，LZ4'], perRequest),
-  everyday(['log-append-time', 'Produce, `LogAppendTime`', '生产，`LogAppendTime`'], perRequest),
+  everyday(['produce-lz4', 'Produce, LZ4', '生产，LZ4'], ...ofRequests),
+  everyday(['log-append-time', 'Produce, `LogAppendTime`', '生产，`LogAppendTime`'], ...ofRequests),
   ...codecs.flatMap(bySize).map(([load, english, chinese]) => {
-    return everyday([`recompress-${load}`, `Recompression to ${english}`, `重新压缩为 ${chinese}`], perRequest);
+    return everyday([`recompress-${load}`, `Recompression to ${english}`, `重新压缩为 ${chinese}`], ...ofRequests);
   }),
-  everyday(['fetch-small', 'Fetch of old records, 50 × 40 KB', '拉取旧消息，50 × 40 KB'], perRequest),
-  everyday(['fetch-large', 'Fetch of old records, 4 × 1 MiB', '拉取旧消息，4 × 1 MiB'], perRequest),
-  everyday(['large-records', 'A record of 10 MB', '一条 10 MB 的消息'], perRequest),
+  everyday(['fetch-small', 'Fetch of old records, 50 × 40 KB', '拉取旧消息，50 × 40 KB'], ...ofRequests),
+  everyday(['fetch-large', 'Fetch of old records, 4 × 1 MiB', '拉取旧消息，4 × 1 MiB'], ...ofRequests),
+  everyday(['large-records', 'A record of 10 MB', '一条 10 MB 的消息'], ...ofRequests),
   ...[['none', 'uncompressed', '未压缩'] as const, ...codecs].flatMap(bySize).map(([load, english, chinese]) => {
-    return everyday([`compact-${load}`, `Compaction, ${english}`, `日志压实，${chinese}`], inAll, elapsed);
+    return everyday([`compact-${load}`, `Compaction, ${english}`, `日志压实，${chinese}`], ...ofTask);
   }),
-  everyday(['compact-offsets', 'Compaction of `__consumer_offsets`', '压实 `__consumer_offsets`'], inAll, elapsed),
-  everyday(['retention', 'Retention of 10,000 segments', '按保留策略删除 10,000 个日志段'], inAll),
-  everyday(['reassignment', 'Reassignment of 500 MB', '重新分配 500 MB'], inAll),
-  everyday(['tls-catch-up', 'A follower catches up with TLS', 'follower 通过 TLS 追赶进度'], inAll),
-  everyday(['coordinator-load', 'Loading a million offsets', '加载一百万个位移'], inAll),
+  everyday(['compact-offsets', 'Compaction of `__consumer_offsets`', '压实 `__consumer_offsets`'], ...ofTask),
+  everyday(['retention', 'Retention of 10,000 segments', '按保留策略删除 10,000 个日志段'], ...ofTask),
+  everyday(['reassignment', 'Reassignment of 500 MB', '重新分配 500 MB'], ...ofTask),
+  everyday(['tls-catch-up', 'A follower catches up with TLS', 'follower 通过 TLS 追赶进度'], ...ofTask),
+  everyday(['coordinator-load', 'Loading a million offsets', '加载一百万个位移'], ...ofTask),
   everyday(
     ['tls-acls', 'Metadata and Produce with 10,000 ACLs', '有 10,000 条 ACL 时的 Metadata 和 Produce'],
-    perRequest,
+    ...ofRequests,
   ),
-  everyday(['share-group', 'Share group', '共享组'], cpu('broker CPU us/record')),
+  everyday(['share-group', 'Share group', '共享组'], rate('records/s'), cpu('broker CPU us/record')),
 ].flat();
 
-const byShards = ([load, english, chinese]: Labelled, figure: Labelled): ResultRow[] => [
-  ...rows('scaling', [`${load}-one`, `${english}, 1 shard`, `${chinese}，1 个分片`], figure),
-  ...rows('scaling', [`${load}-several`, `${english}, 4 shards`, `${chinese}，4 个分片`], figure),
+const byShards = ([load, english, chinese]: Labelled, ...figures: Labelled[]): ResultRow[] => [
+  ...rows('scaling', [`${load}-one`, `${english}, 1 shard`, `${chinese}，1 个分片`], ...figures),
+  ...rows('scaling', [`${load}-several`, `${english}, 4 shards`, `${chinese}，4 个分片`], ...figures),
 ];
 
 export const scalingRows: readonly ResultRow[] = [
-  byShards(['produce', 'Produce to 16 partitions', '向 16 个分区生产'], perRequest),
-  byShards(['list-offsets', 'List 50 end offsets', '查询 50 个末端位移'], perRequest),
-  byShards(['commit-offsets', 'Commit 100 offsets', '提交 100 个位移'], perRequest),
-  byShards(['transaction', 'Transaction over 10 partitions', '跨 10 个分区的事务'], perRequest),
+  byShards(['produce', 'Produce to 16 partitions', '向 16 个分区生产'], ...ofRequests),
+  byShards(['list-offsets', 'List 50 end offsets', '查询 50 个末端位移'], ...ofRequests),
+  byShards(['commit-offsets', 'Commit 100 offsets', '提交 100 个位移'], ...ofRequests),
+  byShards(['transaction', 'Transaction over 10 partitions', '跨 10 个分区的事务'], ...ofRequests),
   byShards(['mixed', 'A node of a mixed cluster', '混合集群中的一个节点'], perRecord),
 ].flat();
 

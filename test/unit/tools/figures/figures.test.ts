@@ -125,7 +125,7 @@ test("the README's rows match the results page, in both languages", () => {
       const [english, chinese] = [readmeOf(...reports), renderHeadlines(new Map(reports), 'chinese')];
       const page = pageOf(...reports).split('\n');
       const lines = english.split('\n').slice(2);
-      assert.ok(lines.length === 9 || lines.length === 10, english);
+      assert.ok(lines.length === 10 || lines.length === 11, english);
       for (const line of lines) assertIsShortFormOf(line, page);
       assert.deepEqual(chinese.match(/\d+/g)!.sort(), english.match(/\d+/g)!.sort());
       const missing = allRows.filter((row) => !paired.some(([run]) => run === row.run));
@@ -159,10 +159,12 @@ test('an undecided difference is level on both pages, and latencies are in milli
 test("Confluent's figure is named as such, and has no factor", () => {
   const [run, report] = stored('partitions-3', 20);
   const measurements = [{ ...report.measurements[0], workload: '7,000 of 2,000,000 partitions in use' }];
-  assert.match(
-    readmeOf([run, { ...report, measurements }]),
-    /3 replicas, 7,000 partitions in use: controlled shutdown \| 20 s \| 32 s \(published by Confluent\) \| not compared \|$/,
-  );
+  const lines = readmeOf([run, { ...report, measurements }]).split('\n');
+  const workload = '2,000,000 partitions, 3 replicas, 7,000 partitions in use';
+  assert.deepEqual(lines.slice(-2), [
+    `| ${workload}: controlled shutdown | 20 s | 32 s (published by Confluent) | not compared |`,
+    `| ${workload}: failover of all partitions | 20 s | 37 s (published by Confluent) | not compared |`,
+  ]);
 });
 
 test('the worst row comes from any table, names its peer, and is shown once', () => {

@@ -300,7 +300,7 @@ export class SimulatedNode {
         this.#network.connect(life, Number(host.slice(4)), port, events, connected),
       forward: (message, onResponse) => wire.toController.forward(message, onResponse),
       reporter:
-        this.#setup.hasDamage === true || this.#setup.losses !== undefined
+        this.#setup.hasDamage === true || this.#setup.losses !== undefined || this.#setup.disks !== undefined
           ? {
               brokerEpoch: () => this.broker?.registration.epoch ?? -1,
               send: (...request) => wire.toController.sendOwn(...request),

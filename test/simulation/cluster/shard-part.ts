@@ -52,7 +52,7 @@ export interface ShardEnvironment {
   /** Forwards a request from the shard to the active controller. */
   forward(message: ForwardMessage, onResponse: (body: Uint8Array | null) => void): void;
   published(offset: number): void;
-  /** Reports directory assignments to the controller. Only set in runs that damage logs. */
+  /** Reports directory assignments to the controller. Only set in runs in which a log can be lost. */
   readonly reporter: Pick<DirectoryAssignmentsOptions, 'brokerEpoch' | 'send'> | undefined;
   failed(error: unknown): void;
 }

@@ -50,6 +50,11 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withOperators: true }, [21_951], 'a restored follower serves no consumer before it is in sync'],
   [{ ...data, withDamage: true }, [15], 'the checkers allow the tail of a log to outlast a truncation of its file'],
   [{ ...data, withDisks: true }, [24], 'time passes when a task of the controller is due after a rounding error'],
+  [
+    { ...transactions, withDisks: true },
+    [11],
+    'a log with a hole on a full disk goes offline, and is replicated again',
+  ],
   [{ withHosts: true }, [29], 'a voter does not take records that its leader has just deleted for a fork'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];

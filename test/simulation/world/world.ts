@@ -122,7 +122,9 @@ class TracingLogger extends MemoryLogger {
       this.#world.losses.alarm(this.#nodeId, `${message} ${JSON.stringify(fields, showErrors)}`);
       return;
     }
-    if ((isFound || message.includes('is damaged')) && this.#world.damage === undefined) {
+    // A power failure may leave a hole before intact batches. Without room to set those aside, the replica goes offline.
+    const lacksRoom = isFound && String(fields.err).includes('the disk has no room for the batches');
+    if (!lacksRoom && (isFound || message.includes('is damaged')) && this.#world.damage === undefined) {
       this.#world.fail(
         new InvariantViolated(
           'intact logs are not taken for damaged',

@@ -51,7 +51,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ ...data, withDamage: true }, [15], 'the checkers allow the tail of a log to outlast a truncation of its file'],
   [{ ...data, withDisks: true }, [24], 'time passes when a task of the controller is due after a rounding error'],
   [
-    { ...transactions, withDisks: true },
+    { ...data, ...transactions, withDisks: true },
     [11],
     'a log with a hole on a full disk goes offline, and is replicated again',
   ],

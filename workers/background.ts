@@ -17,10 +17,13 @@ import type {
   ReplaceVerdict,
 } from '#engine/log/compaction/cleaning-request.ts';
 import type { CompletedBatch } from '#engine/log/validation/complete-batch.ts';
+import { keepsCodec } from '#engine/log/validation/validate-batch.ts';
 import { topicOf } from '#engine/log/validation/validation-types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { batchCodec } from '#engine/protocol/records/batch-view.ts';
 import type { BatchJobs } from '#engine/replica/host.ts';
 import { NodeTotal } from '#engine/threads/node-total.ts';
+import { compression } from '#native/compression.ts';
 import { BatchGroups } from './batch-groups.ts';
 import { idleMs, JobScheduler } from './job-scheduler.ts';
 import type { AssignPartitionsTask } from './jobs/assign-partitions.ts';
@@ -86,7 +89,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     const task: ValidateDeepTask = { batch: own, config, nowMs };
     const checked = config.schemas?.ofPayloads
       ? this.payloads.run('./jobs/check-payloads.ts', () => task, isSmall)
-      : this.batches.add(topicOf(config.topicPartition), task, expectedBytes);
+      : this.batches.add(topicOf(config.topicPartition), task, expectedBytes, recompressionCost(task, expectedBytes));
     checked.then(
       (outcome) => done(outcome as CompletedBatch),
       (error: unknown) => {
@@ -145,6 +148,11 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     await this.patterns?.destroy();
     await this.payloads.destroy();
   }
+}
+
+function recompressionCost({ batch, config }: ValidateDeepTask, recordBytes: number): number {
+  if (keepsCodec(config, batchCodec(batch, 0))) return 0;
+  return compression.costOf(config.targetCodec!, recordBytes, config.targetLevel);
 }
 
 type PoolOptions = ConstructorParameters<typeof Piscina>[0];

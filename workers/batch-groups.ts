@@ -7,6 +7,7 @@ interface BatchGroup<Task, Result> {
   readonly tasks: Task[];
   readonly results: Promise<readonly Result[]>;
   sizeBytes: number;
+  cost: number;
 }
 
 /**
@@ -22,13 +23,15 @@ export class BatchGroups<Task, Result> {
     this.run = run;
   }
 
-  async add(topic: string, task: Task, expectedBytes: number): Promise<Result> {
+  /** `cost` is the `Compression.costOf` of the batch, or 0 if it keeps its codec. */
+  async add(topic: string, task: Task, expectedBytes: number, cost: number): Promise<Result> {
     const isSmall = expectedBytes <= batchLimits.smallJobBytes;
     const key = `${isSmall} ${topic}`;
     const known = this.open.get(key);
-    const maxBytes = isSmall ? batchLimits.smallJobBytes : batchLimits.sharedJobBytes;
-    const group = known !== undefined && known.sizeBytes + expectedBytes <= maxBytes ? known : this.begin(key, isSmall);
+    const hasRoom = known !== undefined && fitsInJob(isSmall, known.sizeBytes + expectedBytes, known.cost + cost);
+    const group = hasRoom ? known : this.begin(key, isSmall);
     group.sizeBytes += expectedBytes;
+    group.cost += cost;
     const index = group.tasks.push(task) - 1;
     return (await group.results)[index];
   }
@@ -39,8 +42,13 @@ export class BatchGroups<Task, Result> {
       if (this.open.get(key)?.tasks === tasks) this.open.delete(key);
       return tasks;
     });
-    const group = { tasks, results, sizeBytes: 0 };
+    const group = { tasks, results, sizeBytes: 0, cost: 0 };
     this.open.set(key, group);
     return group;
   }
+}
+
+function fitsInJob(isSmall: boolean, sizeBytes: number, cost: number): boolean {
+  if (isSmall) return sizeBytes <= batchLimits.smallJobBytes;
+  return sizeBytes <= batchLimits.sharedJobBytes && cost <= batchLimits.sharedJobCost;
 }

@@ -314,8 +314,12 @@ export const batchLimits = {
   /** The highest `Compression.costOf` at which a batch is compressed in place, and the total for a shard's turn. */
   inlineCompressionCost: 320 * kib,
   compressionCostPerTurn: mib,
-  /** Batches that are not small share a job in the background pool up to this inflated size. */
+  /**
+   * Batches that are not small share a job in the background pool up to this inflated size, and up to this
+   * `Compression.costOf`. Beyond that, a second thread gains more than its two hops cost.
+   */
   sharedJobBytes: 512 * kib,
+  sharedJobCost: 2 * mib,
   /** A batch that inflates to at most this size does not queue behind larger ones in the background pool. */
   smallJobBytes: 64 * kib,
   /** The largest batch that a share partition inflates on the shard. */

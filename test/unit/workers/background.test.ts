@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Piscina } from 'piscina';
+import { compressionCodec } from '#engine/base/codec.ts';
+import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { BackgroundPool } from '#workers/background.ts';
 import type { ValidateDeepTask } from '#workers/jobs/validate-deep.ts';
 import { validationConfig } from '../../support/samples/validation-config.ts';
@@ -41,4 +43,23 @@ test('batches of one topic share a job of limited size, and each gets its own re
   const results = await Promise.all(Object.entries(batches).map(([name, kib], id) => check(id, name, kib)));
   assert.deepEqual([...results, await check(7, 'b-1', 1)], [0, 1, 2, 3, 4, 5, 6, 7]);
   assert.deepEqual(jobs.sort(), [[0, 3], [1], [2, 5], [4], [6], [7]]);
+});
+
+test('batches that are expensive to recompress get jobs of their own, so that several threads share them', async (t) => {
+  const run = t.mock.method(Piscina.prototype, 'run', async (tasks: ValidateDeepTask[]) => tasks.map(() => ({})));
+  const pool = new BackgroundPool(new MemoryLogger(), new Map(), 'warn');
+  t.after(() => pool.close());
+  const jobSizesFor = async (targetCodec: number, kib: number) => {
+    run.mock.resetCalls();
+    const check = (topicPartition: string) =>
+      new Promise((resolve) => {
+        const config = validationConfig({ topicPartition, targetCodec });
+        pool.checkBatch(new Uint8Array(batchHeaderBytes), config, 0, resolve, kib << 10);
+      });
+    await Promise.all(['a-0', 'a-1', 'a-2', 'a-3'].map(check));
+    return run.mock.calls.map(({ arguments: [tasks] }) => (tasks as ValidateDeepTask[]).length);
+  };
+  assert.deepEqual(await jobSizesFor(compressionCodec.gzip, 100), [1, 1, 1, 1]);
+  assert.deepEqual(await jobSizesFor(compressionCodec.gzip, 16), [4], 'small batches still share a job');
+  assert.deepEqual(await jobSizesFor(compressionCodec.none, 100), [4], 'the batches keep their codec');
 });

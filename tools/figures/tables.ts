@@ -55,9 +55,10 @@ export function renderResults({ rows, peer }: Omit<ResultTable, 'marker'>, all: 
   const reports = reportsOf(rows, all);
   const results = resultsOf(rows, reports);
   const head = [words.english.workload, 'Millrace', peer, words.english.verdict];
-  // The intervals and notes of pooled percentiles would repeat those of the same rounds in the first table.
+  // The intervals and notes of pooled percentiles would repeat those of the rounds' p99.
   if (rows.every(({ isPooled }) => isPooled)) return tableLines(head, results.map(cellsOf)).join('\n');
-  const cells = results.map((each) => [...cellsOf(each), (each.judged && intervalText(each.judged)) ?? '']);
+  const intervalOf = ({ row, judged }: Result) => (judged === null || row.isPooled ? null : intervalText(judged));
+  const cells = results.map((each) => [...cellsOf(each), intervalOf(each) ?? '']);
   const byRun = Map.groupBy(results, ({ row }) => row.run);
   const notes = [...reports].flatMap(([run, report]) => notesOf(run, report, byRun.get(run)!));
   return [...tableLines([...head, '99% interval'], cells), ...originLines(reports), ...notes].join('\n').trimEnd();

@@ -206,6 +206,12 @@ test("every median of the rounds' p99 has a pooled p99, which is never made up f
   assert.match(pooledAs(undefined), /^\| 5,000 clients.*pooled p99 \| not measured \| 0\.1 ms \| not compared \|$/m);
 });
 
+test("a pooled p99 does not show the interval of the rounds' p99 as its own", () => {
+  const page = pageOf(stored('queue', 50));
+  assert.match(page, /^\| Jobs.*rounds' p99 \|.* better \| [\d.]+–[\d.]+ \|$/m);
+  assert.match(page, /^\| Jobs.*pooled p99 \|.* better \| +\|$/m);
+});
+
 test('a label has the rate of the stored report', () => {
   const storm = changed(stored('neighbours', 50), 'Millrace', { name: 'Beside a reconnect storm of 7 connections/s' });
   const page = pageOf(stored('keyed', 50), storm);

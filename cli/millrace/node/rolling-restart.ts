@@ -52,7 +52,7 @@ async function controlFor(work: NodeOperation, id: number, survey: ClusterSurvey
   const example =
     "--stop-with 'ssh $NODE_HOST sudo systemctl stop millrace' --start-with 'ssh $NODE_HOST sudo systemctl start millrace'";
   throw new CommandError(
-    `Node ${id} was not started on this machine with \`kafka-server-start.sh -daemon\`. Specify how to stop and start it:\n  ${example}`,
+    `Node ${id} was not started on this machine with \`kafka-server-start.sh -daemon\`, from this installation and with this LOG_DIR. Specify how to stop and start it:\n  ${example}`,
   );
 }
 

@@ -42,7 +42,6 @@ import { dataTopic, Records, topicOf, uncleanTopic } from './workload/records.ts
 import { TopicChanges } from './workload/topic-changes.ts';
 import { Transactions } from './workload/transactions.ts';
 import { VoterChanges } from './workload/voter-changes.ts';
-import { forgetWaits } from './world/waits.ts';
 import { World } from './world/world.ts';
 
 /** Nothing is produced to this topic, so its unclean elections lose no records. */
@@ -164,7 +163,6 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     failure = error;
   }
   running = null;
-  forgetWaits();
   if (simulation instanceof Simulation) world.coverage.count('connection reset', simulation.cluster.network.resets);
   return {
     seed: options.seed,

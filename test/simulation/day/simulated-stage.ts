@@ -12,7 +12,6 @@ import { clientNodeId } from '../workload/admin-client.ts';
 import { ProcessConnections } from '../workload/process-connections.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { ProcessLife } from '../world/process-life.ts';
-import { forgetWaits } from '../world/waits.ts';
 import { World } from '../world/world.ts';
 
 setFlagsFromString('--expose-gc');
@@ -51,7 +50,7 @@ export async function simulateSoak(options: DayOptions): Promise<Timeline> {
     },
     (error: unknown) => world.fail(error),
   );
-  await scheduler.run(2 * options.forMs, settled, () => isOver).finally(forgetWaits);
+  await scheduler.run(2 * options.forMs, settled, () => isOver);
   if (!isOver) throw new Error('a chore of the soak never ends');
   return soak.timeline;
 }
@@ -86,6 +85,8 @@ class SimulatedStage implements SoakEnvironment {
   private readonly tier: TierWorld;
   private readonly clock: NodeClock;
   private lives = 0;
+  /** The shard of the node that was stopped last. */
+  private stopped: WeakRef<object> | undefined;
 
   constructor(world: World, options: DayOptions) {
     this.beatMs = options.beatMs;
@@ -124,6 +125,10 @@ class SimulatedStage implements SoakEnvironment {
 
   /** While the world is calm, a stopped node restarts automatically. */
   async restart(node: number, isKilled: boolean): Promise<void> {
+    collectGarbage();
+    if (this.stopped?.deref() !== undefined)
+      this.world.fail(new Error('a stopped node is still in memory, where it would count as growth of the heap'));
+    this.stopped = new WeakRef(this.cluster.node(node).data!.threads.shards[0]);
     if (isKilled) this.cluster.node(node).kill();
     else this.cluster.node(node).stop();
   }

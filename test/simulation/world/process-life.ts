@@ -48,6 +48,6 @@ export class ProcessLife {
     if (!this.#isAlive) return;
     this.#isAlive = false;
     this.#backlog = [];
-    for (const act of this.#onDeath) act();
+    for (const act of this.#onDeath.splice(0)) act();
   }
 }

@@ -43,7 +43,7 @@ export class Stream {
     this.#network.gone(this);
     for (const end of this.ends()) {
       if (end === by) end.close();
-      else this.#network.transmit(this.#other(end).nodeId, end.nodeId, () => end.life?.enter(() => end.close()));
+      else this.#network.transmit(this.#other(end).nodeId, end.nodeId, () => end.receiveReset());
     }
   }
 
@@ -131,6 +131,13 @@ export class StreamEnd implements Transport {
     this.#isClosed = true;
     this.#arrived = [];
     this.events?.closed(undefined);
+    // The peer may keep its end of a closed stream, which must not keep this process in memory after it has died.
+    this.events = null;
+  }
+
+  receiveReset(): void {
+    if (this.life?.isAlive === true) this.life.enter(() => this.close());
+    else this.events = null;
   }
 
   destroy(): void {

@@ -2,7 +2,9 @@
  * Simulates waits between threads within a single thread. A woken waiter resumes in the microtasks of the event that
  * woke it, rather than whenever the real event loop gets to it.
  */
-const waiting = new Map<SharedArrayBuffer, Map<number, (() => void)[]>>();
+
+/** The keys are weak, because a waiter of a stopped node is never woken and would keep the whole node in memory. */
+const waiting = new WeakMap<SharedArrayBuffer, Map<number, (() => void)[]>>();
 
 function waitAsync(words: Int32Array<SharedArrayBuffer>, index: number, value: number): object {
   if (Atomics.load(words, index) !== value) return { async: false, value: 'not-equal' };
@@ -28,9 +30,4 @@ function notify(words: Int32Array<SharedArrayBuffer>, index: number): number {
 export function installWaits(): void {
   Object.defineProperty(Atomics, 'waitAsync', { value: waitAsync });
   Object.defineProperty(Atomics, 'notify', { value: notify });
-}
-
-/** Drops the waiters that a finished simulation has left behind. */
-export function forgetWaits(): void {
-  waiting.clear();
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Piscina } from 'piscina';
-import { compressionCodec } from '#engine/base/codec.ts';
+import { type CompressionCodec, compressionCodec } from '#engine/base/codec.ts';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { BackgroundPool } from '#workers/background.ts';
 import type { ValidateDeepTask } from '#workers/jobs/validate-deep.ts';
@@ -49,7 +49,7 @@ test('batches that are expensive to recompress get jobs of their own, so that se
   const run = t.mock.method(Piscina.prototype, 'run', async (tasks: ValidateDeepTask[]) => tasks.map(() => ({})));
   const pool = new BackgroundPool(new MemoryLogger(), new Map(), 'warn');
   t.after(() => pool.close());
-  const jobSizesFor = async (targetCodec: number, kib: number) => {
+  const jobSizesFor = async (targetCodec: CompressionCodec, kib: number) => {
     run.mock.resetCalls();
     const check = (topicPartition: string) =>
       new Promise((resolve) => {

@@ -9,6 +9,7 @@ import { connectPatiently, NumberedTopic, valuesOf } from '../../support/clients
 import { RawProducer } from '../../support/clients/raw-producer.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
 import { endBoot, framesOf, journalsIn } from '../../support/nodes/journals.ts';
+import { suspend } from '../../support/nodes/suspend.ts';
 import { until } from '../../support/nodes/until.ts';
 import { Ext4Image } from './ext4-image.ts';
 
@@ -133,7 +134,7 @@ test('no record, offset or transaction is lost with the page cache of a real fil
   const cluster = await TestCluster.start(members, t);
   const { nodes } = cluster;
   const fail = async () => {
-    for (const { pid } of nodes) process.kill(pid, 'SIGSTOP');
+    await Promise.all(nodes.map(({ pid }) => suspend(pid)));
     await image.copy();
     await Promise.all(nodes.map((node) => node.kill()));
   };

@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { freeNodePorts, type Place } from '../../support/nodes/cluster.ts';
+import { suspend } from '../../support/nodes/suspend.ts';
 import { makeTempDir, removeTempDir } from '../../support/nodes/temp-dir.ts';
 import { eventually, waitTimeoutMs } from '../../support/nodes/until.ts';
 import { type DirectoryImage, filesBelow, type Moment, type NodeImages, takeImage } from './images.ts';
@@ -51,16 +52,16 @@ class Preparation {
     await this.stopAll('first stop');
     await this.startAll();
     await this.writeUpTo(14);
-    this.copyAll('copy begins');
+    await this.copyAll('copy begins');
     await this.createTopics((topic) => topic === layout.laterTopic);
     // This much metadata is followed by a snapshot, which has the new topic in both products.
     for (let count = 0; count < 4; count++) await this.writeMetadata(recordCount + count);
     await this.writeUpTo(19);
-    this.copyAll('copy ends');
+    await this.copyAll('copy ends');
     await this.stopAll('second stop');
     await this.startAll();
     await this.writeUpTo(recordCount);
-    this.copyAll('crash');
+    await this.copyAll('crash');
     await this.stopAll('last stop');
   }
 
@@ -74,17 +75,18 @@ class Preparation {
     const isBroker = ({ id }: Place): boolean => this.topology.brokers.includes(id);
     for (const node of this.nodes.filter(isBroker)) await this.product.stop(node);
     await Promise.all(this.nodes.filter((node) => !isBroker(node)).map((node) => this.product.stop(node)));
-    this.copyAll(moment);
+    await this.copyAll(moment);
   }
 
   /** The copy of a suspended process has what `kill -9` would leave. */
-  private copyAll(moment: Moment): void {
-    this.product.signal('SIGSTOP');
+  private async copyAll(moment: Moment): Promise<void> {
+    const pids = this.product.pids();
     try {
+      await Promise.all(pids.map(suspend));
       for (const { id, directory } of this.nodes)
         this.images.set(id, { ...this.images.get(id), [moment]: takeImage(directory) });
     } finally {
-      this.product.signal('SIGCONT');
+      for (const pid of pids) process.kill(pid, 'SIGCONT');
     }
   }
 

@@ -24,8 +24,8 @@ export interface Product {
   hasBegun(id: number): boolean;
   /** Shuts the node down cleanly. */
   stop(node: SiteNode): Promise<void>;
-  /** Sends a signal to the processes of all nodes. */
-  signal(name: NodeJS.Signals): void;
+  /** The processes that run the nodes. */
+  pids(): number[];
   /** What the node has logged since the last `discard`. */
   output(id: number): string;
   /** Ends all nodes, in any way. */
@@ -89,8 +89,8 @@ export class MillraceProduct implements Product {
     if (child.exitCode !== 0) throw new Error(`node ${id} ended with status ${child.exitCode}\n${this.output(id)}`);
   }
 
-  signal(name: NodeJS.Signals): void {
-    for (const child of this.children.values()) child.kill(name);
+  pids(): number[] {
+    return [...this.children.values()].map((child) => child.pid!);
   }
 
   output(id: number): string {
@@ -141,8 +141,8 @@ export class ApacheProduct implements Product {
     return this.run(['stop', id]);
   }
 
-  signal(name: NodeJS.Signals): void {
-    this.host?.kill(name);
+  pids(): number[] {
+    return this.host === undefined ? [] : [this.host.pid!];
   }
 
   output(): string {

@@ -6,6 +6,7 @@ import { canProbeConnections } from '#native/descriptors.ts';
 import { requireSandbox } from '../../packaging/shipped/sandbox.ts';
 import { ClusterNode, startAll } from '../../support/nodes/cluster.ts';
 import { skipForWant } from '../../support/nodes/skip.ts';
+import { suspend } from '../../support/nodes/suspend.ts';
 import { eventually, until } from '../../support/nodes/until.ts';
 import { PrivateNetwork } from './private-network.ts';
 
@@ -63,7 +64,7 @@ test('a broker is fenced early if its host is unreachable, but not if its proces
   await tool('console-producer', heir, '--topic t', 'before\n');
   await until(() => ids.every((id) => said(watched, id) === ids.length - 1), 'every node watches all others');
 
-  process.kill(nodes[stopped - 1].pid, 'SIGSTOP');
+  await suspend(nodes[stopped - 1].pid);
   await network.run([process.execPath, '-e', fillAcceptQueue, network.addressOf(stopped)]);
   await network.setLinkState(gone, 'down');
   await until(() => said('its host is unreachable from this controller', gone) > 0, 'the vanished broker is fenced');

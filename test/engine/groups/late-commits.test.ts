@@ -14,6 +14,7 @@ import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { tryCreateTopic } from '../../support/clients/calls.ts';
 import { callOnce } from '../../support/clients/test-connection.ts';
 import { type Member, TestCluster } from '../../support/nodes/cluster.ts';
+import { suspend } from '../../support/nodes/suspend.ts';
 import { eventually } from '../../support/nodes/until.ts';
 
 const coordinator = 2;
@@ -69,7 +70,7 @@ for (const program of programs) {
     const groupId = await groupOf(cluster);
     await eventually(async () => ((await commit(port, groupId, 1n)) === 0 ? true : undefined), 'a first commit');
     const { pid } = cluster.node(follower);
-    kill(pid, 'SIGSTOP');
+    await suspend(pid);
     try {
       assert.equal(await commit(port, groupId, 2n), errorCode.COORDINATOR_NOT_AVAILABLE);
       assert.equal(await committed(port, groupId), 1n);
@@ -101,7 +102,7 @@ for (const program of programs) {
     const groupId = await groupOf(cluster);
     await eventually(async () => ((await commit(port, groupId, 1n)) === 0 ? true : undefined), 'a first commit');
     const before = await sizeOf(port);
-    kill(cluster.node(follower).pid, 'SIGSTOP');
+    await suspend(cluster.node(follower).pid);
     assert.equal(await commit(port, groupId, 2n), errorCode.COORDINATOR_NOT_AVAILABLE);
     const size = await sizeOf(port);
     assert.ok(size > before);

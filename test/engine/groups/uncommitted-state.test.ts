@@ -1,7 +1,6 @@
 /** A new Apache Kafka or Millrace coordinator has uncommitted records, and too few replicas to commit them. */
 
 import assert from 'node:assert/strict';
-import { kill } from 'node:process';
 import { test } from 'node:test';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode, errorName } from '#engine/protocol/errors.ts';
@@ -16,6 +15,7 @@ import { bytes, joining } from '../../support/apache/group-listener.ts';
 import { tryCreateTopic } from '../../support/clients/calls.ts';
 import { callOnce } from '../../support/clients/test-connection.ts';
 import { type Member, TestCluster } from '../../support/nodes/cluster.ts';
+import { suspend } from '../../support/nodes/suspend.ts';
 import { eventually } from '../../support/nodes/until.ts';
 
 const [coordinator, follower, survivor] = [2, 3, 4];
@@ -142,7 +142,7 @@ for (const program of programs) {
       ['__consumer_offsets', await syncOf(port, classicId!)],
     ] as const;
 
-    kill(cluster.node(follower).pid, 'SIGSTOP');
+    await suspend(cluster.node(follower).pid);
     const pending: Promise<unknown>[] = [];
     for (const [topic, request] of requests) {
       const before = await sizeOf(port, topic);

@@ -9,6 +9,7 @@ import { deadLetterHeader } from '#engine/protocol/dead-letter-headers.ts';
 import { startBroker, startCluster } from '#features/embed/index.ts';
 import { type Job, openQueue, UnrecoverableError } from '#features/embed/queue.ts';
 import { runCommand } from '../../../support/nodes/run-command.ts';
+import { suspend } from '../../../support/nodes/suspend.ts';
 import { until } from '../../../support/nodes/until.ts';
 
 const properties = { 'group.share.assignment.interval.ms': 0 };
@@ -139,7 +140,7 @@ test('add and close keep their deadlines while the broker is unresponsive', asyn
   const timeouts = { 'request.timeout.ms': day, 'default.api.timeout.ms': day, 'delivery.timeout.ms': '100' };
   const queue = await openQueue({ brokers: broker.address, topic: 'frozen', group: 'frozen', properties: timeouts });
   await new Promise((resolve) => queue.work(resolve, { closeTimeoutMs: 10, onLost: ignore }));
-  process.kill(broker.node.pid!, 'SIGSTOP');
+  await suspend(broker.node.pid!);
   try {
     await assert.rejects(queue.add(2), /within delivery.timeout.ms=100/);
     let isClosed = false;

@@ -16,6 +16,9 @@ import { upgradeUnderLoad } from './upgrade-under-load.ts';
 // These tests need the same releases, which take seconds to unpack and build.
 import './private-apis.ts';
 
+test('an upgrade from 1c8325e0 and a downgrade under load lose, duplicate and reorder nothing', (t) =>
+  upgradeUnderLoad(t, '1c8325e0', '0.7.0'));
+
 test('an upgrade from 48777d56 and a downgrade under load lose, duplicate and reorder nothing', (t) =>
   upgradeUnderLoad(t, '48777d56', '0.6.0'));
 

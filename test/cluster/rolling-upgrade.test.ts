@@ -2,5 +2,5 @@
 import { test } from 'node:test';
 import { upgradeUnderLoad } from './upgrade-under-load.ts';
 
-test('an upgrade from 1c8325e0 and a downgrade under load lose, duplicate and reorder nothing', (t) =>
-  upgradeUnderLoad(t, '1c8325e0', '0.7.0'));
+test('an upgrade from bef9a4cc and a downgrade under load lose, duplicate and reorder nothing', (t) =>
+  upgradeUnderLoad(t, 'bef9a4cc', '0.8.0'));

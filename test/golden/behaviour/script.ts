@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Outcome } from './outcome.ts';
 
 /** Oldest first. */
-export const releases = ['f2bcebd7', '05d2930f', 'a2cd0355', '48777d56', '1c8325e0'];
+export const releases = ['f2bcebd7', '05d2930f', 'a2cd0355', '48777d56', '1c8325e0', 'bef9a4cc'];
 
 export interface Step {
   /** The line's text, with a number added to repeated lines. */

@@ -1,3 +1,4 @@
+import type { PartitionRow } from '../base/brands.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { IsrChange, ReplicaHost } from './host.ts';
 import type { AlterPartitionResult, Leadership } from './leadership.ts';
@@ -5,7 +6,7 @@ import type { AlterPartitionResult, Leadership } from './leadership.ts';
 /** The part of a partition that ISR changes need. */
 export interface IsrPartition {
   readonly name: string;
-  readonly identity: Pick<IsrChange, 'topicId' | 'partition'>;
+  readonly identity: Pick<IsrChange, 'topicId' | 'partition'> & { readonly row: PartitionRow };
   readonly leadership: Leadership | null;
   readonly isOnline: boolean;
 }
@@ -17,13 +18,16 @@ export interface IsrPartition {
 export function submitAlterPartition(partition: IsrPartition, host: ReplicaHost, changed: () => void): void {
   const { leadership } = partition;
   if (leadership === null) return;
-  const { topicId, partition: index } = partition.identity;
-  const isCurrent = (): boolean => partition.leadership === leadership;
+  const { topicId, partition: index, row } = partition.identity;
+  // The row of an offline partition may belong to another object by now.
+  const isCurrent = (): boolean => partition.leadership === leadership && partition.isOnline;
   host.replication.alterPartition(
     () => {
-      const change = isCurrent() && partition.isOnline ? leadership.proposal() : null;
+      const change = isCurrent() ? leadership.proposal() : null;
       if (change === null) return null;
       const { leaderEpoch, partitionEpoch, isr } = change;
+      const follower = leadership.proposedFollower;
+      if (follower !== null) host.replication.expansions.set(row, { partitionEpoch, follower });
       return { leaderEpoch, partitionEpoch, isr, topicId, partition: index };
     },
     (asked, result) => {
@@ -33,7 +37,7 @@ export function submitAlterPartition(partition: IsrPartition, host: ReplicaHost,
 }
 
 function onResponse(
-  { name }: IsrPartition,
+  { name, identity }: IsrPartition,
   leadership: Leadership,
   { replication }: ReplicaHost,
   asked: IsrChange,
@@ -57,6 +61,9 @@ function onResponse(
   const isVoid =
     result.errorCode === errorCode.INELIGIBLE_REPLICA || result.errorCode === errorCode.OPERATION_NOT_ATTEMPTED;
   if (!isVoid) return;
+  // The high watermark may now pass the follower, so no successor must send this request again.
+  if (leadership.isCurrentProposal(asked) && leadership.proposedFollower !== null)
+    replication.expansions.set(identity.row, { partitionEpoch: asked.partitionEpoch, follower: null });
   leadership.withdraw(asked);
   changed();
 }

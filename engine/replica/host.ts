@@ -9,6 +9,7 @@ import type { RecordWalk } from '../base/record-walk.ts';
 import type { OffsetSpan } from '../log/scrub/verification.ts';
 import type { CompletedBatch } from '../log/validation/complete-batch.ts';
 import type { ValidationConfig } from '../log/validation/validation-types.ts';
+import type { SentExpansions } from '../metadata/columns/sent-expansions.ts';
 import type { RecordContent } from '../protocol/records/delay-marks.ts';
 import type { AlterPartitionResult, BrokerStates, ProposedChange } from './leadership.ts';
 import type { Partition } from './partition.ts';
@@ -83,6 +84,7 @@ export interface IsrChange extends ProposedChange {
 export interface ReplicationHost {
   readonly nodeId: NodeId;
   readonly brokers: BrokerStates;
+  readonly expansions: Pick<SentExpansions, 'of' | 'set'>;
   readonly leaderQuota: ReplicationQuota;
   readonly followerQuota: ReplicationQuota;
   /** replica.lag.time.max.ms */

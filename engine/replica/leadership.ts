@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId } from '../base/brands.ts';
+import type { SentExpansion } from '../metadata/columns/sent-expansions.ts';
 
 /** The committed metadata of a partition that this node leads. */
 export interface Assignment {
@@ -38,10 +39,11 @@ export interface FollowerState {
 }
 
 /** An ISR change that was requested and has no response yet, so it may already be in effect. */
-interface ProposedIsr {
-  readonly isr: readonly NodeId[];
-  readonly isExpansion: boolean;
-}
+type ProposedIsr =
+  | { readonly kind: 'shrink'; readonly isr: readonly NodeId[] }
+  | { readonly kind: 'expansion'; readonly isr: readonly NodeId[]; readonly follower: IsrMember }
+  /** The controller has made changes that the metadata does not show yet, so any replica may be in the ISR. */
+  | { readonly kind: 'unpublished'; readonly isr: readonly NodeId[] };
 
 export interface IsrMember {
   readonly brokerId: NodeId;
@@ -106,7 +108,12 @@ export class Leadership {
 
   /** All replicas that may be in the ISR. */
   get maximalIsr(): readonly NodeId[] {
-    return this.proposed?.isExpansion === true ? this.proposed.isr : this.isr;
+    return this.proposed === null || this.proposed.kind === 'shrink' ? this.isr : this.proposed.isr;
+  }
+
+  /** The follower that the change in flight adds to the ISR. */
+  get proposedFollower(): IsrMember | null {
+    return this.proposed?.kind === 'expansion' ? this.proposed.follower : null;
   }
 
   /** `shiftMs` is added to all times. */
@@ -156,6 +163,20 @@ export class Leadership {
     this.setIsr(assignment.isr);
     this.proposed = null;
     return true;
+  }
+
+  /**
+   * Takes over an expansion that an earlier object sent, as on a shard that has died, and that may yet be committed.
+   * Returns true if it must be sent again, because only the controller's response can settle it. A shrink needs no such
+   * care, because the high watermark waits for the larger ISR anyway.
+   */
+  resume(sent: SentExpansion | null, nowMs: number): boolean {
+    if (sent === null || sent.partitionEpoch < this.partitionEpoch || this.proposed !== null) return false;
+    if (sent.partitionEpoch > this.partitionEpoch)
+      this.proposed = { kind: 'unpublished', isr: [this.nodeId, ...this.followers.map(({ id }) => id)] };
+    else if (sent.follower !== null) this.proposeExpansion(sent.follower);
+    for (const { id } of this.followers) if (!this.isr.includes(id)) this.wasCaughtUpAt(id, nowMs);
+    return this.proposedFollower !== null;
   }
 
   get isFullyReplicated(): boolean {
@@ -307,7 +328,11 @@ export class Leadership {
     if (follower === undefined || this.proposed !== null || this.isr.includes(id)) return null;
     const has = follower.endOffset >= highWatermark && follower.endOffset >= this.epochStartOffset;
     if (!has || !this.isEligible(follower)) return null;
-    return this.propose([...this.isr, id], true);
+    return this.proposeExpansion({ brokerId: id, brokerEpoch: this.knownEpoch(id) ?? -1 });
+  }
+
+  private proposeExpansion(follower: IsrMember): ProposedChange {
+    return this.propose({ kind: 'expansion', isr: [...this.isr, follower.brokerId], follower });
   }
 
   /** The ISR without the replicas that have lagged for too long. */
@@ -317,20 +342,22 @@ export class Leadership {
       const follower = this.stateOf(id);
       return id === this.nodeId || (follower !== undefined && this.isCaughtUp(follower, endOffset, nowMs));
     });
-    return isr.length === this.isr.length ? null : this.propose(isr, false);
+    return isr.length === this.isr.length ? null : this.propose({ kind: 'shrink', isr });
   }
 
-  private propose(isr: readonly NodeId[], isExpansion: boolean): ProposedChange {
-    assert(isr.includes(this.nodeId), 'partition: a leader must be in the ISR that it asks for');
-    this.proposed = { isr, isExpansion };
+  private propose(proposed: ProposedIsr): ProposedChange {
+    assert(proposed.isr.includes(this.nodeId), 'partition: a leader must be in the ISR that it asks for');
+    this.proposed = proposed;
     return this.proposal()!;
   }
 
   /** The pending change, to be sent again if the response was lost; null if none is wanted any more. */
   proposal(): ProposedChange | null {
-    if (this.proposed === null) return null;
-    const { leaderEpoch, partitionEpoch } = this;
+    if (this.proposed === null || this.proposed.kind === 'unpublished') return null;
+    const { leaderEpoch, partitionEpoch, proposedFollower } = this;
     const isr = this.proposed.isr.map((brokerId) => {
+      // With a later broker epoch, a retry would add a follower that has restarted and lost its records since.
+      if (brokerId === proposedFollower?.brokerId) return proposedFollower;
       const known = brokerId === this.nodeId ? this.brokers.activeEpoch(brokerId) : this.knownEpoch(brokerId);
       return { brokerId, brokerEpoch: known ?? -1 };
     });

@@ -116,10 +116,12 @@ export class PartitionReplication {
   }
 
   beginLeaderEpoch(): void {
-    const { log, host } = this.partition;
+    const { log, host, identity } = this.partition;
     assert(this.assignment !== null, 'partition: a leader has an assignment');
     log.assignEpoch(this.epoch);
-    this.followers?.assign(this.assignment, log.nextOffset, host.clock.monotonicMs());
+    const nowMs = host.clock.monotonicMs();
+    this.followers?.assign(this.assignment, log.nextOffset, nowMs);
+    if (this.followers?.resume(host.replication.expansions.of(identity.row), nowMs)) this.submitAlterPartition();
     this.advanceHighWatermark();
     this.awaitFlush();
   }

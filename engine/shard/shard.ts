@@ -324,7 +324,8 @@ export class Shard {
     const { start, environment, config, metrics } = this;
     const cluster = (): ClusterView => this.cluster;
     const forwarder = (): Forwarder => this.forwarder;
-    return new ShardReplication({ start, environment, config, metrics, cluster, forwarder, shard: this });
+    const { expansions } = this.metadata;
+    return new ShardReplication({ start, environment, config, metrics, expansions, cluster, forwarder, shard: this });
   }
 
   private createBrokerCallsFactory(): OpenBrokerCalls {

@@ -83,5 +83,11 @@ export const runtimeColumn = {
   logBitmap: 31,
 } as const;
 
+/** An expansion row has no sequence, because only the shard that owns the partition reads it. */
+export const expansionRowWords = 4;
+
+/** Rows of `SentExpansions`. The first two columns hold bitwise complements, so that their initial 0 means none. */
+export const expansionColumn = { partitionEpoch: 0, follower: 1, brokerEpoch: 2 } as const;
+
 /** Words of the head buffer: counts of rows ever used, then the heads of both kinds of chain. */
 export const headWord = { topicRows: 0, partitionRows: 32, chains: 64 } as const;

@@ -4,12 +4,13 @@ import { tableLimits } from '../../base/limits.ts';
 import { type BytesDescription, SharedBytes, SharedBytesWriter } from '../../ring/shared-bytes.ts';
 import type { TableDescription } from '../../ring/shared-columns.ts';
 import type { PartitionState } from '../image/partition-state.ts';
-import { rowWords, runtimeRowWords } from './layout.ts';
+import { expansionRowWords, rowWords, runtimeRowWords } from './layout.ts';
 import { appendRun, forEachRow } from './partition-rows.ts';
 import { PartitionRuntime, PartitionRuntimeRows } from './partition-runtime.ts';
 import { PartitionTable } from './partition-table.ts';
 import { PartitionTableWriter } from './partition-writer.ts';
 import { RequiredCapacity } from './required-capacity.ts';
+import { SentExpansions } from './sent-expansions.ts';
 import { ShardPlacement } from './shard-placement.ts';
 import { createHeads, TopicDirectory } from './topic-directory.ts';
 import { TopicDirectoryWriter, type TopicRowState } from './topic-writer.ts';
@@ -21,12 +22,13 @@ export interface MetadataDescription {
   readonly topics: TableDescription;
   readonly partitions: TableDescription;
   readonly runtime: TableDescription;
+  readonly expansions: TableDescription;
   readonly bytes: BytesDescription;
 }
 
 /** A new segment, which every shard must acknowledge before anything in it is referenced. */
 export interface SegmentMessage {
-  readonly table: 'topics' | 'partitions' | 'runtime' | 'bytes';
+  readonly table: 'topics' | 'partitions' | 'runtime' | 'expansions' | 'bytes';
   readonly index: number;
   readonly buffer: SharedArrayBuffer;
 }
@@ -37,11 +39,12 @@ export interface MetadataSizes {
   readonly topicBuckets: number;
 }
 
-/** A thread's view of the shared metadata. Only `runtime` is writable, by each partition's owner. */
+/** A thread's view of the shared metadata. Only `runtime` and `expansions` are writable, by each partition's owner. */
 export class SharedMetadata {
   readonly topics: TopicDirectory;
   readonly partitions: PartitionTable;
   readonly runtime: PartitionRuntime;
+  readonly expansions: SentExpansions;
   readonly bytes: SharedBytes;
   readonly placement: ShardPlacement;
 
@@ -50,6 +53,7 @@ export class SharedMetadata {
     this.topics = new TopicDirectory(description.topics, description.heads, this.bytes);
     this.partitions = new PartitionTable(description.partitions, description.heads, this.bytes);
     this.runtime = new PartitionRuntime(description.runtime);
+    this.expansions = new SentExpansions(description.expansions);
     this.placement = new ShardPlacement(description.placement, this.topics, this.partitions);
   }
 
@@ -75,6 +79,8 @@ export class SharedMetadataWriter {
   readonly placement: ShardPlacement;
   private readonly placementBuffer: SharedArrayBuffer;
   private readonly runtimeRows: PartitionRuntimeRows;
+  private readonly expansions: SentExpansions;
+  private readonly onExpansionSegment: (index: number, buffer: SharedArrayBuffer) => void;
   private readonly heads: SharedArrayBuffer;
   private newSegments: SegmentMessage[] = [];
   private hasReaders = false;
@@ -91,6 +97,8 @@ export class SharedMetadataWriter {
     this.topics = new TopicDirectoryWriter(table, this.heads, this.bytes, note('topics'));
     this.partitions = new PartitionTableWriter(table, this.heads, this.bytes, note('partitions'));
     this.runtimeRows = new PartitionRuntimeRows({ ...table, rowWords: runtimeRowWords }, note('runtime'));
+    this.expansions = new SentExpansions({ ...table, rowWords: expansionRowWords });
+    this.onExpansionSegment = note('expansions');
     this.placementBuffer = ShardPlacement.allocate(homeShards);
     this.placement = new ShardPlacement(this.placementBuffer, this.topics, this.partitions);
     this.reserve(new RequiredCapacity());
@@ -105,6 +113,7 @@ export class SharedMetadataWriter {
       topics: this.topics.describe(),
       partitions: this.partitions.describe(),
       runtime: this.runtimeRows.describe(),
+      expansions: this.expansions.table.describe(),
       bytes: this.bytes.describe(),
     };
   }
@@ -115,7 +124,7 @@ export class SharedMetadataWriter {
   reserve(needs: RequiredCapacity): readonly SegmentMessage[] {
     this.reserving = true;
     this.topics.reserve(needs.topics);
-    this.runtimeRows.reserve(this.partitions.reserve(needs.partitions));
+    this.reservePartitions(needs.partitions);
     this.bytes.reserve(needs.entries);
     this.reserving = false;
     const segments = this.newSegments;
@@ -162,18 +171,29 @@ export class SharedMetadataWriter {
     this.bytes.reclaim(acknowledged);
   }
 
+  private reservePartitions(count: number): void {
+    const rows = this.partitions.reserve(count);
+    this.runtimeRows.reserve(rows);
+    while (rows > this.expansions.table.capacity) {
+      const { index, buffer } = this.expansions.table.grow();
+      this.onExpansionSegment(index, buffer);
+    }
+  }
+
   private createPartitions(
     topicRow: TopicRow,
     generation: number,
     first: number,
     states: readonly PartitionState[],
   ): readonly number[] {
-    this.runtimeRows.reserve(this.partitions.reserve(states.length));
+    this.reservePartitions(states.length);
     const used = this.partitions.rows;
     const runs = this.partitions.allocate(first, states.length);
     // New memory already means "no log", and takes no space until it is written.
     forEachRow(runs, first + states.length, (_partition, row) => {
-      if (row < used) this.runtimeRows.clear(row);
+      if (row >= used) return;
+      this.runtimeRows.clear(row);
+      this.expansions.clear(row);
     });
     this.partitions.create(runs, topicRow, generation, first, states);
     return runs;

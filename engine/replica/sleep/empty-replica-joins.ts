@@ -17,7 +17,7 @@ class JoiningPartition implements IsrPartition {
 
   constructor({ topics, partitions }: SharedMetadata, row: PartitionRow, leadership: Leadership) {
     const topicRow = partitions.topicRow(row);
-    this.identity = { topicId: topics.idOf(topicRow), partition: partitions.partition(row) };
+    this.identity = { topicId: topics.idOf(topicRow), partition: partitions.partition(row), row };
     this.name = `${topics.nameOf(topicRow)}-${this.identity.partition}`;
     this.partitionEpoch = leadership.partitionEpoch;
     this.leadership = leadership;
@@ -48,7 +48,7 @@ export class EmptyReplicaJoins {
   /** The partition has no log and no object here. If the change fails, the follower asks again. */
   join(row: PartitionRow, leaderEpoch: number, follower: NodeId, brokerEpoch: number): void {
     const { partitions } = this.metadata;
-    const { nodeId, brokers, lagTimeMaxMs } = this.host.replication;
+    const { nodeId, brokers, lagTimeMaxMs, expansions } = this.host.replication;
     const term = partitions.leaderAndIsrOf(row);
     this.check(row);
     if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
@@ -58,8 +58,8 @@ export class EmptyReplicaJoins {
     const leadership = new Leadership(nodeId, brokers, lagTimeMaxMs);
     const nowMs = this.host.clock.monotonicMs();
     leadership.assign(term, 0, nowMs);
-    if (!leadership.fetched(follower, 0, 0, brokerEpoch, 0, nowMs) || leadership.expansion(follower, 0) === null)
-      return;
+    if (!leadership.fetched(follower, 0, 0, brokerEpoch, 0, nowMs)) return;
+    if (!leadership.resume(expansions.of(row), nowMs) && leadership.expansion(follower, 0) === null) return;
     const joining = new JoiningPartition(this.metadata, row, leadership);
     this.joining.set(row, joining);
     // If the partition was opened meanwhile, the image with the new ISR moves its high watermark.

@@ -31,6 +31,7 @@ export interface ReplicationParts {
   readonly metrics: Metrics;
   /** These parts of the shard are created later. */
   readonly shard: { readonly replicas: ShardReplicas; readonly slices: Slices };
+  readonly expansions: ReplicationHost['expansions'];
   forwarder(): Forwarder;
   cluster(): ClusterView;
 }
@@ -114,6 +115,7 @@ export class ShardReplication {
     this.host = {
       nodeId,
       brokers: new ClusterBrokers(cluster),
+      expansions: parts.expansions,
       leaderQuota: quota(leader, 'leader.replication.throttled.rate'),
       followerQuota,
       lagTimeMaxMs,

@@ -15,6 +15,7 @@ export const lonelyReplication: ReplicationHost = {
   lagTimeMaxMs: () => 30_000,
   alterPartition: () => assert.fail('the only replica is always in sync'),
   countReplicated: () => {},
+  expansions: { of: () => null, set: () => {} },
   countIsrChange: () => {},
   countLoss: () => {},
   lines: new PartitionLogBatcher(new MemoryLogger(), new SteppedClock()),

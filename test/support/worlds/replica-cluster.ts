@@ -94,6 +94,8 @@ export class ReplicaCluster {
   /** The free space of every disk. */
   usableBytes = 2 ** 40;
   features: ClusterView['features'] = [];
+  /** While this is an array, it collects the AlterPartition requests, each as a function that delivers it. */
+  heldRequests: (() => void)[] | null = null;
   readonly #options: Required<ReplicaClusterOptions>;
   readonly #clients = new Map<number, RpcClient>();
   #deferred: (() => void)[] = [];
@@ -168,7 +170,7 @@ export class ReplicaCluster {
     return (this.#diskRandom.below(1000) / 1000) * diskMs * (this.#diskRandom.oneIn(20) ? 20 : 1);
   }
 
-  async startNode(id: number): Promise<ReplicaNode> {
+  async startNode(id: number, predecessor?: ReplicaNode): Promise<ReplicaNode> {
     const { shards, topicConfigs, properties, brokerConfigs, acls, checksFetches } = this.#options;
     const disk = this.disks.get(id)!;
     const scoped = this.directoryNames.map((name, at) => new ScopedDisk(disk, name, () => this.#loseDirectory(id, at)));
@@ -185,6 +187,7 @@ export class ReplicaCluster {
       brokerConfigs,
       acls,
       checksFetches,
+      predecessor,
       // Take a snapshot, because the controller keeps making changes while the node starts.
       topics: this.controller.topics.map((topic) => ({ ...topic, partitions: [...topic.partitions] })),
       cluster: this.view(),
@@ -193,12 +196,14 @@ export class ReplicaCluster {
       defer: (run) => this.#deferred.push(run),
       failed: (error) => this.failures.push(error),
       askController: (body, onResponse) => {
-        this.clock.schedule(1 + this.random.below(3), () => {
+        const deliver = (): void => {
           const response = this.controller.alterPartition(body);
           // The response may be lost even though the change was applied.
           this.clock.schedule(1, () => onResponse(this.random.below(10) === 0 ? null : response));
           this.publish();
-        });
+        };
+        if (this.heldRequests === null) this.clock.schedule(1 + this.random.below(3), deliver);
+        else this.heldRequests.push(deliver);
       },
     });
     const node = await this.finish(starting);
@@ -287,6 +292,14 @@ export class ReplicaCluster {
     await this.startNode(id);
     this.controller.unfence(id);
     this.publish();
+  }
+
+  /** Replaces all shards of a node, as after their crash. The broker keeps its epoch and its view of the metadata. */
+  restartShards(id: number): Promise<ReplicaNode> {
+    const predecessor = this.nodes.get(id);
+    this.kill(id);
+    this.#clients.delete(id);
+    return this.startNode(id, predecessor);
   }
 
   /** Runs deferred work and wake-ups until nothing is left to do at the current time. */

@@ -45,6 +45,8 @@ export interface ReplicaNodeOptions {
   readonly properties: ReadonlyMap<string, string>;
   readonly acls: readonly StandardAcl[];
   readonly checksFetches: boolean;
+  /** The same process before its shards died. Its shared columns are kept. */
+  readonly predecessor?: ReplicaNode | undefined;
   readonly cluster: ClusterView;
   readonly defer: (run: () => void) => void;
   readonly failed: (error: unknown) => void;
@@ -91,13 +93,12 @@ export class ReplicaNode {
   private constructor(options: ReplicaNodeOptions) {
     this.#options = options;
     this.id = options.id;
-    this.#writer = new SharedMetadataWriter(
-      { rowsPerSegment: 64, bytesSegmentBytes: 65536, topicBuckets: 16 },
-      options.shards,
-    );
+    const { predecessor } = options;
+    const sizes = { rowsPerSegment: 64, bytesSegmentBytes: 65536, topicBuckets: 16 };
+    this.#writer = predecessor === undefined ? new SharedMetadataWriter(sizes, options.shards) : predecessor.#writer;
     this.#clock = new KillableClock(options.clock);
     this.#clientLog = new ClientLog(ClientLog.allocate(), options.logger, () => options.clock.monotonicMs());
-    for (const { name, id, partitions } of options.topics) {
+    for (const { name, id, partitions } of predecessor === undefined ? options.topics : []) {
       this.#writer.createTopic(
         { name, id, isInternal: false, config: encodeTopicConfig(options.topicConfigs) },
         partitions,
@@ -115,14 +116,15 @@ export class ReplicaNode {
     const node = new ReplicaNode(options);
     let next = 0;
     const hex = (): string => String(next++).padStart(32, '0');
-    await new LogFinder({
+    const finder = new LogFinder({
       nodeId: options.id,
       directories: node.#directories,
       metadata: node.#metadata,
       checkpoints: node.#checkpoints,
       logger: options.logger,
       randomHex: hex,
-    }).find();
+    });
+    if (options.predecessor === undefined) await finder.find();
     node.#makeShards();
     if (options.checksFetches) for (const shard of node.shards) node.fullScan.add(shard);
     node.publish(options.topics, options.cluster, true);

@@ -185,3 +185,26 @@ test('an assignment with an older leader epoch or partition epoch is ignored', (
   assert.equal(made.assign({ ...stale, leaderEpoch: 5, partitionEpoch: 6 }, 100, 0), false);
   assert.deepEqual(made.isr, [1, 2]);
 });
+
+test('a retried expansion keeps the broker epoch in which the follower had the records', () => {
+  const epochs = new Map([1, 2, 3].map((id) => [id, id * 10]));
+  const made = leadership(epochs);
+  assert.ok(made.fetched(3, 100, 0, 30, 100, 10));
+  const first = made.expansion(3, 100);
+  assert.deepEqual(first?.isr.at(-1), { brokerId: 3, brokerEpoch: 30 });
+  // The follower returns with an empty disk before the controller has responded.
+  epochs.set(3, 31);
+  assert.ok(made.fetched(3, 0, 0, 31, 100, 20));
+  assert.deepEqual(made.proposal(), first);
+});
+
+test("every replica holds back the high watermark until the metadata has reached a predecessor's partition epoch", () => {
+  const made = leadership();
+  const sent = { partitionEpoch: 8, follower: null };
+  assert.equal(made.resume(sent, 0), false);
+  assert.ok(made.fetched(2, 100, 0, 20, 100, 10));
+  assert.deepEqual([made.highWatermark(100, 40, 1, 10 * lagMs), made.proposal()], [40, null]);
+  made.assign({ replicas: [1, 2, 3], isr: [1, 2], leaderEpoch: 5, partitionEpoch: 8 }, 100, 20);
+  assert.equal(made.resume(sent, 20), false);
+  assert.equal(made.highWatermark(100, 40, 1, 10 * lagMs), 100);
+});

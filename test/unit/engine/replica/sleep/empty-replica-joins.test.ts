@@ -20,6 +20,7 @@ function leading(changes: object = {}) {
   const replication = {
     nodeId: 1,
     brokers: { activeEpoch: () => brokerEpoch, isAlive: () => true },
+    expansions: { of: () => null, set: () => {} },
     lagTimeMaxMs: () => 30_000,
     alterPartition: (change: () => IsrChange) => proposed.push(change().isr.map(({ brokerId }) => brokerId)),
   };

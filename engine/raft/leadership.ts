@@ -9,6 +9,7 @@ const maxObservers = 10_000;
 
 /** What the leader knows about one replica. Times are those of `step`; -1 for never. */
 export interface ReplicaProgress {
+  /** For a static voter, this names the directory from which it last fetched. */
   key: ReplicaKey;
   /** The offset up to which the follower has acknowledged, and therefore flushed; -1 before the first fetch. */
   endOffset: Offset;
@@ -48,9 +49,9 @@ export class RaftLeadership {
   told: VoterSet;
   readonly #local: ReplicaKey;
   readonly #checkQuorumMs: number;
+  #set: VoterSet;
   #voters: ReplicaProgress[] = [];
   readonly #observers = new Map<string, ReplicaProgress>();
-  #majority = 1;
   #fetchedSinceCheck = new Set<NodeId>();
   checkQuorumDeadlineMs: number;
 
@@ -65,6 +66,7 @@ export class RaftLeadership {
     this.epoch = epoch;
     this.epochStart = epochStart;
     this.#local = local;
+    this.#set = voters;
     this.told = voters;
     this.#checkQuorumMs = fetchTimeoutMs * 1.5;
     this.checkQuorumDeadlineMs = nowMs + this.#checkQuorumMs;
@@ -82,7 +84,7 @@ export class RaftLeadership {
     for (const old of before) {
       if (!set.has(old.key)) this.#observers.set(observerName(old.key), old);
     }
-    this.#majority = set.majority;
+    this.#set = set;
     // Restart the check-quorum timeout, even if this node was the only voter before.
     this.#fetchedSinceCheck.clear();
     this.checkQuorumDeadlineMs = nowMs + this.#checkQuorumMs;
@@ -113,10 +115,9 @@ export class RaftLeadership {
 
   /** A replica fetches from `offset` on, so it has flushed everything below. */
   fetched(key: ReplicaKey, offset: Offset, leaderEnd: Offset, nowMs: number): void {
-    const voter = this.#voters.find((each) => sameReplica(each.key, key));
+    const voter = this.#voter(key);
     const replica = voter ?? this.#observer(key, nowMs);
     if (replica === undefined) return;
-    replica.key = key;
     if (offset >= leaderEnd) replica.lastCaughtUpMs = nowMs;
     else if (replica.leaderEndAtFetch > 0 && offset >= replica.leaderEndAtFetch) {
       replica.lastCaughtUpMs = Math.max(replica.lastCaughtUpMs, replica.lastFetchMs);
@@ -128,7 +129,7 @@ export class RaftLeadership {
 
   /** A snapshot fetch proves that the replica is alive, regardless of its log. */
   fetchedSnapshot(key: ReplicaKey, nowMs: number): void {
-    const voter = this.#voters.find((each) => sameReplica(each.key, key));
+    const voter = this.#voter(key);
     const replica = voter ?? this.#observer(key, nowMs);
     if (replica !== undefined) this.#recordContact(replica, voter !== undefined, nowMs);
   }
@@ -138,7 +139,7 @@ export class RaftLeadership {
     replica.acknowledgedEpoch = true;
     if (!isVoter || this.#isLocal(replica.key)) return;
     this.#fetchedSinceCheck.add(replica.key.id);
-    const others = this.#majority - (this.#voters.some((each) => this.#isLocal(each.key)) ? 1 : 0);
+    const others = this.#set.majority - (this.#voters.some((each) => this.#isLocal(each.key)) ? 1 : 0);
     if (this.#fetchedSinceCheck.size >= others) {
       this.#fetchedSinceCheck.clear();
       this.checkQuorumDeadlineMs = nowMs + this.#checkQuorumMs;
@@ -158,7 +159,7 @@ export class RaftLeadership {
   /** The offset that a majority of voters has flushed, if it lies in this epoch; -1 otherwise. */
   committedOffset(): Offset {
     const ends = this.#voters.map((each) => each.endOffset).sort((a, b) => b - a);
-    const agreed = ends[this.#majority - 1];
+    const agreed = ends[this.#set.majority - 1];
     // A leader counts replicas only for records of its own epoch; older ones are committed with the first of these.
     return agreed > this.epochStart ? agreed : -1;
   }
@@ -177,6 +178,19 @@ export class RaftLeadership {
 
   #isLocal(key: ReplicaKey): boolean {
     return sameReplica(key, this.#local);
+  }
+
+  /** The progress of the voter that has fetched. A static voter is identified by its ID alone, whatever its disk. */
+  #voter(key: ReplicaKey): ReplicaProgress | undefined {
+    const entry = this.#set.byId(key.id);
+    if (entry === undefined || !sameReplica(entry, key)) return undefined;
+    const voter = this.#voters.find((each) => each.key.id === key.id)!;
+    // A new disk lacks what the old one has acknowledged, so that must no longer count towards a commit.
+    if (!sameReplica(voter.key, key)) Object.assign(voter, newProgress(key));
+    voter.key = key;
+    // An upgrade of kraft.version would otherwise make the old disk a voter.
+    if (!this.told.has(key)) this.tell(entry);
+    return voter;
   }
 
   #observer(key: ReplicaKey, nowMs: number): ReplicaProgress | undefined {

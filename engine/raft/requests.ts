@@ -213,7 +213,7 @@ function handleFetchSnapshot(core: RaftCore, id: number, request: FetchSnapshotR
   const error = leaderError(core, request.epoch);
   if (error !== 'none') return respond(error);
   if (core.role.name !== 'leader' || request.positionBytes < 0) return respond('position-out-of-range');
-  core.role.leadership.fetchedSnapshot(request.replica, core.nowMs);
+  if (request.replica.id !== core.local.id) core.role.leadership.fetchedSnapshot(request.replica, core.nowMs);
   // The driver has the file: it adds bytes and size, or changes the response to snapshot-not-found.
   core.respond(id, { ...emptySnapshot(core, 'none', request.snapshot), positionBytes: request.positionBytes }, 0);
 }

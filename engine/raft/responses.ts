@@ -39,7 +39,7 @@ export function handleResponse(core: RaftCore, from: number, request: RaftReques
   else if (request.kind === 'fetch-snapshot' && response.kind === 'fetch-snapshot') {
     handleSnapshotResponse(core, request, response);
   } else if (response.kind === 'begin-epoch' && (response.error === 'none' || response.error === 'invalid-voter-key')) {
-    // A voter that came back with another disk is not the same voter, but it knows the leader by now.
+    // A node that came back with another disk rejects the key of its old one, but it knows the leader by now.
     if (core.role.name !== 'leader') return;
     for (const replica of core.role.leadership.peers()) if (replica.key.id === from) replica.acknowledgedEpoch = true;
   } else if (response.kind === 'end-epoch' && response.error === 'none' && core.role.name === 'resigned') {

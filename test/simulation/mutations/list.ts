@@ -67,8 +67,8 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'a minority is enough to commit',
     file: 'engine/raft/leadership.ts',
-    from: 'ends[this.#majority - 1]',
-    to: 'ends[Math.max(0, this.#majority - 2)]',
+    from: 'ends[this.#set.majority - 1]',
+    to: 'ends[Math.max(0, this.#set.majority - 2)]',
     seeds: 200,
   },
   {

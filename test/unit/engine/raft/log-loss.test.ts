@@ -21,6 +21,8 @@ function damage(node: Node, random: Random, keepsLog = false): void {
   const losses = [upTo(node.log.end()), upTo({ offset: 'unknown', epoch: state.epoch }), emptyDisk];
   const loss = combinedLoss(losses[random.below(3)]!, state.loss ?? losses[0]!);
   if (!keepsLog) node.log.truncate(random.below(node.log.end().offset + 1));
+  if (loss.cause.kind === 'empty-disk' && node.cluster.options.dynamic !== true)
+    node.directoryId = `disk-${node.incarnation}-of-${node.id}`.padEnd(22, '_');
   const kept = loss.state.name === 'vote-unknown' ? { epoch: 0, leaderId: -1, voted: null } : state;
   node.state = { ...kept, loss };
   node.start();

@@ -86,7 +86,7 @@ export class Node {
   readonly cluster: Cluster;
   log = new MemoryLog();
   directoryId: string;
-  /** The number of disks that the node has had. Only the first was formatted with the initial voters. */
+  /** The number of disks that the node has had. Only the first was formatted with the initial dynamic voters. */
   disks = 1;
   readonly random: Random;
   state: ElectionState | null = null;
@@ -112,7 +112,7 @@ export class Node {
 
   start(stored: Pick<RaftStart, 'committedOffset'> = {}): void {
     const { dynamic, voters, spares = [], joiners = [], bootstrap } = this.cluster.options;
-    const initial = this.disks === 1 ? voters.map((id) => voterOf(id)) : [];
+    const initial = this.disks === 1 || !dynamic ? voters.map((id) => voterOf(id)) : [];
     const inLog = this.log
       .all()
       .flatMap((batch) => (batch.control ?? []).map((record, index) => ({ offset: batch.baseOffset + index, record })));

@@ -159,9 +159,7 @@ export class MachineDisk {
 
   /** Simulates another program modifying a file, whether or not the broker is running. */
   damage(step: StoreStep): void {
-    this.#store.apply(step);
-    // The broker may go on serving the intact bytes from the tail that it has in memory.
-    if (step.kind === 'truncate') this.#store.file('truncate', step.path).wasOverwritten = true;
+    this.#store.damage(step);
     this.#hit('damaged file');
   }
 

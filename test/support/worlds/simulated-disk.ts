@@ -382,7 +382,7 @@ export class SimulatedDisk implements Disk {
   }
 
   nodeAt(path: string): FileNode | undefined {
-    const node = this.#store.get(path);
+    const node = this.#store.lastKnown(path);
     return node?.isDirectory === false ? node : undefined;
   }
 

@@ -57,6 +57,7 @@ export class SimulatedStore {
   /** The sequence numbers by directory, because a node may have thousands of directories with unsynced changes. */
   readonly #changesIn = new Map<string, Set<number>>();
   #nextSequence = 0;
+  readonly #removedByOthers = new Map<string, SimulatedNode | undefined>();
 
   constructor(image: StoreImage) {
     for (const path of image.directories) this.#makeDirectories(path);
@@ -71,6 +72,19 @@ export class SimulatedStore {
 
   get(path: string): SimulatedNode | undefined {
     return this.#names.get(path);
+  }
+
+  /** What a broker knows under this path: the present file, or else the one that another program has removed. */
+  lastKnown(path: string): SimulatedNode | undefined {
+    return this.get(path) ?? this.#removedByOthers.get(path);
+  }
+
+  /** Applies the step of another program. A broker may go on serving the intact bytes that it has in memory. */
+  damage(step: StoreStep): void {
+    if (step.kind === 'remove' || step.kind === 'removeDirectory')
+      for (const path of [step.path, ...this.#names.under(step.path)]) this.#removedByOthers.set(path, this.get(path));
+    this.apply(step);
+    if (step.kind === 'truncate') this.file('truncate', step.path).wasOverwritten = true;
   }
 
   children(path: string): string[] {

@@ -36,14 +36,20 @@ class RepeatedFetch {
   }
 }
 
+/** The offsets that the readers of one partition keep fetching. */
+export interface RepeatedFetches {
+  byReplica: Map<number, RepeatedFetch> | undefined;
+  /** The first entry is for consumers that continue where a read has ended, so that they do not displace the others. */
+  byConsumers: RepeatedFetch[] | undefined;
+}
+
 /** Handles read failures in one partition's log. */
 export class ReadFailures {
+  /** Undefined until records are fetched. A partition that is opened again continues with them (`SleepManager`). */
+  repeated: RepeatedFetches | undefined = undefined;
   private readonly partition: Partition;
   private saysUnreadableAtMs = Number.NEGATIVE_INFINITY;
   private suspectsAtMs = Number.NEGATIVE_INFINITY;
-  private byReplica: Map<number, RepeatedFetch> | undefined;
-  /** The first entry is for consumers that continue where a read has ended, so that they do not displace the others. */
-  private byConsumers: RepeatedFetch[] | undefined;
   private seekCount = 0;
 
   constructor(partition: Partition) {
@@ -82,9 +88,10 @@ export class ReadFailures {
    * release and Apache Kafka then fetch the same offset again. The intervals between verifications grow.
    */
   fetched(replicaId: number, offset: number): void {
-    this.byReplica ??= new Map();
-    let last = this.byReplica.get(replicaId);
-    if (last === undefined) this.byReplica.set(replicaId, (last = new RepeatedFetch()));
+    this.repeated ??= newRepeatedFetches();
+    const byReplica = (this.repeated.byReplica ??= new Map<number, RepeatedFetch>());
+    let last = byReplica.get(replicaId);
+    if (last === undefined) byReplica.set(replicaId, (last = new RepeatedFetch()));
     if (!last.add(offset, this.partition) || !this.suspect(offset)) return;
     last.waitMs *= 4;
     last.dueMs = this.partition.host.clock.monotonicMs() + last.waitMs;
@@ -97,7 +104,8 @@ export class ReadFailures {
   consumed(location: ReadLocation): void {
     const { partition } = this;
     const { fetchOffset, firstBatchBytes, lengthBytes } = location;
-    const all = (this.byConsumers ??= Array.from({ length: 1 + trackedSeeks }, newRepeatedFetch));
+    this.repeated ??= newRepeatedFetches();
+    const all = (this.repeated.byConsumers ??= Array.from({ length: 1 + trackedSeeks }, newRepeatedFetch));
     let at = 0;
     while (at < all.length && all[at].offset !== fetchOffset) at++;
     if (at === all.length) at = firstBatchBytes === 0 ? 0 : 1 + (this.seekCount++ % trackedSeeks);
@@ -136,4 +144,8 @@ export class ReadFailures {
 
 function newRepeatedFetch(): RepeatedFetch {
   return new RepeatedFetch();
+}
+
+function newRepeatedFetches(): RepeatedFetches {
+  return { byReplica: undefined, byConsumers: undefined };
 }

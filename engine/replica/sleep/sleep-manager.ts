@@ -6,12 +6,16 @@ import { confirmEnd } from '../damaged-logs.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
 import type { InheritedState } from '../partition-replication.ts';
+import type { RepeatedFetches } from '../read-failures.ts';
 import type { ShardReplicas, ShardReplicasOptions } from '../shard-replicas.ts';
 import { EmptyReplicaJoins } from './empty-replica-joins.ts';
 import type { SleepOptions } from './sleep-options.ts';
 import type { SleepStateHost } from './sleep-state.ts';
 import { SleepingFollowers } from './sleeping-followers.ts';
 import { WakeList } from './wake-list.ts';
+
+/** How many closed partitions remember their last fetches. Each takes under a kilobyte. */
+const maxRememberedFetches = 1024;
 
 /**
  * Lets the idle partitions of a shard sleep although they have other replicas (docs/decisions/0048); `SleepState` has the
@@ -28,6 +32,11 @@ export class SleepManager implements SleepStateHost {
   private readonly emptyReplicaJoins: EmptyReplicaJoins;
   /** When each broker last polled the wake list. */
   private readonly heardMs = new Map<NodeId, number>();
+  /**
+   * The last fetches of the partitions that were closed last. A reader that rejects a corrupt batch may wait so long
+   * that the partition is closed between its attempts, and the leader would then never notice the repetition.
+   */
+  private readonly fetchesOfClosed = new Map<PartitionRow, RepeatedFetches>();
   /**
    * An upper bound for the time of the last transaction marker in any closed partition, on the clock that all threads
    * share.
@@ -53,13 +62,19 @@ export class SleepManager implements SleepStateHost {
 
   /** Called when a Partition is created, before it has a role. */
   made(partition: Partition): void {
-    partition.sleepState.begin(this);
+    const { sleepState, readFailures, identity } = partition;
+    sleepState.begin(this);
+    readFailures.repeated = this.fetchesOfClosed.get(identity.row);
+    this.fetchesOfClosed.delete(identity.row);
   }
 
   /** Called when an idle Partition is dropped. */
-  closed({ sleepState, hasOtherReplicas }: Partition): void {
+  closed({ sleepState, hasOtherReplicas, readFailures, identity }: Partition): void {
     assert(sleepState.isAsleep || !hasOtherReplicas, 'sleep: a replicated partition must be asleep when it is closed');
     this.lastMarkerMs = Math.max(this.lastMarkerMs, sleepState.neededMs);
+    const { fetchesOfClosed: remembered } = this;
+    if (readFailures.repeated !== undefined) remembered.set(identity.row, readFailures.repeated);
+    if (remembered.size > maxRememberedFetches) remembered.delete(remembered.keys().next().value!);
   }
 
   imageChanged(row: PartitionRow): void {
@@ -85,6 +100,7 @@ export class SleepManager implements SleepStateHost {
   forget(row: PartitionRow): void {
     this.wakeList.remove(row);
     this.emptyReplicaJoins.forget(row);
+    this.fetchesOfClosed.delete(row);
     this.followers.forget(row);
   }
 

@@ -46,6 +46,35 @@ test('a batch that a consumer keeps fetching is repaired, and an intact one star
   assert.deepEqual(suspicions, []);
 });
 
+const shortIdleTime = { 'millrace.partition.idle.ms': '100', 'replica.fetch.backoff.ms': '1000' };
+
+test('a leader that is closed between the attempts of a follower repairs the batch that the follower rejects', async () => {
+  const world = await clusterWithRecords({ nodes: 3, properties: shortIdleTime });
+  const { cluster } = world;
+  cluster.kill(2);
+  cluster.fence(2);
+  await cluster.run(20);
+  const offset = (await world.replica(1)).log.logEndOffset;
+  for (let batch = 0; batch < 3; batch++) await world.write(['late']);
+  await cluster.run(100);
+  await world.flip(1, offset + 1);
+  await cluster.run(1500);
+  await cluster.restart(2);
+  await cluster.until(() => cluster.state(0).isr.length === 3, 'the follower is in sync');
+  assert.deepEqual(findingsOf(await world.ask(1)), [`${offset + 1}-${offset + 1} repaired`]);
+  assert.deepEqual(await world.consume(2), world.committed);
+});
+
+test('a leader that is closed between the attempts of a consumer repairs the batch that it keeps fetching', async () => {
+  const world = await clusterWithRecords({ properties: shortIdleTime });
+  await world.flip(1, 6);
+  for (let attempt = 0; attempt < 5; attempt++) {
+    await world.cluster.fetchAndWait(1, 0, 4, '');
+    await world.cluster.run(1500);
+  }
+  assert.deepEqual(findingsOf(await world.ask(1)), ['6-7 repaired']);
+});
+
 test('a paused follower is no evidence, and another one that is stuck is checked less and less often', async () => {
   for (const maxBytes of [pausedMaxBytes, 2000]) {
     const world = await clusterWithRecords({ properties: { 'replica.fetch.max.bytes': String(maxBytes) } });

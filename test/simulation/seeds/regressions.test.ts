@@ -49,6 +49,12 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withOperators: true }, [21_791], "a fork is found between the leader's snapshot and the end of its epoch"],
   [{ withOperators: true }, [21_951], 'a restored follower serves no consumer before it is in sync'],
   [{ ...data, withDamage: true }, [15], 'the checkers allow the tail of a log to outlast a truncation of its file'],
+  [{ ...data, withDamage: true }, [902_055], 'the checkers compare the tail of a log with its removed file'],
+  [
+    { withLosses: true },
+    [902_038],
+    'a leader that is closed between the fetches of a follower finds its corrupt batch',
+  ],
   [{ ...data, withDisks: true }, [24], 'time passes when a task of the controller is due after a rounding error'],
   [
     { ...data, ...transactions, withDisks: true },

@@ -177,7 +177,7 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'an ISR shrinks without the controller',
     file: 'engine/replica/leadership.ts',
-    from: 'return isr.length === this.isr.length ? null : this.propose(isr, false);',
+    from: "return isr.length === this.isr.length ? null : this.propose({ kind: 'shrink', isr });",
     to: 'this.isr = isr;\n    return null;',
     seeds: 600,
     withData: true,

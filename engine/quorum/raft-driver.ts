@@ -117,6 +117,7 @@ export class RaftDriver implements MetadataLog {
         latestSnapshot: () => snapshots.latest,
         samples: () => storage.sampler.samples,
         sampleBefore: (offset) => storage.sampler.sampleBefore(offset),
+        snapshotSample: () => storage.sampler.snapshotSample,
       },
       random: options.random,
       state: storage.election,
@@ -464,7 +465,7 @@ export class RaftDriver implements MetadataLog {
         this.#flusher.installingSnapshot();
         return this.#snapshotManager.install(effect.id, (content) => {
           this.#flusher.snapshotInstalled();
-          if (content !== null) this.#storage.sampler.reset(effect.id.epoch);
+          if (content !== null) this.#storage.sampler.reset(effect.id, this.#delivery.committedTimestampMs);
           this.#post(content === null ? { type: 'snapshot-damaged' } : { type: 'snapshot-installed', ...content });
         });
     }

@@ -16,7 +16,13 @@ import { decodeVotersRecord, encodeVotersRecord } from '../protocol/generated/vo
 import { Reader } from '../protocol/reader.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { BatchBuilder } from '../protocol/records/batch-builder.ts';
-import { batchBaseOffset, batchIdentity, batchIsControl, batchLastOffset } from '../protocol/records/batch-view.ts';
+import {
+  batchBaseOffset,
+  batchIdentity,
+  batchIsControl,
+  batchLastOffset,
+  batchMaxTimestamp,
+} from '../protocol/records/batch-view.ts';
 import {
   type ControlRecordType,
   controlRecordType,
@@ -161,6 +167,7 @@ export function replicatedBatch(bytes: Uint8Array): ReplicatedBatch {
     baseOffset: batchBaseOffset(bytes, 0),
     lastOffset: batchLastOffset(bytes, 0),
     ...batchIdentity(bytes, 0),
+    timestampMs: batchMaxTimestamp(bytes, 0),
     control,
     bytes,
   };

@@ -66,7 +66,8 @@ export async function openRaftStorage(
   const control = new ControlState();
   const { latest } = snapshots;
   if (latest !== null) await readSnapshotControl(snapshots, latest, checksum, control);
-  const sampler = new LogSampler(latest?.epoch ?? 0);
+  const sampler = new LogSampler();
+  if (latest !== null) sampler.reset(latest, control.lastTimestampMs);
   await readLog(log, latest?.offset ?? 0, checksum, logger, (bytes, at) => {
     if (batchIsControl(bytes, at)) control.take(bytes, at, (index) => batchBaseOffset(bytes, at) + index);
     sampler.appended(batchBaseOffset(bytes, at), batchIdentity(bytes, at));
@@ -110,12 +111,14 @@ export function startOfLog({ log, snapshots }: RaftStorage): OffsetAndEpoch {
 class ControlState {
   kraftVersions: { offset: Offset; version: number }[] = [];
   voters: { offset: Offset; voters: readonly Voter[] }[] = [];
+  lastTimestampMs: TimestampMs = 0;
 
   take(bytes: Uint8Array, at: number, offsetOf: (index: number) => Offset): void {
     readControlBatch(bytes, at).forEach((record, index) => {
       if (record?.kind === 'kraft-version') {
         this.kraftVersions.push({ offset: offsetOf(index), version: record.version });
       }
+      if (record?.kind === 'snapshot-header') this.lastTimestampMs = record.lastContainedLogTimestampMs;
       if (record?.kind === 'voters') this.voters.push({ offset: offsetOf(index), voters: record.voters });
     });
   }

@@ -8,7 +8,6 @@ import { type LogLoss, type LossEvent, nextLoss } from './loss-states.ts';
 import type {
   ControlRecord,
   ElectionState,
-  LogSample,
   Obstacle,
   OffsetAndEpoch,
   RaftEffect,
@@ -18,6 +17,7 @@ import type {
   RaftRequest,
   RaftResponse,
   ReplicaKey,
+  Sample,
   Voter,
 } from './types.ts';
 import { Ballot, highestKraftVersion, sameReplica, type VoterHistory, VoterSet } from './voter-set.ts';
@@ -35,7 +35,9 @@ export type Role =
       fetchDeadlineMs: number;
       hasFetched: boolean;
       /** The comparison with the leader's log since the last loss of contact (leader-comparison.ts). */
-      comparison: ForkSearch<LogSample> | undefined;
+      comparison: ForkSearch<Sample> | undefined;
+      /** The leader's snapshot, if it has replaced the batches that this comparison asked for. */
+      coveringSnapshot: OffsetAndEpoch | null;
       /** The earliest time for the next request to update this node's voter entry. */
       nextVoterChangeMs: number;
       /** With kraft.version 0, whether the leader has received this voter's details, which are not in the log. */
@@ -190,6 +192,7 @@ export class RaftCore {
       fetchDeadlineMs: this.nowMs + this.options.fetchTimeoutMs,
       hasFetched: false,
       comparison: undefined,
+      coveringSnapshot: null,
       // The first few fetches may bring a newer voter set.
       nextVoterChangeMs: this.nowMs + this.options.fetchTimeoutMs,
       hasToldLeader: false,

@@ -6,7 +6,7 @@
 import { type LeaderEpoch, zeroUuid } from '../base/brands.ts';
 import { type BatchMatch, compareBatches, ForkSearch } from '../base/fork-search.ts';
 import type { Follower, RaftCore } from './core.ts';
-import type { FetchRequest, FetchResponse, LogSample, OffsetAndEpoch, RaftResponse, ReplicaKey } from './types.ts';
+import type { FetchRequest, FetchResponse, OffsetAndEpoch, RaftResponse, ReplicaKey, Sample } from './types.ts';
 
 /** A deposed leader resigns within three fetch timeouts. */
 const olderLeaderTimeouts = 5;
@@ -20,9 +20,26 @@ export function readOnlyFetch(epoch: LeaderEpoch, from: OffsetAndEpoch): FetchRe
 }
 
 /** The batch to compare next; undefined if the follower may replicate. */
-export function nextSample(core: RaftCore, role: Follower): LogSample | undefined {
-  role.comparison ??= new ForkSearch(core.log.samples());
+export function nextSample({ log }: RaftCore, role: Follower): Sample | undefined {
+  if (role.comparison === undefined) {
+    role.comparison = new ForkSearch([log.snapshotSample(), ...log.samples()].filter((each) => each !== undefined));
+    role.coveringSnapshot = null;
+  }
   return role.comparison.next;
+}
+
+/**
+ * The leader's snapshot, if it covers this whole log and has prevented the comparison. The replica then takes it,
+ * because the leader's next records could otherwise continue a log of another history.
+ */
+export function snapshotInsteadOfLog({ end }: RaftCore, { coveringSnapshot }: Follower): OffsetAndEpoch | null {
+  return coveringSnapshot !== null && coveringSnapshot.offset >= end.offset ? coveringSnapshot : null;
+}
+
+/** The replica has only the leader's snapshot, so there is nothing to compare while their contact lasts. */
+export function noteInstalledSnapshot(role: Follower): void {
+  role.comparison = role.hasFetched ? new ForkSearch([]) : undefined;
+  role.coveringSnapshot = null;
 }
 
 /** The next process that responds at the leader's address may have other files. */
@@ -32,9 +49,10 @@ export function loseContact(role: Follower): void {
 }
 
 /** Handles the response to a fetch of the search's next sample. Nothing is truncated before the search has ended. */
-export function compareSample(core: RaftCore, role: Follower, search: ForkSearch<LogSample>, response: FetchResponse) {
+export function compareSample(core: RaftCore, role: Follower, search: ForkSearch<Sample>, response: FetchResponse) {
   const sample = search.next!;
-  if (omitsCommittedRecords(sample, response)) return;
+  if (omitsCommittedRecords(sample, response) || correctEpochBefore(search, sample, response)) return;
+  role.coveringSnapshot = response.snapshot ?? role.coveringSnapshot;
   const match = matchOf(sample, response);
   // The first leader of a reused epoch wrote the sample, even if the second one's snapshot hides the difference.
   search.record(match === 'unknown' && sample.epoch === core.reusedEpoch ? 'forked' : match);
@@ -44,11 +62,20 @@ export function compareSample(core: RaftCore, role: Follower, search: ForkSearch
   else if (search.next === undefined) core.reusedEpoch = undefined;
 }
 
+/** A snapshot does not say whether its last record begins an epoch. If so, the leader names the epoch before it. */
+function correctEpochBefore(search: ForkSearch<Sample>, sample: Sample, response: FetchResponse): boolean {
+  const before = response.diverging ?? response.snapshot;
+  if ('crc' in sample || before?.offset !== sample.before.offset || before.epoch >= sample.before.epoch) return false;
+  search.record('unknown');
+  search.insert({ ...sample, before });
+  return true;
+}
+
 /** The leader has ended the epoch before the sample. It is likelier to have that end than the epoch's first batch. */
 function insertEndOfEpoch(
   { log }: RaftCore,
-  search: ForkSearch<LogSample>,
-  absent: LogSample,
+  search: ForkSearch<Sample>,
+  absent: Sample,
   diverging: OffsetAndEpoch | null,
 ): void {
   const sample = log.sampleBefore(Math.min(absent.before.offset, diverging?.offset ?? absent.before.offset));
@@ -56,18 +83,20 @@ function insertEndOfEpoch(
 }
 
 /** A leader of 0.7.0 or older sends nothing if it deletes a segment while reading it. The sample is then fetched again. */
-function omitsCommittedRecords(sample: LogSample, { snapshot, diverging, batches, highWatermark }: FetchResponse) {
+function omitsCommittedRecords(sample: Sample, { snapshot, diverging, batches, highWatermark }: FetchResponse) {
   return snapshot === null && diverging === null && batches.length === 0 && highWatermark > sample.before.offset;
 }
 
-function matchOf(sample: LogSample, { snapshot, batches, epoch }: FetchResponse): BatchMatch {
+function matchOf(sample: Sample, { snapshot, batches, epoch }: FetchResponse): BatchMatch {
   if (snapshot !== null) return 'unknown';
-  if (batches.length > 0) return compareBatches(sample, batches[0]);
   // A leader has all records of its own epoch.
-  return sample.epoch === epoch ? 'forked' : 'absent';
+  if (batches.length === 0) return sample.epoch === epoch ? 'forked' : 'absent';
+  if ('crc' in sample) return compareBatches(sample, batches[0]);
+  // Apache Kafka's snapshot has the timestamp of the following batch if that begins a transaction.
+  return batches.slice(0, 2).some(({ timestampMs }) => timestampMs === sample.timestampMs) ? 'same' : 'forked';
 }
 
-function discardUnshared(core: RaftCore, { unsharedEpoch: epoch, isFork }: ForkSearch<LogSample>): boolean {
+function discardUnshared(core: RaftCore, { unsharedEpoch: epoch, isFork }: ForkSearch<Sample>): boolean {
   if (epoch === undefined) return true;
   const endOffset = core.end.offset;
   if (!discardAfter(core, provenEndOfEpoch(core, epoch - 1))) return false;

@@ -1,23 +1,23 @@
-import type { LeaderEpoch, Offset } from '../base/brands.ts';
+import type { LeaderEpoch, Offset, TimestampMs } from '../base/brands.ts';
 import type { BatchIdentity } from '../base/fork-search.ts';
-import type { LogSample } from './types.ts';
+import type { LogSample, OffsetAndEpoch, SnapshotSample } from './types.ts';
 
 const maxRecentCount = 256;
 
 /**
  * Remembers the batches that a replica compares with its leader's (leader-comparison.ts): the first that this process
- * has seen of each epoch, and the last of the log.
+ * has seen of each epoch, the last of the log, and the last of the snapshot that precedes them.
  */
 export class LogSampler {
-  #epoch: LeaderEpoch;
+  #epoch: LeaderEpoch = 0;
+  #ofSnapshot: SnapshotSample | undefined;
   #firsts: LogSample[] = [];
   #last: LogSample | undefined;
   /** The latest batches, and ever fewer of the earlier ones. */
   #recent: LogSample[] = [];
 
-  /** @param epochBefore the epoch of the snapshot that precedes the batches. */
-  constructor(epochBefore: LeaderEpoch) {
-    this.#epoch = epochBefore;
+  get snapshotSample(): SnapshotSample | undefined {
+    return this.#ofSnapshot;
   }
 
   /** In the order of the log. */
@@ -48,8 +48,10 @@ export class LogSampler {
     this.#epoch = removed.before.epoch;
   }
 
-  /** The log is empty, and continues after a snapshot of this epoch. */
-  reset(epoch: LeaderEpoch): void {
+  /** The log is empty, and continues after this snapshot, whose header has the timestamp. */
+  reset({ offset, epoch }: OffsetAndEpoch, timestampMs: TimestampMs): void {
+    const sample = { before: { offset: offset - 1, epoch }, epoch, timestampMs, isFirstOfEpoch: false };
+    this.#ofSnapshot = offset > 0 && timestampMs > 0 ? sample : undefined;
     this.#firsts = [];
     this.#recent = [];
     this.#last = undefined;

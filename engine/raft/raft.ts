@@ -2,6 +2,7 @@ import { assert, unreachable } from '../base/assert.ts';
 import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
 import type { Random } from '../base/random.ts';
 import { RaftCore } from './core.ts';
+import { noteInstalledSnapshot } from './leader-comparison.ts';
 import type { ReplicaProgress } from './leadership.ts';
 import { acceptLoss } from './log-loss.ts';
 import { poll } from './poll.ts';
@@ -170,7 +171,7 @@ export class Raft {
     core.advanceHighWatermark(core.end.offset);
     if (core.role.name !== 'follower') return;
     core.role.snapshot = null;
-    core.role.comparison = undefined;
+    noteInstalledSnapshot(core.role);
   }
 
   /** Retries after a backoff, because the leader's disk may return the same corrupt bytes. */

@@ -8,6 +8,7 @@ import {
   nextSample,
   noteOlderLeader,
   sharedEnd,
+  snapshotInsteadOfLog,
 } from './leader-comparison.ts';
 import { boundLoss } from './log-loss.ts';
 import { acceptLeader } from './requests.ts';
@@ -127,10 +128,13 @@ function handleFetchResponse(core: RaftCore, request: FetchRequest, response: Fe
       ? request.replica.id === core.local.id && request.offset === core.end.offset
       : request.offset === sample.before.offset;
   if (!isExpected || (diverging !== null && (diverging.epoch < 0 || diverging.offset < 0))) return;
+  const snapshot = response.snapshot ?? snapshotInsteadOfLog(core, role);
   if (sample !== undefined) compareSample(core, role, role.comparison!, response);
   else if (diverging !== null) discardAfter(core, sharedEnd(core, diverging));
-  else if (response.snapshot !== null) {
-    if (mayDiscardAfter(core, response.snapshot)) role.snapshot = { id: response.snapshot, positionBytes: 0 };
+  else if (snapshot !== null) {
+    if (mayDiscardAfter(core, snapshot)) role.snapshot = { id: snapshot, positionBytes: 0 };
+    // If the download fails, the leader may have another snapshot by then.
+    role.comparison = undefined;
   } else {
     core.setObstacle(null);
     boundLoss(core, response.highWatermark);

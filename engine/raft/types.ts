@@ -1,4 +1,4 @@
-import type { DirectoryId, LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
+import type { DirectoryId, LeaderEpoch, NodeId, Offset, TimestampMs } from '../base/brands.ts';
 import type { BatchIdentity, EpochSample } from '../base/fork-search.ts';
 import type { LogLoss, LossCause } from './loss-states.ts';
 
@@ -46,6 +46,8 @@ export interface RaftLogView {
   samples(): readonly LogSample[];
   /** A batch that begins shortly before this offset, if one is remembered. */
   sampleBefore(offset: Offset): LogSample | undefined;
+  /** The batch that precedes all samples, if a snapshot describes it. */
+  snapshotSample(): SnapshotSample | undefined;
 }
 
 /** Why a voter with a loss takes no part in elections. */
@@ -100,6 +102,7 @@ export type ControlRecord =
 export interface ReplicatedBatch extends BatchIdentity {
   readonly baseOffset: Offset;
   readonly lastOffset: Offset;
+  readonly timestampMs: TimestampMs;
   readonly control: readonly ControlRecord[] | null;
   readonly bytes: Uint8Array;
 }
@@ -109,6 +112,15 @@ export interface LogSample extends BatchIdentity, EpochSample {
   /** The end of the log before the batch. */
   readonly before: OffsetAndEpoch;
 }
+
+/** The last batch of a snapshot, of which the snapshot's header has only the timestamp. */
+export interface SnapshotSample extends EpochSample {
+  /** The offset of the snapshot's last record, and the assumed epoch of the record before it. */
+  readonly before: OffsetAndEpoch;
+  readonly timestampMs: TimestampMs;
+}
+
+export type Sample = LogSample | SnapshotSample;
 
 /** The reasons for rejecting a kraft.version change. */
 export type KraftUpgradeRejection = 'not-leader' | 'downgrade' | 'not-supported-by-all';

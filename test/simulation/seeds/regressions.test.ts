@@ -47,6 +47,11 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   ],
   [{ withOperators: true }, [21_557], 'a snapshot does not hide the fork of an epoch that had two leaders'],
   [{ withOperators: true }, [21_791], "a fork is found between the leader's snapshot and the end of its epoch"],
+  [
+    { withOperators: true },
+    [902_019],
+    "a log that ends where the leader's starts is not continued without a comparison",
+  ],
   [{ withOperators: true }, [21_951], 'a restored follower serves no consumer before it is in sync'],
   [{ ...data, withDamage: true }, [15], 'the checkers allow the tail of a log to outlast a truncation of its file'],
   [{ ...data, withDamage: true }, [902_055], 'the checkers compare the tail of a log with its removed file'],

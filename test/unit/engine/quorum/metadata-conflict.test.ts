@@ -60,6 +60,38 @@ for (const [source, realCount, emptyCount] of [
   });
 }
 
+/** Node 1 stops with a snapshot of its whole log, and returns when the others are in a later epoch. */
+async function returnWithSnapshot(hasSecondHistory: boolean) {
+  const quorum = new DriverQuorum(1_000_000);
+  const electAgain = async () => {
+    const { driver: leader } = await quorum.elected();
+    leader.resign(leader.epoch());
+    await quorum.wait(5000);
+  };
+  await writeHistory(quorum, ids, 'orders', 3);
+  await electAgain();
+  const { driver } = quorum.nodes.get(1)!;
+  driver.requestSnapshot();
+  await quorum.until(() => driver.latestSnapshot()?.offset === driver.endOffset());
+  await quorum.stop(1);
+  if (hasSecondHistory) {
+    for (const id of [2, 3]) await quorum.stop(id);
+    await writeHistory(quorum, [2, 3], 'scratch', 6);
+    assert.equal(quorum.leader!.driver.epoch(), driver.latestSnapshot()!.epoch, 'both histories have this epoch');
+  }
+  await electAgain();
+  quorum.append(await quorum.elected(), 'last', 'later');
+  await quorum.start(1);
+  await quorum.wait(5000);
+  const { failures, listener } = quorum.nodes.get(1)!;
+  return [listener.committedState.get('last'), ...failures.map((each) => each instanceof RestoreNeededError)];
+}
+
+test('a node whose log ends with its snapshot follows its own history, and refuses another one', async () => {
+  assert.deepEqual(await returnWithSnapshot(false), ['later']);
+  assert.deepEqual(await returnWithSnapshot(true), ['orders 3', true]);
+});
+
 test('a copy that cannot be read is not shown as empty', () => {
   const text = conflictText({ kind: 'older-leader', id: 2, epoch: 1 }, '/data', 'it is corrupt', 'it does not respond');
   assert.match(text, /The copy of node 2 could not be read, because it does not respond/);

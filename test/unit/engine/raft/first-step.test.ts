@@ -10,7 +10,15 @@ import { seededRandom, voterOf } from './raft-cluster.ts';
 function started(stored: Partial<RaftStart> = {}, canBeVoter = true) {
   const { id, directoryId, endpoints } = voterOf(1);
   const log = new MemoryLog();
-  log.append({ baseOffset: 0, lastOffset: 0, epoch: 3, control: null, bytes: new Uint8Array(0), crc: 0 });
+  log.append({
+    baseOffset: 0,
+    lastOffset: 0,
+    epoch: 3,
+    timestampMs: 0,
+    control: null,
+    bytes: new Uint8Array(0),
+    crc: 0,
+  });
   const raft = new Raft({
     options: { ...defaultRaftTimings, local: { id, directoryId }, endpoints, canBeVoter, bootstrapServers: 0 },
     log,

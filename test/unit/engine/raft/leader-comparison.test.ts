@@ -315,3 +315,96 @@ test('a voter fetches its sample again if the leader omits records that it has c
   assert.equal(follower.obstacle, null);
   assert.deepEqual(contentOf(follower), contentOf(leader));
 });
+
+/**
+ * A sole controller writes two histories of equal length in one epoch. The broker has the first, and is stopped. With
+ * `isForked` false, the controller keeps its volume instead.
+ */
+function withEqualEnds(isForked: boolean, count = 3) {
+  const { cluster, write, mount } = withVolumes(1, [1]);
+  const [controller, broker] = [cluster.node(1), cluster.node(4)];
+  // The first record of the second history must differ in its timestamp too.
+  cluster.advance(1);
+  mount(controller);
+  write('real', count);
+  broker.crash();
+  if (isForked) {
+    mount(controller);
+    write('unmounted', count);
+  }
+  const end = broker.log.end();
+  assert.deepEqual(controller.log.end(), end);
+  return { cluster, write, controller, broker, endOffset: end.offset };
+}
+
+const brokerCopies: Readonly<Record<string, (broker: Node) => void>> = {
+  log: () => {},
+  snapshot: ({ log }) => log.takeSnapshot(log.end().offset),
+};
+
+for (const [copy, prepare] of Object.entries(brokerCopies)) {
+  test(`a replica whose ${copy} ends where the leader's log starts takes the leader's snapshot`, (t) => {
+    const { cluster, write, controller, broker, endOffset } = withEqualEnds(true);
+    prepare(broker);
+    controller.log.takeSnapshot(endOffset);
+    const step = t.mock.method(broker, 'step');
+    startWithCheckpoint(broker, endOffset);
+    write('later', 2);
+    assert.deepEqual([broker.obstacle, contentOf(broker)], [null, contentOf(controller)]);
+    cluster.advance(10_000);
+    assert.equal(step.mock.calls.filter(({ arguments: [event] }) => event.type === 'snapshot-installed').length, 1);
+  });
+}
+
+test('a replica takes the newer snapshot if the one that prevented its comparison is gone', (t) => {
+  const { cluster, write, controller, broker, endOffset } = withEqualEnds(true);
+  controller.log.takeSnapshot(endOffset);
+  write('later', 2);
+  const send = cluster.sendRequest.bind(cluster);
+  t.mock.method(cluster, 'sendRequest', (...call: Parameters<typeof send>) => {
+    if (call[3].kind === 'fetch-snapshot') controller.log.takeSnapshot(endOffset + 1);
+    send(...call);
+  });
+  startWithCheckpoint(broker, endOffset);
+  cluster.advance(10_000);
+  assert.deepEqual(contentOf(broker), contentOf(controller));
+});
+
+test('a replica that has only a snapshot refuses a leader whose log has another history', () => {
+  for (const count of [0, 3]) {
+    const { write, broker, endOffset } = withEqualEnds(true, count);
+    const before = contentOf(broker);
+    broker.log.takeSnapshot(endOffset);
+    startWithCheckpoint(broker, endOffset);
+    write('later', 2);
+    assert.deepEqual([broker.obstacle?.kind, contentOf(broker)], ['leader-lacks-records', before]);
+  }
+});
+
+test("a replica that has only a snapshot follows its own history, also if it ends with an epoch's first record", () => {
+  for (const isLeaderLogShort of [false, true]) {
+    const { cluster, write, mount } = withVolumes(1, [1]);
+    const [controller, broker] = [write('real', 2), cluster.node(4)];
+    mount(controller, { log: controller.log, state: controller.state });
+    cluster.advance(10_000);
+    broker.crash();
+    const { offset } = broker.log.end();
+    assert.equal(textOf(broker.log.batches.at(-1)!), `${offset - 1}@2:leader-change`);
+    broker.log.takeSnapshot(offset);
+    if (isLeaderLogShort) controller.log.takeSnapshot(offset - 1);
+    startWithCheckpoint(broker, offset);
+    write('later', 2);
+    assert.deepEqual([broker.obstacle, contentOf(broker)], [null, contentOf(controller)]);
+  }
+});
+
+test('a snapshot may have the timestamp of the following batch, as those of Apache Kafka can', () => {
+  const { write, controller, broker, endOffset } = withEqualEnds(false);
+  write('transaction', 1);
+  const { timestampMs } = controller.log.batches.at(-1)!;
+  broker.log.batches.push({ ...broker.log.batches.pop()!, timestampMs });
+  broker.log.takeSnapshot(endOffset);
+  startWithCheckpoint(broker, endOffset);
+  write('later', 1);
+  assert.deepEqual([broker.obstacle, contentOf(broker)], [null, contentOf(controller)]);
+});

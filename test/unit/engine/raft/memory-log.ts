@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { LogSampler } from '#engine/raft/log-sampler.ts';
-import type { LogSample, OffsetAndEpoch, RaftLogView, ReplicatedBatch } from '#engine/raft/types.ts';
+import type { LogSample, OffsetAndEpoch, RaftLogView, ReplicatedBatch, SnapshotSample } from '#engine/raft/types.ts';
 
 /** An in-memory log that loses unflushed records when its node crashes. */
 export class MemoryLog implements RaftLogView {
@@ -35,8 +35,13 @@ export class MemoryLog implements RaftLogView {
     return this.sampler().sampleBefore(offset);
   }
 
+  snapshotSample(): SnapshotSample | undefined {
+    return this.sampler().snapshotSample;
+  }
+
   private sampler(): LogSampler {
-    const sampler = new LogSampler(this.base.epoch);
+    const sampler = new LogSampler();
+    sampler.reset(this.base, this.snapshot?.batches.at(-1)?.timestampMs ?? 0);
     for (const batch of this.batches) sampler.appended(batch.baseOffset, batch);
     return sampler;
   }

@@ -194,6 +194,7 @@ export class Node {
       baseOffset: offset,
       lastOffset: offset,
       epoch: this.raft.epoch,
+      timestampMs: this.cluster.nowMs,
       control: null,
       bytes,
       crc: crc32(bytes),
@@ -265,14 +266,15 @@ export class Node {
     const lastOffset = baseOffset + records.length - 1;
     // A real batch has a timestamp too, which tells two uses of an epoch apart.
     const bytes = new TextEncoder().encode(`${this.id} at ${this.cluster.nowMs}.`);
-    const batch = { baseOffset, lastOffset, epoch, control: records, bytes, crc: crc32(bytes) };
+    const { nowMs: timestampMs } = this.cluster;
+    const batch = { baseOffset, lastOffset, epoch, timestampMs, control: records, bytes, crc: crc32(bytes) };
     this.log.append(batch);
     this.cluster.note(`${this.id}: appends ${textOf(batch)}`);
   }
 
   #filled(response: RaftResponse, readFrom: number): RaftResponse {
     if (response.kind === 'fetch' && readFrom >= 0) {
-      return { ...response, batches: this.log.batches.filter((batch) => batch.baseOffset >= readFrom).slice(0, 3) };
+      return { ...response, batches: this.log.batches.filter((batch) => batch.lastOffset >= readFrom).slice(0, 3) };
     }
     if (response.kind !== 'fetch-snapshot' || response.error !== 'none') return response;
     const { snapshot } = this.log;

@@ -362,8 +362,8 @@ export const logLimits = {
   recoveryChunkBytes: 256 * kib,
   /** The size of the chunks in which headers are read: a little more than an index interval. */
   scanChunkBytes: 32 * kib,
-  /** The search for producers' earlier batches starts this many index entries before a snapshot's end. */
-  recalledIndexEntries: 32,
+  /** The search for the original of a retried batch reads the headers in at most this much of a log. */
+  retrySearchBytes: 256 * mib,
   /** The first read of a lookup in a segment; the batch that it needs is usually in it. */
   lookupChunkBytes: 4 * kib,
   /**

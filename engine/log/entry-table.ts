@@ -133,11 +133,6 @@ export class EntryTable {
     return index >= 0 && index < this.tailStart && !this.pages!.cached.has(pageOf(index));
   }
 
-  /** The last entry at or before `index` that is in memory. */
-  nearestInMemory(index: number): number {
-    return this.isEvicted(index) ? pageOf(index) * pageEntries : index;
-  }
-
   /** The index of the last in-memory entry whose value is at most `limit`, or -1. Values must be non-decreasing. */
   lastAtMost(limit: number, valueAt: (index: number) => number): number {
     const { tailStart } = this;

@@ -19,6 +19,7 @@ import { exportLog, type LogData } from './log-transfer.ts';
 import { findVanishedFiles } from './missing-segments.ts';
 import { lookUpOffset, type OffsetAndTimestamp } from './offset-lookup.ts';
 import { makePartitionDirectory } from './partition-metadata.ts';
+import { recallBatches } from './producer-recent-batches.ts';
 import type { AppendOrigin, ProducerVerdict } from './producer-state.ts';
 import { LogReader, type ReadLocation, type ReadResult } from './reader.ts';
 import { beginEpoch } from './restored-producers.ts';
@@ -113,13 +114,13 @@ export class PartitionLog extends LogStatus {
     state.producers.highWatermarkMoved(state.highWatermark);
   }
 
-  /**
-   * Checks the batch at `at` against its producer's state (sequence numbers and epoch fencing). On `duplicate`, the
-   * state's `duplicate…` fields describe the original batch. That batch may not be written yet: it is written once a
-   * `submit` without newly staged batches has called back.
-   */
+  /** See `ProducerState.check`. The original of a duplicate is written once the next `submit` has called back. */
   checkProducer(bytes: Uint8Array, at: number, origin: AppendOrigin, transactionVersion = 0): ProducerVerdict {
     return this.state.producers.check(bytes, at, origin, transactionVersion);
+  }
+
+  recallBatches(bytes: Uint8Array, at: number, done: LogDone<boolean>): void {
+    recallBatches(this.state, bytes, at, done);
   }
 
   /** Takes a validated batch, which already has its base offset and leader epoch, for the next write. */

@@ -23,3 +23,9 @@ export function sequenceAfter(sequence: number, count: number): number {
   const sum = sequence + count;
   return sum < 0x80000000 ? sum : sum - 0x80000000;
 }
+
+/** Whether `sequence` is in the half of all sequence numbers that follows `earlier`. */
+export function isSequenceAfter(sequence: number, earlier: number): boolean {
+  const distance = (sequence - earlier) & 0x7fffffff;
+  return distance > 0 && distance < 0x40000000;
+}

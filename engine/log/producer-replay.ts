@@ -8,7 +8,6 @@ import { persistIndexes } from './index-files.ts';
 import { loadIndexes } from './index-loader.ts';
 import { type Finished, isUnusableFile } from './log-error.ts';
 import type { LogState } from './log-state.ts';
-import { recoverRecentBatches } from './producer-recent-batches.ts';
 import { decodeProducerSnapshot } from './producer-snapshot.ts';
 import { endsOfRestores, forgetRestored } from './restored-producers.ts';
 import { takeSnapshot } from './roll.ts';
@@ -24,9 +23,7 @@ export function restoreProducers(state: LogState, trustedOffset: number, done: F
     if (error !== null) return done(error);
     const config = state.config;
     state.producers.removeExpired(state.environment.clock.wallMs(), config.producerIdExpirationMs);
-    return recoverRecentBatches(state, (recallError) =>
-      recallError === null ? replay(state, done) : done(recallError),
-    );
+    return replay(state, done);
   });
 }
 

@@ -13,11 +13,18 @@ import {
 } from '../protocol/records/batch-view.ts';
 import { readEndTransactionMarker } from './control-record.ts';
 import { ProducerBudget } from './producer-budget.ts';
-import { noEpoch, noOffset, type ProducerEntry, sequenceAfter } from './producer-entry.ts';
+import { isSequenceAfter, noEpoch, noOffset, type ProducerEntry, sequenceAfter } from './producer-entry.ts';
 import { type ProducerKey, readProducerKey } from './producer-key.ts';
 import { rowBytes } from './producer-rows.ts';
 import { ProducerSnapshotEncoder } from './producer-snapshot.ts';
-import { floatField, intField, ProducerTable, type ProducerTableData } from './producer-table.ts';
+import {
+  firstSequenceOf,
+  floatField,
+  type HistoryGap,
+  intField,
+  ProducerTable,
+  type ProducerTableData,
+} from './producer-table.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 
 /** The source of an append: a client, this node's transaction or group coordinator, or replication from the leader. */
@@ -152,6 +159,18 @@ export class ProducerState {
       return 'duplicate';
     if (table.isInTransaction(row) && !batchIsTransactional(bytes, at)) return 'invalid-txn-state';
     return 'ok';
+  }
+
+  /**
+   * For a batch that `check` finds out of order: the gap in its producer's history, if the batch may be a retry of one
+   * that is missing there. See `recallBatches`.
+   */
+  gapFor(bytes: Uint8Array, at: number): HistoryGap | null {
+    const table = this.#table;
+    const row = table.find(bytes, at + batchLayout.producerId);
+    const gap = row >= 0 && table.int(row, intField.epoch) === batchProducerEpoch(bytes, at) ? table.gapOf(row) : null;
+    const lastSequence = sequenceAfter(batchBaseSequence(bytes, at), batchLastOffsetDelta(bytes, at));
+    return gap !== null && isSequenceAfter(firstSequenceOf(gap.oldest), lastSequence) ? gap : null;
   }
 
   /** Applies a batch that is appended or replayed. Returns the transaction that its marker aborted. */

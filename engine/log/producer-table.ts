@@ -42,13 +42,24 @@ export const floatField = {
   lastOffset: newestBatch + batch.lastOffset,
 } as const;
 
-/** A history is a ring of the four batches before the newest, followed by the position of the oldest one. */
-const ringBytes = 4 * batch.bytes;
+/** A history is a ring of the four batches before the newest, followed by two int32 fields. */
+const ringLength = 4;
+const ringBytes = ringLength * batch.bytes;
+/** `oldest` is a position in the ring, whose unused entries come first. `isComplete` is set by a search of the log. */
+const historyField = { oldest: ringBytes, isComplete: ringBytes + 4 } as const;
 const historyBytes = ringBytes + 8;
 
 export interface KnownBatch {
+  readonly lastSequence: number;
+  readonly offsetDelta: number;
   readonly lastOffset: number;
   readonly timestampMs: number;
+}
+
+/** The part of a producer's last five batches that is not remembered: `missingCount` batches before `oldest`. */
+export interface HistoryGap {
+  readonly oldest: KnownBatch;
+  readonly missingCount: number;
 }
 
 /** A table serialized for transfer between threads. */
@@ -175,19 +186,37 @@ export class ProducerTable extends ProducerRows {
     return batchIfDeltaIs(this.rows, row + newestBatch, offsetDelta);
   }
 
-  /** Adopts the histories of `other`, for the producers whose last batch is the same in both tables. */
-  recall(other: ProducerTable): void {
-    this.histories = other.histories;
-    this.historiesEnd = other.historiesEnd;
-    for (let row = 0; row < this.size * rowBytes; row += rowBytes) this.setInt(row, intField.history, -1);
-    for (let from = 0; from < other.size * rowBytes; from += rowBytes) {
-      const source = other.int(from, intField.history);
-      const row = source < 0 ? -1 : this.findKey(other.keyAt(from));
-      if (row < 0 || this.int(row, intField.epoch) !== other.int(from, intField.epoch)) continue;
-      if (this.float(row, floatField.lastOffset) !== other.float(from, floatField.lastOffset)) continue;
-      this.setInt(row, intField.history, source);
-      copyBytes(other.rows, from + newestBatch, this.rows, row + newestBatch, batch.bytes);
+  /** Null if five batches are remembered, or none, or if the log is known to have no earlier ones. */
+  gapOf(row: number): HistoryGap | null {
+    if (this.float(row, floatField.lastOffset) < 0) return null;
+    const history = this.int(row, intField.history);
+    if (history < 0) return { oldest: batchIn(this.rows, row + newestBatch), missingCount: ringLength };
+    if (intAt(this.histories, history + historyField.isComplete) !== 0) return null;
+    let missingCount = 0;
+    while (missingCount < ringLength && this.isUnused(this.ringEntry(history, missingCount))) missingCount++;
+    if (missingCount === 0) return null;
+    if (missingCount === ringLength) return { oldest: batchIn(this.rows, row + newestBatch), missingCount };
+    return { oldest: batchIn(this.histories, this.ringEntry(history, missingCount)), missingCount };
+  }
+
+  /**
+   * Fills a gap with the batches that precede it, the newest first, unless the producer has changed since `gapOf`.
+   * `isComplete` means that no further search can find more.
+   */
+  addEarlierBatches(id: ProducerKey, gap: HistoryGap, earlier: readonly KnownBatch[], isComplete: boolean): void {
+    const row = this.findKey(id);
+    const current = row < 0 ? null : this.gapOf(row);
+    if (current?.oldest.lastOffset !== gap.oldest.lastOffset || current.missingCount !== gap.missingCount) return;
+    const history = this.historyFor(row);
+    const { histories } = this;
+    for (const [index, { lastSequence, offsetDelta, lastOffset, timestampMs }] of earlier.entries()) {
+      const to = this.ringEntry(history, gap.missingCount - 1 - index);
+      setIntAt(histories, to + batch.lastSequence, lastSequence);
+      setIntAt(histories, to + batch.offsetDelta, offsetDelta);
+      setFloatAt(histories, to + batch.lastOffset, lastOffset);
+      setFloatAt(histories, to + batch.timestampMs, timestampMs);
     }
+    setIntAt(histories, history + historyField.isComplete, isComplete ? 1 : 0);
   }
 
   /** Removes the matching producers, except those with an open transaction. Returns how many. */
@@ -203,17 +232,26 @@ export class ProducerTable extends ProducerRows {
     return removed;
   }
 
+  /** The position of an entry of a ring, where index 0 is the oldest. */
+  private ringEntry(history: number, index: number): number {
+    return history + ((intAt(this.histories, history + historyField.oldest) + index * batch.bytes) % ringBytes);
+  }
+
+  private isUnused(entry: number): boolean {
+    return floatAt(this.histories, entry + batch.lastOffset) < 0;
+  }
+
   private moveToHistory(row: number, lastOffset: number): void {
     const history = this.historyFor(row);
     const { rows, histories } = this;
     const from = row + newestBatch;
-    const oldest = intAt(histories, history + ringBytes);
+    const oldest = intAt(histories, history + historyField.oldest);
     const to = history + oldest;
     setIntAt(histories, to + batch.lastSequence, intAt(rows, from + batch.lastSequence));
     setIntAt(histories, to + batch.offsetDelta, intAt(rows, from + batch.offsetDelta));
     setFloatAt(histories, to + batch.lastOffset, lastOffset);
     setFloatAt(histories, to + batch.timestampMs, floatAt(rows, from + batch.timestampMs));
-    setIntAt(histories, history + ringBytes, (oldest + batch.bytes) % ringBytes);
+    setIntAt(histories, history + historyField.oldest, (oldest + batch.bytes) % ringBytes);
   }
 
   private compactHistories(sizeBytes: number): void {
@@ -251,6 +289,7 @@ export class ProducerTable extends ProducerRows {
   }
 
   private clearHistory(history: number): void {
+    setIntAt(this.histories, history + historyField.isComplete, 0);
     for (let at = 0; at < ringBytes; at += batch.bytes) {
       setFloatAt(this.histories, history + at + batch.lastOffset, noOffset);
     }
@@ -258,7 +297,31 @@ export class ProducerTable extends ProducerRows {
 }
 
 function batchIfDeltaIs(view: ChunkedBytes, at: number, offsetDelta: number): KnownBatch | null {
-  const lastOffset = floatAt(view, at + batch.lastOffset);
-  if (lastOffset < 0 || intAt(view, at + batch.offsetDelta) !== offsetDelta) return null;
-  return { lastOffset, timestampMs: floatAt(view, at + batch.timestampMs) };
+  const known = batchIn(view, at);
+  return known.lastOffset >= 0 && known.offsetDelta === offsetDelta ? known : null;
+}
+
+function batchIn(view: ChunkedBytes, at: number): KnownBatch {
+  return {
+    lastSequence: intAt(view, at + batch.lastSequence),
+    offsetDelta: intAt(view, at + batch.offsetDelta),
+    lastOffset: floatAt(view, at + batch.lastOffset),
+    timestampMs: floatAt(view, at + batch.timestampMs),
+  };
+}
+
+/** What is remembered of the batch whose header is at `at`. */
+export function knownBatchAt(bytes: Uint8Array, at: number): KnownBatch {
+  const offsetDelta = batchLastOffsetDelta(bytes, at);
+  const lastSequence = sequenceAfter(batchBaseSequence(bytes, at), offsetDelta);
+  return {
+    lastSequence,
+    offsetDelta,
+    lastOffset: batchLastOffset(bytes, at),
+    timestampMs: batchMaxTimestamp(bytes, at),
+  };
+}
+
+export function firstSequenceOf({ lastSequence, offsetDelta }: KnownBatch): number {
+  return (lastSequence - offsetDelta) & 0x7fffffff;
 }

@@ -11,11 +11,10 @@ import {
 } from '../protocol/records/batch-view.ts';
 import { unreadTime } from '../protocol/unread-times.ts';
 import { collectAborted } from './aborted-transactions.ts';
-import { type BatchVisitor, scanOrFail, scanRequest } from './batch-scanner.ts';
-import { loadIndexes } from './index-loader.ts';
-import { findPosition } from './index-lookup.ts';
-import { type LogDone, LogError } from './log-error.ts';
+import type { BatchVisitor } from './batch-scanner.ts';
+import type { LogDone } from './log-error.ts';
 import type { LogState } from './log-state.ts';
+import { scanFrom } from './scan-from.ts';
 import { type Segment, segmentIndexFor } from './segment.ts';
 
 /** After this many markers and aborted batches in a row the search ends, and the time is unknown. */
@@ -72,28 +71,10 @@ function nextBatch(
   repeat((again) => {
     if (found !== undefined || segment === undefined) return done(null, found ?? unreadTime.none);
     const { baseOffset } = segment;
-    return scanFrom(state, segment, from, visit, (error) => {
+    return scanFrom(state, segment, from, logLimits.lookupChunkBytes, visit, (error) => {
       if (error !== null) return done(error, unreadTime.unknown);
       segment = state.segments[segmentIndexFor(state.segments, baseOffset) + 1];
       return again();
-    });
-  });
-}
-
-function scanFrom(
-  state: LogState,
-  segment: Segment,
-  offset: number,
-  visit: BatchVisitor,
-  respond: LogDone<null>,
-): void {
-  const done = segment.held(respond);
-  loadIndexes(state, segment, (error) => {
-    if (error !== null) return done(error, null);
-    if (segment.isGone || segment.indexes === null) return done(new LogError('gone', segment.file.path), null);
-    return findPosition(state, segment, segment.indexes.offsets, offset, (fromBytes) => {
-      const request = scanRequest(segment, fromBytes, logLimits.lookupChunkBytes);
-      scanOrFail(state.disk, request, visit, (scanError) => done(scanError, null));
     });
   });
 }

@@ -65,7 +65,8 @@ let compressionCost = 0;
 
 /**
  * A partition's pending appends, in arrival order. While the first batch is being decompressed, recompressed or
- * schema-validated in the background, the rest wait. Other partitions are unaffected.
+ * schema-validated in the background, or the log is searched for its original, the rest wait. Other partitions are
+ * unaffected.
  */
 export class AppendQueue {
   private readonly target: AppendTarget;
@@ -235,13 +236,10 @@ export class AppendQueue {
     append.recordCount = result.recordCount;
     append.logAppendTimeMs = validation.isLogAppendTime ? result.maxTimestampMs : -1;
     const verdict = log.checkProducer(bytes, from, append.origin, append.transactionVersion);
-    if (verdict === 'duplicate') {
-      this.respondToDuplicate(append);
-      return;
-    }
     if (verdict !== 'ok') {
-      if (verdict === 'too-many-producers') this.rejectWithCode(append, verdictCode[verdict], tooManyProducers);
-      else append.fail(verdictCode[verdict]);
+      const mayBeRetry = verdict === 'out-of-order-sequence-number' && log.producers.gapFor(bytes, from) !== null;
+      if (mayBeRetry) this.searchOriginal(append);
+      else this.respondTo(append, verdict);
       return;
     }
     if (append.origin === 'client' && this.refusedProducers.holdsBack(append, log.producers)) {
@@ -265,6 +263,40 @@ export class AppendQueue {
     if (isMarker(append)) log.producers.recordTransactionEnd(bytes, from, append.verifiedAtMs);
     this.addStaged(append);
     this.target.countAppended(batchBytes, result.recordCount);
+  }
+
+  private respondTo(append: Append, verdict: Exclude<ProducerVerdict, 'ok'>): void {
+    if (verdict === 'duplicate') this.respondToDuplicate(append);
+    else if (verdict === 'too-many-producers') this.rejectWithCode(append, verdictCode[verdict], tooManyProducers);
+    else append.fail(verdictCode[verdict]);
+  }
+
+  /** Checks a batch again after its producer's earlier batches were read from the log. */
+  private searchOriginal(append: Append): void {
+    const { target, host } = this;
+    const { bytes, from } = append;
+    const fields = { partition: target.validation.topicPartition };
+    this.isOffloaded = true;
+    target.log.recallBatches(bytes, from, (error, isAtLimit) => {
+      this.isOffloaded = false;
+      const refused = target.appendError(append);
+      if (refused !== 0) this.rejectWithCode(append, refused, target.appendErrorDetail?.(refused));
+      else if (error !== null) {
+        host.clientLog.warn(
+          { ...fields, err: error },
+          'a log could not be searched for the original of a retried batch',
+        );
+        append.fail(errorCode.KAFKA_STORAGE_ERROR);
+      } else {
+        if (isAtLimit) host.clientLog.warn(fields, 'the search for the original of a retried batch reached its limit');
+        const verdict = target.log.checkProducer(bytes, from, append.origin, append.transactionVersion);
+        // The producer's state was replaced meanwhile, so the client's next retry is checked from the beginning.
+        if (verdict === 'ok' || (verdict !== 'duplicate' && target.log.producers.gapFor(bytes, from) !== null))
+          this.rejectWithCode(append, errorCode.NOT_ENOUGH_REPLICAS);
+        else this.respondTo(append, verdict);
+      }
+      this.processWaiting();
+    });
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import { refusedProducerLimits } from '../base/partition-limits.ts';
+import { isSequenceAfter } from '../log/producer-entry.ts';
 import { type ProducerKey, readProducerKey } from '../log/producer-key.ts';
 import type { ProducerState } from '../log/producer-state.ts';
 import { batchHeaderBytes, batchLayout } from '../protocol/batch-layout.ts';
@@ -13,9 +14,6 @@ interface RejectedBatch {
   /** Monotonic. */
   readonly refusedMs: number;
 }
-
-/** Sequence numbers run from 0 to 2^31 - 1 and then start again at 0. */
-const sequenceModulus = 0x8000_0000;
 
 /**
  * New producers of a partition whose first batch was rejected and will be retried. The log accepts any sequence number
@@ -45,7 +43,7 @@ export class RejectedProducers {
     const sequence = batchBaseSequence(bytes, from);
     const nowMs = this.clock.monotonicMs();
     const earlier = this.batches.get(producerId);
-    const isLater = earlier !== undefined && earlier.epoch === epoch && isAfter(sequence, earlier.sequence);
+    const isLater = earlier !== undefined && earlier.epoch === epoch && isSequenceAfter(sequence, earlier.sequence);
     if (isLater && !isExpired(earlier, nowMs)) return;
     this.batches.delete(producerId);
     this.batches.set(producerId, { epoch, sequence, refusedMs: nowMs });
@@ -63,7 +61,7 @@ export class RejectedProducers {
     const earlier = this.batches.get(producerId);
     if (earlier === undefined) return false;
     const isNew = known.entryOf(producerId) === undefined && batchProducerEpoch(bytes, from) === earlier.epoch;
-    const isLater = isNew && isAfter(batchBaseSequence(bytes, from), earlier.sequence);
+    const isLater = isNew && isSequenceAfter(batchBaseSequence(bytes, from), earlier.sequence);
     if (isLater && !isExpired(earlier, this.clock.monotonicMs())) return true;
     this.batches.delete(producerId);
     return false;
@@ -73,11 +71,6 @@ export class RejectedProducers {
 /** Clients split a batch that is too large into smaller ones, which begin with the same sequence number. */
 function willClientRetry(code: number): boolean {
   return isRetriable(code) || code === errorCode.MESSAGE_TOO_LARGE;
-}
-
-function isAfter(sequence: number, earlier: number): boolean {
-  const distance = (sequence - earlier + sequenceModulus) % sequenceModulus;
-  return distance > 0 && distance < sequenceModulus / 2;
 }
 
 function isExpired({ refusedMs }: RejectedBatch, nowMs: number): boolean {

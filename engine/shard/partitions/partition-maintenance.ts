@@ -148,8 +148,8 @@ export class PartitionMaintenance {
 
   /**
    * Keeps a log with producers open for a while. After a disconnect, a producer retries up to five unacknowledged
-   * batches. A snapshot holds only its last one, and the others can be recovered only from the tail of the last
-   * segment. Recovery visits every log, used or not, so only the minimum budget of open partitions applies.
+   * batches. A snapshot holds only its last one, so closing the log would cost each such producer a search of
+   * the segments. Recovery visits every log, used or not, so only the minimum budget of open partitions applies.
    */
   private keepForRetries(partition: Partition): void {
     const isCrowded = this.replicas.liveCount > maintenanceLimits.minOpenPartitions;

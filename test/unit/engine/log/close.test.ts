@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logLimits } from '#engine/base/limits.ts';
-import { completed } from '#engine/base/promised.ts';
+import { completed, promised } from '#engine/base/promised.ts';
 import { defaultLogConfig } from '#engine/log/config.ts';
 import { offsetFileName } from '#engine/log/file-names.ts';
 import { decodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
@@ -21,10 +21,12 @@ test("each producer's last five batches are still deduplicated after a clean clo
   await completed((done) => log.flush(done));
   await completed((done) => log.close(done));
   const again = await openTestLog(disk.copy(), logFixture());
-  const verdicts = [1, 2, 3, 4, 5, 6, 7].map((i) => {
+  const verdicts = [];
+  for (const i of [1, 2, 3, 4, 5, 6, 7]) {
     const bytes = testBatch({ producerId: 7n, producerEpoch: 0, baseSequence: 2 * i, count: 2 });
-    return again.producers.check(bytes, 0, 'client');
-  });
+    await promised((done) => again.recallBatches(bytes, 0, done));
+    verdicts.push(again.producers.check(bytes, 0, 'client'));
+  }
   assert.deepEqual(verdicts, ['out-of-order-sequence-number', ...Array.from({ length: 5 }, () => 'duplicate'), 'ok']);
 });
 

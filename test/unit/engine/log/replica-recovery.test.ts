@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed } from '#engine/base/promised.ts';
-import { appendTo } from '../../../support/worlds/log-fixture.ts';
+import { completed, promised } from '#engine/base/promised.ts';
+import { appendTo, testBatch } from '../../../support/worlds/log-fixture.ts';
 import type { SimulatedDiskOptions } from '../../../support/worlds/simulated-disk.ts';
 import { batchBytes, type Files, openStored, pathOf, storedLog, without } from './stored-log.ts';
 
@@ -89,7 +89,7 @@ test('a segment whose indexes recovery has rewritten is verified again after ano
   assert.deepEqual([log.logEndOffset, log.recoveryPoint, suspected], [10, 3, [4]]);
 });
 
-test('a bad sector among the last batches starts a repair, and the log still opens', async () => {
+test('a bad sector among the last batches starts a repair when a retry needs them, and the log still opens', async () => {
   const files = await storedLog(10, (offset) => ({ producerId: 1n, producerEpoch: 0, baseSequence: offset }));
   let hasReadSnapshot = false;
   const failing =
@@ -99,7 +99,13 @@ test('a bad sector among the last batches starts a repair, and the log still ope
       return hasReadSnapshot && kind === 'read' && path === pathOf(8) ? { code } : null;
     };
   const { log, suspected } = await openStored(files, {}, { fault: failing('EIO') });
+  const retried = testBatch({ producerId: 1n, producerEpoch: 0, baseSequence: 8 });
+  await promised((done) => log.recallBatches(retried, 0, done));
   assert.deepEqual([log.logEndOffset, log.producers.size, suspected], [10, 1, [8]]);
   hasReadSnapshot = false;
-  await assert.rejects(openStored(files, {}, { fault: failing('EMFILE') }), { code: 'EMFILE' });
+  const other = await openStored(files, {}, { fault: failing('EMFILE') });
+  await assert.rejects(
+    promised((done) => other.log.recallBatches(retried, 0, done)),
+    { code: 'EMFILE' },
+  );
 });

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completed } from '#engine/base/promised.ts';
+import { logLimits } from '#engine/base/limits.ts';
+import type { LogConfig } from '#engine/base/log-config.ts';
+import { completed, promised } from '#engine/base/promised.ts';
+import { restoreEpochStep } from '#engine/base/restore.ts';
 import { defaultLogConfig } from '#engine/log/config.ts';
-import { ProducerState } from '#engine/log/producer-state.ts';
-import { ProducerTable } from '#engine/log/producer-table.ts';
-import { batchLayout } from '#engine/protocol/batch-layout.ts';
-import { appendTo, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';
+import { offsetFileName } from '#engine/log/file-names.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { appendTo, logFixture, openTestLog, type TestBatch, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 test('a duplicate is acknowledged only after the flush that flush.messages requires for its original', async () => {
@@ -16,19 +18,77 @@ test('a duplicate is acknowledged only after the flush that flush.messages requi
   assert.equal(log.flushedOffset, 2);
 });
 
-test("recalled batches count as duplicates only if they end with the producer's last batch", () => {
-  const batchAt = (offset: number, producerEpoch = 0) =>
-    testBatch({ producerId: 7n, producerEpoch, baseSequence: offset, baseOffset: offset });
-  const verdictAfterRecalling = (offsets: number[], epoch = 0) => {
-    const producers = new ProducerState(10);
-    producers.apply(batchAt(2), 0);
-    const recalled = new ProducerTable();
-    for (const batch of offsets.map((offset) => batchAt(offset, epoch)))
-      recalled.applyBatch(recalled.rowFor(batch, batchLayout.producerId), batch, 0);
-    producers.entries().recall(recalled);
-    return producers.check(batchAt(0), 0, 'client', 0);
-  };
-  assert.equal(verdictAfterRecalling([0, 1, 2]), 'duplicate');
-  assert.notEqual(verdictAfterRecalling([0, 1]), 'duplicate');
-  assert.notEqual(verdictAfterRecalling([0, 1, 2], 1), 'duplicate');
+const batchOf = (baseSequence: number, producerEpoch = 0) => ({ producerId: 7n, producerEpoch, baseSequence });
+
+/** A log that was closed after these batches, and is opened again. */
+async function reopenedAfter(batches: readonly TestBatch[], config: Partial<LogConfig> = { segmentBytes: 500 }) {
+  const [disk, fixture] = [new SimulatedDisk(), logFixture()];
+  const first = await openTestLog(disk, fixture, { config });
+  for (const batch of batches) await appendTo(first, batch);
+  await completed((done) => first.flush(done));
+  await completed((done) => first.close(done));
+  return { disk, fixture, log: await openTestLog(disk, fixture, { config }) };
+}
+
+/** The offset of the original, or the verdict if the batch is no duplicate. */
+async function retry(log: PartitionLog, batch: TestBatch): Promise<number | string> {
+  const bytes = testBatch(batch);
+  await promised((done) => log.recallBatches(bytes, 0, done));
+  const verdict = log.checkProducer(bytes, 0, 'client');
+  return verdict === 'duplicate' ? log.producers.duplicateBaseOffset : verdict;
+}
+
+const outOfOrder = 'out-of-order-sequence-number';
+
+test('the search for a retried batch takes none of another epoch or producer, or from before a restart of the sequence', async () => {
+  const strangers = [batchOf(3, 0), { ...batchOf(3, 1), producerId: 8n }];
+  for (const earlier of [...strangers.map((batch) => [batch]), [batchOf(3, 1), batchOf(9, 1)]]) {
+    const { log } = await reopenedAfter([...earlier, batchOf(4, 1), batchOf(5, 1)]);
+    assert.deepEqual([await retry(log, batchOf(3, 1)), await retry(log, batchOf(4, 1))], [outOfOrder, earlier.length]);
+  }
+});
+
+test('the search for a retried batch does not reach into restored records', async () => {
+  const { log } = await reopenedAfter([batchOf(3), { ...batchOf(4), partitionLeaderEpoch: restoreEpochStep }]);
+  assert.equal(await retry(log, batchOf(3)), outOfOrder);
+});
+
+test('a retried batch is found across the wrap of sequence numbers', async () => {
+  const wrapping = [batchOf(2 ** 31 - 2), { ...batchOf(2 ** 31 - 1), count: 2 }, batchOf(1)];
+  const { log } = await reopenedAfter(wrapping);
+  assert.deepEqual([await retry(log, wrapping[1]), await retry(log, wrapping[0])], [1, 0]);
+});
+
+test('a log is searched only for a batch that precedes the known ones, within a limit, and in vain only once', async (t) => {
+  const others = Array.from({ length: 200 }, () => ({ valueBytes: 100 }));
+  const { log, disk } = await reopenedAfter([batchOf(0), ...others, batchOf(1), batchOf(2)]);
+  t.mock.property(logLimits as { retrySearchBytes: number }, 'retrySearchBytes', 10_000);
+  const reads = t.mock.method(disk, 'read').mock;
+  const verdicts = [];
+  for (const sequence of [2, 3, 4]) verdicts.push(await retry(log, batchOf(sequence)));
+  assert.deepEqual([verdicts, reads.callCount()], [[202, 'ok', outOfOrder], 0]);
+  assert.equal(await promised((done) => log.recallBatches(testBatch(batchOf(0)), 0, done)), true);
+  reads.resetCalls();
+  assert.deepEqual([await retry(log, batchOf(0)), await retry(log, batchOf(1))], [outOfOrder, 201]);
+  assert.equal(reads.callCount(), 0);
+});
+
+test('the search for a retried batch passes a corrupt segment, and reports it', async () => {
+  const { log, disk, fixture } = await reopenedAfter([batchOf(0), { valueBytes: 400 }, batchOf(1)]);
+  const file = disk.file(`topic-0/${offsetFileName(1, '.log')}`);
+  await completed((done) => disk.write(file, 0, [new Uint8Array(40)], done));
+  assert.equal(await retry(log, batchOf(0)), 0);
+  assert.match(JSON.stringify(fixture.logger.lines), /a part of a log cannot be read/);
+});
+
+test('a search adds nothing to the state of a log that was truncated meanwhile', async (t) => {
+  const { log, disk } = await reopenedAfter([batchOf(0), batchOf(1), batchOf(2)], {});
+  const read = disk.read.bind(disk);
+  let resume = () => {};
+  t.mock.method(disk, 'read', (...call: Parameters<typeof read>) => void (resume = () => read(...call)), { times: 1 });
+  const searching = promised((done) => log.recallBatches(testBatch(batchOf(0)), 0, done));
+  const truncating = completed((done) => log.truncateFully(0, done));
+  resume();
+  await Promise.all([searching, truncating]);
+  assert.equal(await retry(log, batchOf(0)), 'ok');
 });

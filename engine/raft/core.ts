@@ -6,6 +6,7 @@ import { RaftLeadership } from './leadership.ts';
 import { awaitedVoters, fenceLostEpochs, LogEnds } from './log-loss.ts';
 import { type LogLoss, type LossEvent, nextLoss } from './loss-states.ts';
 import type {
+  ComparedSample,
   ControlRecord,
   ElectionState,
   Obstacle,
@@ -17,7 +18,6 @@ import type {
   RaftRequest,
   RaftResponse,
   ReplicaKey,
-  Sample,
   Voter,
 } from './types.ts';
 import { Ballot, highestKraftVersion, sameReplica, type VoterHistory, VoterSet } from './voter-set.ts';
@@ -35,7 +35,7 @@ export type Role =
       fetchDeadlineMs: number;
       hasFetched: boolean;
       /** The comparison with the leader's log since the last loss of contact (leader-comparison.ts). */
-      comparison: ForkSearch<Sample> | undefined;
+      comparison: ForkSearch<ComparedSample> | undefined;
       /** The leader's snapshot, if it has replaced the batches that this comparison asked for. */
       coveringSnapshot: OffsetAndEpoch | null;
       /** The earliest time for the next request to update this node's voter entry. */

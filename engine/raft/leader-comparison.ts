@@ -6,7 +6,7 @@
 import { type LeaderEpoch, zeroUuid } from '../base/brands.ts';
 import { type BatchMatch, compareBatches, ForkSearch } from '../base/fork-search.ts';
 import type { Follower, RaftCore } from './core.ts';
-import type { FetchRequest, FetchResponse, OffsetAndEpoch, RaftResponse, ReplicaKey, Sample } from './types.ts';
+import type { ComparedSample, FetchRequest, FetchResponse, OffsetAndEpoch, RaftResponse, ReplicaKey } from './types.ts';
 
 /** A deposed leader resigns within three fetch timeouts. */
 const olderLeaderTimeouts = 5;
@@ -20,7 +20,7 @@ export function readOnlyFetch(epoch: LeaderEpoch, from: OffsetAndEpoch): FetchRe
 }
 
 /** The batch to compare next; undefined if the follower may replicate. */
-export function nextSample({ log }: RaftCore, role: Follower): Sample | undefined {
+export function nextSample({ log }: RaftCore, role: Follower): ComparedSample | undefined {
   if (role.comparison === undefined) {
     role.comparison = new ForkSearch([log.snapshotSample(), ...log.samples()].filter((each) => each !== undefined));
     role.coveringSnapshot = null;
@@ -49,7 +49,12 @@ export function loseContact(role: Follower): void {
 }
 
 /** Handles the response to a fetch of the search's next sample. Nothing is truncated before the search has ended. */
-export function compareSample(core: RaftCore, role: Follower, search: ForkSearch<Sample>, response: FetchResponse) {
+export function compareSample(
+  core: RaftCore,
+  role: Follower,
+  search: ForkSearch<ComparedSample>,
+  response: FetchResponse,
+) {
   const sample = search.next!;
   if (omitsCommittedRecords(sample, response) || correctEpochBefore(search, sample, response)) return;
   role.coveringSnapshot = response.snapshot ?? role.coveringSnapshot;
@@ -63,7 +68,11 @@ export function compareSample(core: RaftCore, role: Follower, search: ForkSearch
 }
 
 /** A snapshot does not say whether its last record begins an epoch. If so, the leader names the epoch before it. */
-function correctEpochBefore(search: ForkSearch<Sample>, sample: Sample, response: FetchResponse): boolean {
+function correctEpochBefore(
+  search: ForkSearch<ComparedSample>,
+  sample: ComparedSample,
+  response: FetchResponse,
+): boolean {
   const before = response.diverging ?? response.snapshot;
   if ('crc' in sample || before?.offset !== sample.before.offset || before.epoch >= sample.before.epoch) return false;
   search.record('unknown');
@@ -74,8 +83,8 @@ function correctEpochBefore(search: ForkSearch<Sample>, sample: Sample, response
 /** The leader has ended the epoch before the sample. It is likelier to have that end than the epoch's first batch. */
 function insertEndOfEpoch(
   { log }: RaftCore,
-  search: ForkSearch<Sample>,
-  absent: Sample,
+  search: ForkSearch<ComparedSample>,
+  absent: ComparedSample,
   diverging: OffsetAndEpoch | null,
 ): void {
   const sample = log.sampleBefore(Math.min(absent.before.offset, diverging?.offset ?? absent.before.offset));
@@ -83,11 +92,11 @@ function insertEndOfEpoch(
 }
 
 /** A leader of 0.7.0 or older sends nothing if it deletes a segment while reading it. The sample is then fetched again. */
-function omitsCommittedRecords(sample: Sample, { snapshot, diverging, batches, highWatermark }: FetchResponse) {
+function omitsCommittedRecords(sample: ComparedSample, { snapshot, diverging, batches, highWatermark }: FetchResponse) {
   return snapshot === null && diverging === null && batches.length === 0 && highWatermark > sample.before.offset;
 }
 
-function matchOf(sample: Sample, { snapshot, batches, epoch }: FetchResponse): BatchMatch {
+function matchOf(sample: ComparedSample, { snapshot, batches, epoch }: FetchResponse): BatchMatch {
   if (snapshot !== null) return 'unknown';
   // A leader has all records of its own epoch.
   if (batches.length === 0) return sample.epoch === epoch ? 'forked' : 'absent';
@@ -96,7 +105,7 @@ function matchOf(sample: Sample, { snapshot, batches, epoch }: FetchResponse): B
   return batches.slice(0, 2).some(({ timestampMs }) => timestampMs === sample.timestampMs) ? 'same' : 'forked';
 }
 
-function discardUnshared(core: RaftCore, { unsharedEpoch: epoch, isFork }: ForkSearch<Sample>): boolean {
+function discardUnshared(core: RaftCore, { unsharedEpoch: epoch, isFork }: ForkSearch<ComparedSample>): boolean {
   if (epoch === undefined) return true;
   const endOffset = core.end.offset;
   if (!discardAfter(core, provenEndOfEpoch(core, epoch - 1))) return false;

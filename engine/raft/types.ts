@@ -120,7 +120,7 @@ export interface SnapshotSample extends EpochSample {
   readonly timestampMs: TimestampMs;
 }
 
-export type Sample = LogSample | SnapshotSample;
+export type ComparedSample = LogSample | SnapshotSample;
 
 /** The reasons for rejecting a kraft.version change. */
 export type KraftUpgradeRejection = 'not-leader' | 'downgrade' | 'not-supported-by-all';

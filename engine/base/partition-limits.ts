@@ -60,6 +60,8 @@ export const refusedProducerLimits = {
   perPartition: 1000,
   /** Much longer than clients wait before they send a batch again. */
   rememberedMs: 60_000,
+  /** By this time after the restart of a shard, clients have learned which batches were lost with its predecessor. */
+  afterRestartMs: 5000,
 } as const;
 
 /** DeleteRecords that wait for followers (engine/replica/waiting-deletions). */

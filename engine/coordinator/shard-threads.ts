@@ -216,6 +216,7 @@ export class ShardThreads {
       start: {
         nodeId: config.nodeId,
         shards,
+        isRestarted: failures.deathCountOf(shard) > 0,
         memory: this.memory.of(shard),
         metadata: metadata(),
         metrics: failures.metrics[shard]!,

@@ -23,7 +23,7 @@ import {
 } from '../protocol/records/batch-view.ts';
 import type { Append } from './append.ts';
 import type { ReplicaHost } from './host.ts';
-import { RejectedProducers } from './rejected-producers.ts';
+import { mayOvertakeLostBatch, RejectedProducers } from './rejected-producers.ts';
 import { SchemaWait } from './schema-wait.ts';
 
 /** What the queue needs from its partition. */
@@ -33,8 +33,8 @@ export interface AppendTarget {
   readonly leaderEpoch: number;
   /**
    * The time, on the clock that all threads share, since which this object has observed every transaction marker.
-   * Earlier markers have no known write time, because another leader wrote them or the partition was closed since. 0 if
-   * there can be no such markers.
+   * Earlier markers have no known write time, because another leader or a shard that died wrote them, or the partition
+   * was closed since. 0 if there can be no such markers.
    */
   readonly markersKnownSinceMs: number;
   readonly validation: ValidationConfig;
@@ -244,6 +244,10 @@ export class AppendQueue {
     }
     if (append.origin === 'client' && this.refusedProducers.holdsBack(append, log.producers)) {
       append.fail(errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+      return;
+    }
+    if (append.origin === 'client' && mayOvertakeLostBatch(append, log.producers)) {
+      this.rejectWithCode(append, errorCode.NOT_ENOUGH_REPLICAS);
       return;
     }
     const refused = batchIsTransactional(bytes, from) && !isMarker(append) ? this.transactionError(append) : 0;

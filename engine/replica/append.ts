@@ -60,6 +60,8 @@ export class Append {
   verificationError = 0;
   /** For transactional batches and markers: see `ProducerState.check`. */
   transactionVersion = 0;
+  /** The batch arrived so soon after the restart of its shard that its client may not know of lost batches yet. */
+  mayFollowLostBatch = false;
   /** Set when the batch first waits for an unknown schema. */
   schemaWaitEndMs: number | undefined = undefined;
   private isWritten = false;

@@ -61,7 +61,8 @@ export function resignDamaged(partition: Partition): void {
 }
 
 /** A file that cannot be removed only causes another comparison after the next restart. */
-export function confirmEnd({ log, host, name }: Partition): void {
+export function confirmEnd({ log, host, name, published }: Partition): void {
+  published.endConfirmed();
   log.confirmEnd((error) => {
     if (error !== null) host.logger.warn({ err: error, partition: name }, 'a checkpoint was not removed');
   });

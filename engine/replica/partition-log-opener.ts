@@ -72,6 +72,8 @@ export class PartitionLogOpener {
       );
     open(isFirst, (error, log) => {
       if (error === null && !isFirst && !partition.published.isForgotten) {
+        // A shard that died before its comparison must not let a log lead that a crash of the broker has shortened.
+        if (!wasClosedCleanly && runtime.isEndInDoubt(row)) log.doubtEnd();
         const check = (next: Finished) => damaged.check(partition, log, directory, wasClosedCleanly, next);
         inOrder([check, (next) => log.storeStartOffset(next)], (failure) => {
           if (failure === null) done(null, log);
@@ -99,6 +101,7 @@ export class PartitionLogOpener {
     if (isCurrent) {
       const { logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes } = log;
       const logDirectory = runtime.logDirectory(row);
+      runtime.setEndInDoubt(row, log.expectedEnd !== null);
       runtime.open(row, { logDirectory, logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes });
     }
     // Checkpoint the lower recovery point, or records that replace the lost ones would not be verified after a crash.

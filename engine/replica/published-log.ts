@@ -159,6 +159,11 @@ export class PublishedLog {
     return !this.isForgotten;
   }
 
+  /** The log was compared with the other replicas. */
+  endConfirmed(): void {
+    if (!this.isForgotten) this.runtime.setEndInDoubt(this.row, false);
+  }
+
   /** Publishes when time-based retention must check the log again; 0 (at once) while the log grows. */
   retention(): void {
     if (this.isForgotten) return;

@@ -68,6 +68,16 @@ export class RejectedProducers {
   }
 }
 
+/**
+ * Whether a new producer's earlier batch may have been lost or rejected by a shard that died. A broker's restart ends
+ * the connection with all later batches, but the connections of other shards survive that of a shard.
+ */
+export function mayOvertakeLostBatch({ mayFollowLostBatch, bytes, from }: Append, known: ProducerState): boolean {
+  if (!mayFollowLostBatch || batchBaseSequence(bytes, from) <= 0) return false;
+  const producerId = readProducerKey(bytes, from + batchLayout.producerId);
+  return producerId >= 0 && known.entryOf(producerId) === undefined;
+}
+
 /** Clients split a batch that is too large into smaller ones, which begin with the same sequence number. */
 function willClientRetry(code: number): boolean {
   return isRetriable(code) || code === errorCode.MESSAGE_TOO_LARGE;

@@ -1,5 +1,6 @@
 import type { DirectoryId, NodeId, PartitionRow, ThreadIndex } from '../base/brands.ts';
 import { countdown } from '../base/countdown.ts';
+import { refusedProducerLimits } from '../base/partition-limits.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
 import { noFutureLog } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionLeaderAndIsr } from '../metadata/columns/partition-table.ts';
@@ -28,6 +29,8 @@ import type { SleepOptions } from './sleep/sleep-options.ts';
 export interface ShardReplicasOptions {
   readonly nodeId: NodeId;
   readonly shard: ThreadIndex;
+  /** When this shard replaced one that died, on the clock that all threads share. */
+  readonly restartedAtMs?: number | undefined;
   readonly metadata: SharedMetadata;
   readonly host: ReplicaHost;
   readonly environment: LogEnvironment;
@@ -193,6 +196,9 @@ export class ShardReplicas implements PartitionSource {
     // A non-leader rejects the batch itself and remembers the producer, because it may become the leader a moment
     // later.
     const partition = this.findReplica(row, topicGeneration);
+    const { restartedAtMs, host } = this.options;
+    if (restartedAtMs !== undefined)
+      append.mayFollowLostBatch = host.sharedMs() < restartedAtMs + refusedProducerLimits.afterRestartMs;
     if (typeof partition === 'number') append.fail(partition);
     else partition.append(append);
   }

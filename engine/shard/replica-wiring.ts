@@ -61,6 +61,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
   const replicas: ShardReplicas = new ShardReplicas({
     nodeId: start.nodeId,
     shard: self,
+    restartedAtMs: start.isRestarted === true ? environment.sharedMs() : undefined,
     metadata,
     environment: logEnvironment(parts),
     directories,

@@ -41,6 +41,8 @@ export interface ShardStart {
   readonly nodeId: NodeId;
   /** The maximum number of shards of the node. */
   readonly shards: number;
+  /** The shard replaces one that died. */
+  readonly isRestarted?: boolean;
   readonly memory: ThreadMemory;
   readonly metadata: MetadataDescription;
   readonly metrics: SharedArrayBuffer;

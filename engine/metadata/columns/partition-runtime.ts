@@ -106,6 +106,10 @@ export class PartitionRuntime {
     return this.table.readInt32(row, runtimeColumn.isUnusable) !== 0;
   }
 
+  isEndInDoubt(row: PartitionRow): boolean {
+    return this.table.readInt32(row, runtimeColumn.isEndInDoubt) !== 0;
+  }
+
   /** Visits the rows from `first` to below `end` that have a log or a future log, or once had one. */
   forEachRowWithLog(visit: (row: PartitionRow) => void, first: PartitionRow, end: PartitionRow): void {
     const last = Math.min(end, this.table.capacity);
@@ -165,6 +169,10 @@ export class PartitionRuntime {
 
   setUnusable(row: PartitionRow, isUnusable: boolean): void {
     this.table.setInt32(row, runtimeColumn.isUnusable, isUnusable ? 1 : 0);
+  }
+
+  setEndInDoubt(row: PartitionRow, isInDoubt: boolean): void {
+    this.table.setInt32(row, runtimeColumn.isEndInDoubt, isInDoubt ? 1 : 0);
   }
 
   /** Publishes all columns when a log is opened. */

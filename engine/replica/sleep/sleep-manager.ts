@@ -39,9 +39,9 @@ export class SleepManager implements SleepStateHost {
   private readonly fetchesOfClosed = new Map<PartitionRow, RepeatedFetches>();
   /**
    * An upper bound for the time of the last transaction marker in any closed partition, on the clock that all threads
-   * share.
+   * share. A shard that died may have written one at any time before its restart.
    */
-  lastMarkerMs = 0;
+  lastMarkerMs: number;
   private isChecking = false;
   private checkedMs = Number.NEGATIVE_INFINITY;
 
@@ -50,6 +50,7 @@ export class SleepManager implements SleepStateHost {
     this.parts = parts;
     this.host = parts.host;
     this.options = options;
+    this.lastMarkerMs = parts.restartedAtMs ?? 0;
     this.wakeList = new WakeList(parts.shard, 1 + parts.environment.random.below(0x7ffffffe));
     this.followers = new SleepingFollowers(replicas, parts.host, options, (partition) => this.check(partition));
     this.emptyReplicaJoins = new EmptyReplicaJoins(parts.metadata, parts.host);

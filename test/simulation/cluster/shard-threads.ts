@@ -53,6 +53,7 @@ export interface ShardThreads {
 /** The per-thread part of the environment. */
 export interface ThreadEnvironment extends Pick<ShardEnvironment, 'connect'> {
   readonly index: number;
+  readonly isRestarted?: boolean;
   readonly clock: NodeClock;
   readonly disk: Disk;
   defer(run: () => void): void;
@@ -90,12 +91,13 @@ export class ShardFactory {
     this.#tier = tier && startTier(tier, coordinator.environment, this.#properties, count);
   }
 
-  make({ index, clock, disk, ...ofThread }: ThreadEnvironment): Shard {
+  make({ index, isRestarted = false, clock, disk, ...ofThread }: ThreadEnvironment): Shard {
     const { environment, shared, directory, journals } = this.#coordinator;
     const { nodeId, random, logger, failed } = environment;
     const start = {
       nodeId,
       shards: this.#count,
+      isRestarted,
       memory: this.memory.of(index),
       metadata: shared.describe(),
       metrics: Metrics.allocate(),

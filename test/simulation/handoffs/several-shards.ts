@@ -196,10 +196,10 @@ export class SeveralShards implements ShardThreads {
     this.#coordinator.journals?.shardDied(index).catch(this.#coordinator.environment.failed);
     memory.renew(index);
     this.handoffs.died(index);
-    this.#start(index);
+    this.#start(index, true);
   }
 
-  #start(index: number): void {
+  #start(index: number, isRestarted = false): void {
     const { life, clock, disk, connect } = this.#options.startThread();
     const delayMs = (): number => this.#delayMs();
     const { random } = this.#options;
@@ -211,7 +211,7 @@ export class SeveralShards implements ShardThreads {
       index,
       life,
       hasImage: false,
-      shard: this.#factory.make({ index, clock, disk, defer, connect, askForCheckpoints }),
+      shard: this.#factory.make({ index, isRestarted, clock, disk, defer, connect, askForCheckpoints }),
       commands: new Port(clock, delayMs, (command) => this.#handleCommand(thread, command)),
       reports: new Port(this.#coordinator.environment.clock, delayMs, (report) => {
         if (this.#threads[index] === thread) this.#reported(index, report);

@@ -94,6 +94,8 @@ export class ReplicaCluster {
   /** The free space of every disk. */
   usableBytes = 2 ** 40;
   features: ClusterView['features'] = [];
+  /** What the nodes that start from now on know about their last crash. */
+  lastCrash: 'process' | 'system' | undefined;
   /** While this is an array, it collects the AlterPartition requests, each as a function that delivers it. */
   heldRequests: (() => void)[] | null = null;
   readonly #options: Required<ReplicaClusterOptions>;
@@ -188,6 +190,7 @@ export class ReplicaCluster {
       acls,
       checksFetches,
       predecessor,
+      crash: this.lastCrash,
       // Take a snapshot, because the controller keeps making changes while the node starts.
       topics: this.controller.topics.map((topic) => ({ ...topic, partitions: [...topic.partitions] })),
       cluster: this.view(),

@@ -15,6 +15,7 @@ import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
 import { alterLogDirectory } from '#engine/replica/alter-log-directory.ts';
 import type { CheckpointFiles } from '#engine/replica/host.ts';
+import type { LogDirectory } from '#engine/replica/log-directory.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { Shard } from '#engine/shard/shard.ts';
 import { ClientLog } from '#engine/threads/client-log.ts';
@@ -45,6 +46,7 @@ export interface ReplicaNodeOptions {
   readonly properties: ReadonlyMap<string, string>;
   readonly acls: readonly StandardAcl[];
   readonly checksFetches: boolean;
+  readonly crash?: LogDirectory['crash'];
   /** The same process before its shards died. Its shared columns are kept. */
   readonly predecessor?: ReplicaNode | undefined;
   readonly cluster: ClusterView;
@@ -149,6 +151,7 @@ export class ReplicaNode {
       const start = {
         nodeId: this.id,
         shards,
+        isRestarted: options.predecessor !== undefined,
         memory: memory.of(shard),
         metadata: this.#writer.describe(),
         metrics: Metrics.allocate(),
@@ -172,6 +175,7 @@ export class ReplicaNode {
           directories: this.#directories.map(({ disk, logsWord }) => ({
             disk,
             isClean: false,
+            crash: options.crash,
             logs: new Int32Array(logsWord),
           })),
           askForCheckpoints: (which) => this.#writeFor(this.shards[shard]!, which),

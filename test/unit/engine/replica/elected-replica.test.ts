@@ -57,7 +57,8 @@ test('a replica in doubt leads at once if it is the only one, or its loss is onl
   const leadsAtOnce = (timeoutMs: number, loss: string, replicas: number[]): boolean => {
     let isConfirmed = false;
     const log = { expectedEnd: { loss }, epochForOffset: () => 0, confirmEnd: () => (isConfirmed = true) };
-    const partition = { isOnline: true, log, follow: () => assert.fail(comparison) } as unknown as Partition;
+    const published = { endConfirmed: () => {} };
+    const partition = { isOnline: true, log, published, follow: () => assert.fail(comparison) } as unknown as Partition;
     const recovery = new UncleanRecovery({ timeoutMs: () => timeoutMs } as UncleanRecoveryOptions);
     try {
       return !recovery.defers(partition, { ...assignment, replicas }) && isConfirmed;

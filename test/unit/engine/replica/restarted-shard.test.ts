@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { refusedProducerLimits } from '#engine/base/partition-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { testBatch } from '../../../support/worlds/log-fixture.ts';
+import { Append } from '#engine/replica/append.ts';
+import { appendSink } from '../../../support/worlds/append-sink.ts';
+import { testBatch, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster, type ReplicaClusterOptions } from '../../../support/worlds/replica-cluster.ts';
 
 /** Node 1 leads, and its request to add node 3 to the ISR has not reached the controller. Node 3 is down since. */
@@ -74,4 +77,69 @@ test('a restarted shard does not add a follower that has registered again since 
   await cluster.restartShards(1);
   assert.equal(await produce(cluster), 0);
   assert.deepEqual(cluster.state(0).isr, [1, 2]);
+});
+
+test('a restarted shard still compares a log that a crash of its broker may have shortened, but only once', async () => {
+  const cluster = await ReplicaCluster.start({ nodes: 2, partitions: 1, checksFetches: false });
+  const replica = () => cluster.nodes.get(1)!.partition(clusterTopic, 0);
+  assert.equal(await produce(cluster), 0);
+  const beforeLoss = cluster.disks.get(1)!.copy();
+  assert.equal(await produce(cluster), 0);
+  for (const id of [2, 1]) {
+    cluster.kill(id);
+    cluster.fence(id);
+  }
+  cluster.disks.set(1, beforeLoss);
+  cluster.lastCrash = 'system';
+  await cluster.restart(1);
+  await cluster.run(100);
+  assert.deepEqual([cluster.state(0).leader, replica().role], [1, 'follower']);
+  await cluster.restartShards(1);
+  await cluster.restart(2);
+  await cluster.until(() => replica().role === 'leader' && replica().hasLog, 'the replica leads');
+  assert.equal(replica().log.logEndOffset, 2);
+  await cluster.restartShards(1);
+  await cluster.until(() => replica().hasLog, 'the log is open');
+  assert.equal(replica().role, 'leader');
+});
+
+test('a restarted shard verifies a batch again that was verified before its predecessor wrote a marker', async () => {
+  const cluster = await ReplicaCluster.start({ nodes: 1, partitions: 1 });
+  const producer = { producerId: 7n, producerEpoch: 0 };
+  const append = (bytes: Uint8Array, fields: Partial<Append>) => {
+    const appending = new Promise((resolve) => {
+      const sink = appendSink((_tag, code) => resolve(code));
+      const partition = cluster.nodes.get(1)!.partition(clusterTopic, 0);
+      partition.append(Object.assign(new Append(bytes, 0, bytes.length, -1, sink, 0), fields));
+    });
+    return cluster.finish(appending);
+  };
+  const write = (baseSequence: number, verifiedAtMs: number) =>
+    append(testBatch({ ...producer, baseSequence, isTransactional: true, timestampMs: cluster.clock.wallMs() }), {
+      verifiedAtMs,
+    });
+  const later = () => cluster.run(1).then(() => cluster.clock.monotonicMs());
+  const verifiedAtMs = await later();
+  assert.equal(await write(0, verifiedAtMs), 0);
+  assert.equal(
+    await append(testMarker('abort', 0, producer), { origin: 'coordinator', verifiedAtMs: await later() }),
+    0,
+  );
+  await cluster.restartShards(1);
+  assert.equal(await write(1, verifiedAtMs), errorCode.NOT_ENOUGH_REPLICAS);
+  assert.equal(await write(1, await later()), 0);
+});
+
+test("a new producer's batch does not overtake one that was lost with a shard", async () => {
+  const cluster = await ReplicaCluster.start({ nodes: 1, partitions: 1 });
+  const write = async (producerId: bigint, baseSequence: number) => {
+    const batch = testBatch({ producerId, producerEpoch: 0, baseSequence });
+    return (await cluster.produceAndWait(1, 0, batch))?.errorCode;
+  };
+  await cluster.restartShards(1);
+  assert.deepEqual([await write(7n, 1), await write(7n, 0), await write(7n, 1)], [errorCode.NOT_ENOUGH_REPLICAS, 0, 0]);
+  // A producer that has expired continues with any sequence number, and is only delayed.
+  assert.equal(await write(8n, 40), errorCode.NOT_ENOUGH_REPLICAS);
+  await cluster.run(refusedProducerLimits.afterRestartMs, 100);
+  assert.equal(await write(8n, 40), 0);
 });

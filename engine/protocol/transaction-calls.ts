@@ -95,4 +95,6 @@ export interface TransactionMarkers extends ProducerIdentity {
   readonly topics: readonly TopicIndexes[];
   /** The transaction's version, as sent in `WriteTxnMarkers` from version 2 (KIP-1228). */
   readonly transactionVersion: number;
+  /** The decision was loaded from the log, so an earlier coordinator may have sent these markers too. */
+  readonly isResumed?: boolean;
 }

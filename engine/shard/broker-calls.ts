@@ -34,7 +34,7 @@ interface Peer {
   readonly versions: ServedVersions;
 }
 
-const requestTimeoutMs = 30_000;
+export const requestTimeoutMs = 30_000;
 
 /**
  * Creates a `BrokerCalls` with connections of its own, so that one part's requests never wait behind another's. Its

@@ -312,9 +312,9 @@ export class TransactionMachine implements Machine {
   }
 
   /** The decision is committed and final, so the markers are sent to the partitions. */
-  private end(entry: TransactionEntry): void {
+  private end(entry: TransactionEntry, isResumed = false): void {
     if (entry.transaction.partitions.size === 0) this.complete(entry);
-    else this.effects.push({ kind: 'send', message: markersOf(entry) });
+    else this.effects.push({ kind: 'send', message: { ...markersOf(entry), isResumed } });
   }
 
   private markersWritten(call: Extract<TransactionCall, { api: 'markersWritten' }>): void {
@@ -342,7 +342,7 @@ export class TransactionMachine implements Machine {
   }
 
   private resumeEnds(): void {
-    for (const entry of this.open) if (entry.pending === null && isEnding(entry.transaction)) this.end(entry);
+    for (const entry of this.open) if (entry.pending === null && isEnding(entry.transaction)) this.end(entry, true);
   }
 
   /** Aborts an open transaction and fences its producer. */

@@ -8,7 +8,7 @@ import { apiKey, encode, highestVersion, lowestVersion } from '../../protocol/ge
 import { decode, type WriteTxnMarkersResponse } from '../../protocol/generated/write-txn-markers-response.js';
 import type { TransactionCall, TransactionMarkers } from '../../protocol/transaction-calls.ts';
 import { versionWithEpochs } from '../../transactions/transaction.ts';
-import type { BrokerCalls } from '../broker-calls.ts';
+import { type BrokerCalls, requestTimeoutMs } from '../broker-calls.ts';
 import type { MessageSource } from '../topic-machines/machine-kind.ts';
 
 export interface MarkerWriterOptions {
@@ -19,6 +19,8 @@ export interface MarkerWriterOptions {
   readonly metadata: SharedMetadata;
   /** Undefined on a single node. */
   readonly calls: BrokerCalls | undefined;
+  /** The shard replaces one that died. */
+  readonly isRestarted?: boolean | undefined;
   writeHere(owner: ThreadIndex, items: readonly MarkerItem[], onResponse: (codes: readonly number[]) => void): void;
 }
 
@@ -62,13 +64,19 @@ export class MarkerWriter {
   private toSend: PendingMarker[] = [];
   private toRetry: PendingMarker[] = [];
   private readonly pending = new Set<PendingRequest>();
+  /** Until this monotonic time, a request of the shard that died may still arrive. */
+  private readonly predecessorEndMs: number;
 
   constructor(options: MarkerWriterOptions) {
     this.options = options;
+    this.predecessorEndMs = options.isRestarted
+      ? options.clock.monotonicMs() + requestTimeoutMs
+      : Number.NEGATIVE_INFINITY;
   }
 
   write(markers: TransactionMarkers, source: MessageSource<TransactionCall>): void {
     const end: EndingTransaction = { markers, source, left: 0 };
+    if (markers.isResumed && markers.transactionVersion < versionWithEpochs) this.awaitPredecessor(end);
     for (const { topic, partitions } of markers.topics) {
       for (const partition of partitions) {
         end.left += 1;
@@ -102,6 +110,21 @@ export class MarkerWriter {
         this.send(missing);
       }
     }
+  }
+
+  /**
+   * A restarted shard has the coordinator epoch of its predecessor, so nothing fences a marker which that one has sent
+   * to another broker. The producer's next transaction waits until such a request has timed out, or the marker could end
+   * it. Markers for this broker need no wait, because a shard takes no more from the predecessor's ring.
+   */
+  private awaitPredecessor(end: EndingTransaction): void {
+    const { clock, metadata, nodeId } = this.options;
+    const waitMs = this.predecessorEndMs - clock.monotonicMs();
+    if (waitMs <= 0) return;
+    const rows = end.markers.topics.flatMap(({ topic, partitions }) => partitions.map((at) => this.rowOf(topic, at)));
+    if (rows.every((row) => row < 0 || metadata.partitions.replicas(row).every((id) => id === nodeId))) return;
+    end.left += 1;
+    clock.schedule(waitMs, () => this.written({ end }));
   }
 
   private send(missing: PendingMarker): void {
@@ -205,7 +228,7 @@ export class MarkerWriter {
   }
 
   /** The marker is written, or a superseded one can no longer arrive late. */
-  private written({ end }: PendingMarker): void {
+  private written({ end }: Pick<PendingMarker, 'end'>): void {
     end.left -= 1;
     if (end.left > 0) return;
     const { transactionalId, producerId, epoch } = end.markers;

@@ -52,6 +52,7 @@ export class ShardTransactions {
       defer,
       metadata,
       calls: this.calls,
+      isRestarted: start.isRestarted,
       writeHere: this.writeMarkers,
     });
     this.machines = createTransactionMachines({ ...machines, markers: this.markers, cluster });

@@ -217,7 +217,8 @@ test('the next coordinator completes a prepared transaction', () => {
   host.writesMarkers = true;
   host.start();
   assert.equal(stateOf(host, 'a'), 'CompleteCommit');
-  assert.deepEqual(host.markers[0], host.markers[1]);
+  assert.deepEqual(host.markers[1], { ...host.markers[0], isResumed: true });
+  assert.equal(host.markers[0].isResumed, false);
   // If the completion record cannot be written, the write is retried.
   host.writesMarkers = false;
   const next = { ...producer, epoch: 1 };

@@ -122,3 +122,35 @@ test('a transaction awaits every in-flight marker unless the next transaction ha
   assert.deepEqual(responsesAwaited(0), [3, 2], 'the next one has the same epoch');
   assert.deepEqual(responsesAwaited(2), [3], 'the next one has a higher epoch');
 });
+
+test("a restarted shard completes a loaded transaction only when its predecessor's markers can no longer arrive", () => {
+  const completion = (isRestarted: boolean, isResumed: boolean, transactionVersion: number) => {
+    const clock = new SteppedClock();
+    const partition = { partitionIndex: 0, errorCode: 0 };
+    const written = { markers: [{ producerId: 1n, topics: [{ name: orders.name, partitions: [partition] }] }] };
+    const call = (_broker: number, _codecs: object, _request: object, respond: (response: object) => void) =>
+      respond(written);
+    const writer = new MarkerWriter({
+      nodeId: 1,
+      clock,
+      isRestarted,
+      metadata: new SharedMetadata(new ShardGroup(1, [orders]).metadata.describe()),
+      defer: (run) => run(),
+      calls: { call } as unknown as BrokerCalls,
+      writeHere: () => assert.fail('no marker is for this broker'),
+    });
+    let isOver = false;
+    const markers = { transactionalId: 'id', producerId: 1n, epoch: 3, isCommit: true, transactionVersion, isResumed };
+    writer.write(
+      { ...markers, topics: [{ topic: orders.name, partitions: [0] }] },
+      { leaderEpoch: 1, isOver: () => false, call: () => (isOver = true) },
+    );
+    if (isOver) return 'at once';
+    clock.advance(60_000);
+    return isOver ? 'later' : 'never';
+  };
+  assert.equal(completion(true, true, 0), 'later');
+  assert.equal(completion(true, true, 2), 'at once', 'the next transaction has a higher epoch');
+  assert.equal(completion(true, false, 0), 'at once', 'this shard has decided the transaction');
+  assert.equal(completion(false, true, 0), 'at once', 'an election has raised the coordinator epoch');
+});

@@ -1,4 +1,5 @@
 import type { NodeId, PartitionRow } from '../base/brands.ts';
+import type { UncleanEpochs } from '../log/unclean-epochs.ts';
 import type { MirroredLogChange, RestoreBatchesRequest } from '../protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog, RestoreBatchesResponse } from '../protocol/generated/write-txn-markers-response.js';
 import type { WakeListCursor, WakeListPage } from '../protocol/wake-list.ts';
@@ -77,6 +78,8 @@ export interface ListOffsetsResult {
   readonly offset: number;
   readonly timestampMs: number;
   readonly leaderEpoch: number;
+  /** Only with the latest offset, and not for consumers. */
+  readonly uncleanEpochs?: UncleanEpochs;
 }
 
 export interface EpochEndItem extends PartitionItem {

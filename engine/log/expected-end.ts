@@ -52,8 +52,15 @@ export function storeExpectedEnd(state: LogState, atLeast: number, flushedAtLeas
   );
 }
 
-/** The replica has everything that the others have. Runs with `flushes` held. */
-export function removeExpectedEndFile(state: LogState, done: Finished) {
+/** The replica has everything that the others have. */
+export function clearExpectedEnd(state: LogState, done: Finished): void {
+  const isStored = state.expectedEnd?.loss === 'evident';
+  state.expectedEnd = null;
+  if (isStored) state.flushes.runUntilDone((finish) => removeExpectedEndFile(state, finish), done);
+  else done(null);
+}
+
+function removeExpectedEndFile(state: LogState, done: Finished) {
   if (state.isClosed) return done(null);
   return inOrder(
     [

@@ -24,6 +24,9 @@ export const delayFileName = 'delayed-records-checkpoint';
 /** This file is specific to Millrace, and exists only while a replica may lack committed records. */
 export const expectedEndFileName = 'expected-end-checkpoint';
 
+/** This file is specific to Millrace, and exists only if a leader of the partition may have lacked committed records. */
+export const uncleanEpochFileName = 'unclean-epoch-checkpoint';
+
 /** This file is specific to Millrace, and exists only in logs that have used a journal. */
 export const journalIdFileName = 'journal.id';
 

@@ -21,6 +21,7 @@ import type { CorruptRanges } from './scrub/corrupt-ranges.ts';
 import type { Segment } from './segment.ts';
 import { LogTail } from './tail/log-tail.ts';
 import { positionsOnly, TailCache } from './tail/tail-cache.ts';
+import { noUncleanEpochs, type UncleanEpochs } from './unclean-epochs.ts';
 
 /** What a log needs from its environment; one object serves all logs of a thread. */
 export interface LogEnvironment {
@@ -119,6 +120,9 @@ export class LogState {
   corruption: CorruptRanges | null = null;
   /** Null unless committed records may be missing from the end of the log. */
   expectedEnd: ExpectedEnd | null = null;
+  /** Recovery has removed a corrupt or incomplete batch from the end of the log. */
+  hadBrokenEnd = false;
+  uncleanEpochs: UncleanEpochs = noUncleanEpochs;
   /** The wall-clock time of the last flush. */
   lastFlushMs: number;
   /** Bytes that this process has appended. */

@@ -5,6 +5,7 @@ import type { EpochEndOffset } from './leader-epochs.ts';
 import type { LogFailure } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import type { ProducerState } from './producer-state.ts';
+import type { UncleanEpochs } from './unclean-epochs.ts';
 
 /**
  * What a power failure can take from a log, as far as its files show.
@@ -104,6 +105,15 @@ export class LogStatus {
   /** Null unless committed records may be missing from the end of the log. */
   get expectedEnd(): ExpectedEnd | null {
     return this.state.expectedEnd;
+  }
+
+  /** Whether recovery has removed a corrupt or incomplete batch. */
+  get hadBrokenEnd(): boolean {
+    return this.state.hadBrokenEnd;
+  }
+
+  get uncleanEpochs(): UncleanEpochs {
+    return this.state.uncleanEpochs;
   }
 
   /** Whether the offset lies in a missing or empty segment before the first one that has records. */

@@ -34,6 +34,8 @@ const logFields = [
   'areNamesDirty',
   'snapshotOffsets',
   'expectedEnd',
+  'hadBrokenEnd',
+  'uncleanEpochs',
 ] as const;
 
 const segmentFields = [

@@ -52,6 +52,7 @@ import {
 } from './recovery.ts';
 import { newSegment } from './roll.ts';
 import { segmentIndexFor } from './segment.ts';
+import { loadUncleanEpochs } from './unclean-epochs.ts';
 
 export interface OpenLogOptions extends RecoveryOptions {
   readonly disk: Disk;
@@ -177,6 +178,7 @@ class LogLoader {
       [
         (next) => this.#checkTopic(next),
         (next) => loadExpectedEnd(state, this.#files.names, next),
+        (next) => loadUncleanEpochs(state, this.#files.names, next),
         (next) => loadDurableMarker(state, this.#files.names, next),
         (next) => this.#checkLastSegment(next),
         (next) => removeLeftovers(state, this.#files.leftovers, next),

@@ -8,7 +8,7 @@ import type { CleaningJobs, CleaningReport, CleaningSettings } from './compactio
 import { type CleaningPlan, planCleaning } from './compaction/plan-cleaning.ts';
 import { runCleaning } from './compaction/run-cleaning.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
-import { removeExpectedEndFile, storeExpectedEnd } from './expected-end.ts';
+import { clearExpectedEnd, storeExpectedEnd } from './expected-end.ts';
 import { delayFileName } from './file-names.ts';
 import { createFirstSegment, needsFirstSegment } from './first-segment.ts';
 import { Flusher } from './flusher.ts';
@@ -30,12 +30,13 @@ import { SealedSegments } from './sealed-segments.ts';
 import { segmentIndexFor } from './segment.ts';
 import { largestTimestampMs, loadLargestTimestamp } from './segment-age.ts';
 import { pinRecords } from './sendfile.ts';
-import { StrayLog } from './stray-log.ts';
+import { StrayLog, type StrayReason } from './stray-log.ts';
 import type { TailRange } from './tail/log-tail.ts';
 import { inheritState, renameDirectory, takeOver } from './take-over.ts';
 import { timeAtOffset } from './time-at-offset.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 import { truncateLog, truncateWholeLog } from './truncation.ts';
+import { storeUncleanEpochs, type UncleanEpochs } from './unclean-epochs.ts';
 
 /**
  * One partition's log (Kafka's UnifiedLog), created by `openLog`. All calls are on the thread that owns it. Calls that
@@ -365,19 +366,18 @@ export class PartitionLog extends LogStatus {
 
   /** The log was compared with the other replicas, and lacks nothing that they have. */
   confirmEnd(done: Finished): void {
-    const { state } = this;
-    const isStored = state.expectedEnd?.loss === 'evident';
-    state.expectedEnd = null;
-    if (isStored) state.flushes.runUntilDone((finish) => removeExpectedEndFile(state, finish), done);
-    else done(null);
+    clearExpectedEnd(this.state, done);
   }
 
-  /**
-   * Truncates the log so that `offset` is the next one. Nothing may be staged. With `setsAside`, the removed records are
-   * kept in a stray log.
-   */
-  truncateTo(offset: number, done: Finished, setsAside = false): void {
-    const stray = setsAside ? new StrayLog(this.state) : null;
+  /** The epochs apply at once, and are durable when `done` is called. */
+  setUncleanEpochs(epochs: UncleanEpochs, done: Finished): void {
+    this.state.uncleanEpochs = epochs;
+    this.#exclusively((finish) => storeUncleanEpochs(this.state, finish), done);
+  }
+
+  /** Makes `offset` the next one. Nothing may be staged. With `setsAside`, a stray log keeps the removed records. */
+  truncateTo(offset: number, done: Finished, setsAside = false, reason?: StrayReason): void {
+    const stray = setsAside ? new StrayLog(this.state, reason) : null;
     this.#exclusively((finish) => truncateLog(this.state, offset, finish, stray), done);
   }
 

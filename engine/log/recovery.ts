@@ -249,6 +249,7 @@ function truncateSegment(recovery: Recovery, segment: Segment, endBytes: number,
       { segment: segment.file.path, outcome, endBytes, lostBytes: segment.sizeBytes - endBytes },
       'log truncated at the first corrupt or incomplete batch',
     );
+    state.hadBrokenEnd = true;
     segment.sizeBytes = endBytes;
     segment.stagedBytes = endBytes;
     state.disk.truncate(segment.file, endBytes, next);

@@ -20,16 +20,27 @@ export interface SegmentSuffix {
   readonly baseOffset: number;
 }
 
+const messages = {
+  mayBeCommitted:
+    'records that may be committed are set aside before a truncation; the stray log may be their only copy, so keep it until the owners of the topic have what they need',
+  unverified:
+    'records that the leader lacks are kept in a stray log as a precaution; they were never committed, unless the files of the other replicas were damaged while their brokers were down',
+} as const;
+
+export type StrayReason = keyof typeof messages;
+
 /**
  * A `-stray` directory for records that are cut off the end of a log although they may be committed. It is created on
  * first use, and holds ordinary segment files without indexes.
  */
 export class StrayLog {
   private readonly state: LogState;
+  private readonly reason: StrayReason;
   private directory: string | undefined;
 
-  constructor(state: LogState) {
+  constructor(state: LogState, reason: StrayReason = 'mayBeCommitted') {
     this.state = state;
+    this.reason = reason;
   }
 
   /** Moves the file of a closed segment here. */
@@ -89,10 +100,8 @@ export class StrayLog {
     const { disk, environment, topic, partition, topicId, directory: log } = this.state;
     const stray = strayDirectoryName(topic, partition, randomDirectoryId(environment.random));
     this.directory = stray;
-    environment.logger.warn(
-      { directory: disk.root, log, stray },
-      'records that may be committed are set aside before a truncation; the stray log may be their only copy, so keep it until the owners of the topic have what they need',
-    );
+    const level = this.reason === 'mayBeCommitted' ? 'warn' : 'info';
+    environment.logger[level]({ directory: disk.root, log, stray }, messages[this.reason]);
     const metadata = formatPartitionMetadata({ version: 0, topicId, hasNoGaps: false });
     return inOrder(
       [

@@ -3,6 +3,7 @@ import { inOrder } from './continuation.ts';
 import type { Finished } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { rollSegment, takeSnapshot } from './roll.ts';
+import { storeUncleanEpochs } from './unclean-epochs.ts';
 
 /**
  * Gives a log that was copied to another directory the state that is not in its batches: the producers (including those
@@ -20,7 +21,7 @@ export function takeOver(state: LogState, from: LogState, done: Finished): void 
   inheritState(state, from);
   if (state.logEndOffset > 0) takeSnapshot(state, state.logEndOffset);
   if (state.activeSegment === null || state.activeSegment.sizeBytes === 0) {
-    done(null);
+    storeUncleanEpochs(state, done);
     return;
   }
   const { file } = rollSegment(state, state.logEndOffset, state.environment.clock.wallMs());
@@ -28,6 +29,7 @@ export function takeOver(state: LogState, from: LogState, done: Finished): void 
     [
       (next) => state.disk.write(file, 0, [new Uint8Array(0)], next),
       (next) => state.disk.syncDirectory(state.directory, next),
+      (next) => storeUncleanEpochs(state, next),
     ],
     done,
   );
@@ -38,6 +40,7 @@ export function inheritState(state: LogState, from: LogState): void {
   state.epochs = from.epochs;
   state.epochs.isDirty = true;
   state.expectedEnd = from.expectedEnd && { ...from.expectedEnd, loss: 'suspected' };
+  state.uncleanEpochs = from.uncleanEpochs;
   state.highestTieredOffset = from.highestTieredOffset;
   state.highWatermark = Math.max(state.highWatermark, from.highWatermark);
 }

@@ -106,7 +106,10 @@ export class DamagedLogs {
       host.logger.error(fields, 'a log has lost records that no other replica has, and continues without them');
       const lost = { firstOffset: log.logEndOffset, nextOffset: committedOffset };
       if (lost.firstOffset < lost.nextOffset) host.abandoned(partition.identity, lost, 'no replica has them');
-      return log.confirmEnd(done);
+      if (partitions.replicaCount(row) === 1) return log.confirmEnd(done);
+      // Another replica may still return with them. The next election may be the first one that this log leads in.
+      const epochs = { ...log.uncleanEpochs, unclean: partitions.leaderEpoch(row) + 1 };
+      return log.setUncleanEpochs(epochs, (error) => (error === null ? log.confirmEnd(done) : done(error)));
     }
     if (!mayCompare || partitions.leaderAndIsrOf(row).isr.length > 1)
       return done(new LogError('damaged', `the log of ${partition.name} has lost records: ${missing}`));

@@ -1,5 +1,7 @@
 import type { NodeId } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
+import type { Finished } from '../log/log-error.ts';
+import type { StrayReason } from '../log/stray-log.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../protocol/records/delay-marks.ts';
@@ -10,6 +12,7 @@ import { confirmEnd } from './damaged-logs.ts';
 import { followerLacksSpace, leadingMarkers } from './disk-admission.ts';
 import type { FetchWaiter } from './fetch-waiters.ts';
 import type { Partition } from './partition.ts';
+import { reasonToKeep } from './recovery/unclean-history.ts';
 import { beginsBefore, followsGap, isUnconfirmed, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
 import { checkpointLogStart, restartLog } from './restart-log.ts';
 
@@ -107,6 +110,8 @@ export class FollowedPartition implements FollowedLog {
   private readonly leader: FollowedLeader | undefined;
   /** The leader lacks committed records that this replica has. */
   hasRefusedTruncation = false;
+  /** The replica that this one copies from has reported its unclean epochs. */
+  knowsUncleanEpochs = false;
   private hasEnded = false;
   private reportedCorruptOffset = -1;
   private waiter: FetchWaiter | undefined;
@@ -294,32 +299,21 @@ export class FollowedPartition implements FollowedLog {
       done('later');
       return;
     }
-    const setsAside = this.isCurrent && this.partition.mirror === undefined && (isFork || this.mayBeCommitted(offset));
-    if (setsAside && this.lacksSpaceToSetAside(offset)) done('later');
-    else this.change(offset, (finished) => this.truncate(offset, setsAside, isFork, finished), done);
+    const mayKeep = this.isCurrent && this.partition.mirror === undefined;
+    const kept = !mayKeep ? null : isFork ? 'mayBeCommitted' : reasonToKeep(this, this.leader?.id, offset);
+    if (kept !== null && this.lacksSpaceToSetAside(offset)) done('later');
+    else this.change(offset, (finished) => this.truncate(offset, kept, isFork, finished), done);
   }
 
-  private truncate(offset: number, setsAside: boolean, isFork: boolean, finished: (error: Error | null) => void): void {
+  private truncate(offset: number, kept: StrayReason | null, isFork: boolean, finished: Finished): void {
     const { log, host, identity } = this.partition;
+    const setsAside = kept !== null;
     const committed = { firstOffset: offset, nextOffset: isFork ? log.logEndOffset : log.highWatermark };
     // The search sets whole epochs aside, some of whose records the leader may have too.
     const reason = isFork ? "this replica has forked from its leader's log within them" : 'its leader lacks them';
     if (setsAside && offset < committed.nextOffset)
       host.abandoned(identity, committed, `${reason}; this broker keeps them in a stray log`);
-    log.truncateTo(offset, finished, setsAside);
-  }
-
-  /**
-   * The high watermark of a log that was just opened comes from a checkpoint, and may be far too low. The direct
-   * successor of its last leader has every committed record, unless it has restarted too.
-   */
-  private mayBeCommitted(offset: number): boolean {
-    const { log, sleepState, host } = this.partition;
-    const isAsOpened = log.appendedBytes === 0 && !sleepState.hasHeardFromLeader;
-    const brokerEpoch = this.leader && host.replication.brokers.activeEpoch(this.leader.id);
-    const isSuccessor = this.leaderEpoch <= log.latestEpoch + 1;
-    const isUncertain = isAsOpened && !(isSuccessor && host.uncleanRecovery?.hasKeptRunning(brokerEpoch) === true);
-    return offset < (isUncertain ? log.logEndOffset : log.highWatermark);
+    log.truncateTo(offset, finished, setsAside, kept ?? undefined);
   }
 
   /** Whole segments are renamed, so at most one is copied. */

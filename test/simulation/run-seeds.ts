@@ -8,6 +8,7 @@ import { listingPaths } from './handoffs/offset-listing.ts';
 import { handoffPaths, plainHandoffPaths, transactionHandoffPaths } from './handoffs/slot-moves.ts';
 import { hostPaths } from './hosts/hosts.ts';
 import { lossPaths } from './losses/loss-simulation.ts';
+import { restartPaths } from './losses/restart-simulation.ts';
 import { mirrorPaths } from './mirror/mirror-simulation.ts';
 import { operatorPaths } from './operators/operator-simulation.ts';
 import { scenarioFaults } from './scenarios/scenario.ts';
@@ -36,6 +37,7 @@ export type SeedKind = Pick<
   | 'withFlips'
   | 'withDurability'
   | 'withLosses'
+  | 'withRestarts'
   | 'withOperators'
 >;
 
@@ -97,10 +99,12 @@ export function namesToBeSeen({
   withFlips,
   withDurability,
   withLosses,
+  withRestarts,
   withOperators,
 }: SeedKind): string[] {
   if (withDurability === true) return [...durablePaths];
   if (withLosses === true) return lossPaths;
+  if (withRestarts === true) return restartPaths;
   if (withOperators === true) return operatorPaths;
   if (withFlips === true) return flipPaths;
   if (withDisks === true && withHandoffs !== true) return [...sickDiskPaths];
@@ -140,6 +144,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}${result.withDisks ? ' --disks' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withDurability ? ' --durable' : ''}${result.withLosses ? ' --losses' : ''}${result.withOperators ? ' --operators' : ''}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withDurability ? ' --durable' : ''}${result.withLosses ? ' --losses' : ''}${result.withRestarts ? ' --restarts' : ''}${result.withOperators ? ' --operators' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

@@ -27,6 +27,7 @@ Scenarios (default: only the quorum):
   --flips         bits are flipped in the files of stopped nodes; alone or with --data, --delays or --groups
   --durable       topics have flush.messages=1, and all nodes lose power; alone or with a workload or --handoffs
   --losses        disks lose pages and files, and all nodes stop or crash together; alone
+  --restarts      nodes are only killed and stopped, and must not warn about records; alone
   --operators     an operator removes, formats and restores the files of stopped nodes; alone
   --handoffs      shards hand off partitions; with any scenario except --hosts
   --mirror        a topic is mirrored from a faulty source; alone or with --handoffs`;
@@ -52,6 +53,7 @@ const { values } = parseArgs({
     flips: { type: 'boolean', default: false },
     durable: { type: 'boolean', default: false },
     losses: { type: 'boolean', default: false },
+    restarts: { type: 'boolean', default: false },
     operators: { type: 'boolean', default: false },
     hosts: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
@@ -120,6 +122,7 @@ const result = await runSeeds(chosen, (failed) => printLine(describeFailure(fail
   withFlips: values.flips,
   withDurability: values.durable,
   withLosses: values.losses,
+  withRestarts: values.restarts,
   withOperators: values.operators,
   withDisks: values.disks,
   ...(values.verbose ? { echo: printLine } : {}),

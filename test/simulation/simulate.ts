@@ -26,6 +26,7 @@ import { keepRecreating } from './handoffs/recreated-topic.ts';
 import { SlotMoves, withHandoffs } from './handoffs/slot-moves.ts';
 import { drawHostSetup, Hosts } from './hosts/hosts.ts';
 import { LossSimulation } from './losses/loss-simulation.ts';
+import { RestartSimulation } from './losses/restart-simulation.ts';
 import { MirrorSimulation } from './mirror/mirror-simulation.ts';
 import { OperatorSimulation } from './operators/operator-simulation.ts';
 import { Scenario } from './scenarios/scenario.ts';
@@ -96,6 +97,8 @@ export interface SimulationOptions {
   readonly withDurability?: boolean;
   /** Alone: disks lose pages and files, and all nodes stop or crash together (./losses). */
   readonly withLosses?: boolean;
+  /** Alone: nodes are only killed and stopped, which must leave no warning about records (./losses). */
+  readonly withRestarts?: boolean;
   /** Alone: an operator changes the directories of stopped nodes (./operators). */
   readonly withOperators?: boolean;
 }
@@ -115,6 +118,7 @@ export interface SimulationResult {
   readonly withFlips: boolean;
   readonly withDurability: boolean;
   readonly withLosses: boolean;
+  readonly withRestarts: boolean;
   readonly withOperators: boolean;
   /** Null if every invariant held. */
   readonly failure: unknown;
@@ -146,6 +150,7 @@ function setupFrom(random: SeededRandom, options: SimulationOptions): Setup {
 
 function simulationOf(world: World, options: SimulationOptions) {
   if (options.withLosses === true) return new LossSimulation(world);
+  if (options.withRestarts === true) return new RestartSimulation(world);
   if (options.withOperators === true) return new OperatorSimulation(world);
   if (options.withTransactions === true && options.withData !== true) return new Scenario(world);
   return new (options.withMirror === true ? MirrorSimulation : Simulation)(world, options);
@@ -179,6 +184,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withFlips: options.withFlips === true,
     withDurability: options.withDurability === true,
     withLosses: options.withLosses === true,
+    withRestarts: options.withRestarts === true,
     withOperators: options.withOperators === true,
     failure,
     plan: 'plan' in simulation ? simulation.plan : [],

@@ -45,6 +45,7 @@ interface PartitionResult {
   timestamp: bigint;
   offset: bigint;
   leaderEpoch: number;
+  uncleanEpochs?: ListOffsetsResult['uncleanEpochs'];
 }
 
 type Lookup = OwnerItem<ListOffsetsItem, ListOffsetsResult>;
@@ -119,7 +120,10 @@ function* lookupsOf(
       yield {
         owner: place.owner,
         item: { row: place.row, topicGeneration: place.topicGeneration, currentLeaderEpoch, timestampMs },
-        onResponse: (response) => fill(result, response, version),
+        onResponse: (response) => {
+          fill(result, response, version);
+          if (request.describeUncleanEpochs === true) result.uncleanEpochs = response?.uncleanEpochs;
+        },
       };
     }
   }

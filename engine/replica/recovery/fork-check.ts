@@ -40,7 +40,7 @@ interface Sample extends EpochSample {
 /** How many compacted batches are skipped in search of one that can be compared. */
 const maxSkippedBatches = 8;
 
-const retriableErrors: ReadonlySet<number> = new Set([
+export const retriableErrors: ReadonlySet<number> = new Set([
   errorCode.NETWORK_EXCEPTION,
   errorCode.REQUEST_TIMED_OUT,
   errorCode.NOT_LEADER_OR_FOLLOWER,

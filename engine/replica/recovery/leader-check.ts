@@ -4,9 +4,18 @@ import { pause } from '../../base/pause.ts';
 import type { FollowedPartition, ReplicationOutcome } from '../follower.ts';
 import { ForkCheck, type ForkFinding } from './fork-check.ts';
 import type { PeerLogs } from './peer-logs.ts';
+import { adoptUncleanEpochs } from './unclean-history.ts';
 
 const firstRetryMs = 50;
 const maxRetryMs = 1000;
+
+/** Takes over the leader's unclean epochs. Resolves with false if the follower no longer follows this leader. */
+export async function awaitUncleanEpochs(peers: PeerLogs, leader: NodeId, follower: FollowedPartition) {
+  const backoff = new Backoff(firstRetryMs, maxRetryMs);
+  while (follower.isCurrent && !(await adoptUncleanEpochs(peers, leader, follower, 'leader')))
+    await pause(follower.partition.host.clock, backoff.nextMs());
+  return follower.isCurrent;
+}
 
 /**
  * Removes the epochs of a follower's log that its leader does not share, so that it cannot join the ISR with other

@@ -10,6 +10,7 @@ import type { Partition } from '../partition.ts';
 import { ForkCheck } from './fork-check.ts';
 import type { ComparedLog } from './lookup-queue.ts';
 import type { PeerEnd, PeerLogs, PeerRecords } from './peer-logs.ts';
+import { adoptUncleanEpochs } from './unclean-history.ts';
 
 export interface ComparisonOptions {
   readonly partition: Partition;
@@ -26,6 +27,8 @@ export interface ComparisonOptions {
   readonly restartMs: number;
   /** Whether a system crash is the only reason to doubt this replica. */
   hasOnlyCrashed(): boolean;
+  /** Durably notes that this epoch begins without the records that only an absent replica may have. */
+  noteUncompared(): Promise<void>;
 }
 
 /** Committed and flushed records that the comparison has not found. */
@@ -112,6 +115,7 @@ export class LogComparison implements ComparedLog {
       await this.copyFromPeers();
       if (this.isCurrent && this.mayLead()) {
         this.report(fromOffset);
+        if (this.unknown.length > 0) await this.options.noteUncompared();
         return true;
       }
       await pause(host.clock, backoff.nextMs());
@@ -172,6 +176,7 @@ export class LogComparison implements ComparedLog {
 
   /** Returns whether the peer's log may continue this one. */
   private async prepareToCopy(node: NodeId): Promise<boolean> {
+    if (!(await adoptUncleanEpochs(this.options.peers, node, this.follower, 'replica'))) return false;
     const finding = await new ForkCheck(this.options.peers, node, this).run('replica');
     if (finding.kind === 'retry') return false;
     if (finding.kind === 'none' || finding.kind === 'refused') return true;
@@ -215,6 +220,12 @@ export class LogComparison implements ComparedLog {
     return this.options.others.filter((node) => !this.ends.has(node) || this.isAhead(node));
   }
 
+  /** Those peers, and the ones whose replicas are offline. */
+  private get unknown(): NodeId[] {
+    const { unsettled } = this;
+    return this.options.others.filter((node) => unsettled.includes(node) || this.ends.get(node) === null);
+  }
+
   /**
    * A system crash takes no committed record from a durable replica. Restored files and a journal without its last frames
    * look the same, though, so a majority of the replicas must have been compared, not counting those that lag.
@@ -245,12 +256,11 @@ export class LogComparison implements ComparedLog {
   private mayLead(): boolean {
     const { log, host, identity } = this.partition;
     if (this.missing?.state === 'discarded') return true;
-    const { unsettled } = this;
+    const { unsettled, unknown } = this;
     const awaited = unsettled.filter((node) => this.isAwaited(node));
     const isQuiet = host.clock.monotonicMs() < this.startedMs + quietMs;
     this.absent = isQuiet ? [] : awaited.filter((node) => !host.replication.brokers.isAlive(node));
     const nextOffset = log.expectedEnd?.flushedOffset ?? 0;
-    const unknown = this.options.others.filter((node) => unsettled.includes(node) || this.ends.get(node) === null);
     const mayGiveUp = this.isWaitEnded || host.settingsOf(identity.topicRow).allowsUncleanElection === true;
     if (log.logEndOffset >= nextOffset || unknown.length === 0 || mayGiveUp) {
       this.missing = null;

@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import { readerId } from '../../base/fetch-reader.ts';
 import type { BatchIdentity } from '../../base/fork-search.ts';
 import { Semaphore } from '../../base/semaphore.ts';
+import type { UncleanEpochs } from '../../log/unclean-epochs.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { FetchRequest } from '../../protocol/generated/fetch-request.js';
 import type { FetchResponse } from '../../protocol/generated/fetch-response.js';
@@ -52,13 +53,20 @@ interface OffsetLookup extends Lookup {
   readonly timestamp: bigint;
 }
 
+export interface PeerOffset {
+  readonly code: number;
+  readonly offset: number;
+  /** Undefined after an error, and from Apache Kafka and older releases. */
+  readonly uncleanEpochs?: UncleanEpochs | undefined;
+}
+
 interface EndLookup extends Lookup {
   readonly end: { readonly offset: number; readonly epoch: number };
 }
 
 /** Each peer has queues of its own, so that an absent one delays no other. */
 interface Peer {
-  readonly offsets: Record<PeerRole, LookupQueue<OffsetLookup, { readonly code: number; readonly offset: number }>>;
+  readonly offsets: Record<PeerRole, LookupQueue<OffsetLookup, PeerOffset>>;
   readonly identities: LookupQueue<EndLookup, BatchIdentity | number>;
   /** Whether the peer's log does not diverge before this end. */
   readonly ends: LookupQueue<EndLookup, boolean>;
@@ -119,6 +127,11 @@ export class PeerLogs {
     if (end.code !== 0) return end.code;
     // A read below the real start only fails, so a peer that does not know this timestamp can still be compared.
     return { startOffset: Math.max(0, await this.startOf(node, log)), endOffset: end.offset };
+  }
+
+  /** The end of the peer's log, with its unclean epochs. */
+  latestOf(node: NodeId, log: ComparedLog, role: PeerRole): Promise<PeerOffset> {
+    return this.listOffset(node, log, latest, role);
   }
 
   /** The batch at this offset, or the error code. That is 0 if there is no batch, and may be 0 if it is larger. */
@@ -218,14 +231,14 @@ function listOffsetsRequest(lookups: readonly OffsetLookup[], role: PeerRole): I
     })),
   }));
   const { nodeId } = lookups[0].log.partition.host.replication;
-  return { replicaId: role === 'leader' ? nodeId : readerId.comparer, topics };
+  return { replicaId: role === 'leader' ? nodeId : readerId.comparer, topics, describeUncleanEpochs: true };
 }
 
 function listedOffsets(lookups: readonly Lookup[], response: ListOffsetsResponse | null) {
-  const byName = new Map<string, { code: number; offset: number }>();
+  const byName = new Map<string, PeerOffset>();
   for (const { name, partitions } of response?.topics ?? []) {
-    for (const { partitionIndex, errorCode: code, offset } of partitions)
-      byName.set(`${name}-${partitionIndex}`, { code, offset: Number(offset) });
+    for (const { partitionIndex, errorCode: code, offset, uncleanEpochs } of partitions)
+      byName.set(`${name}-${partitionIndex}`, { code, offset: Number(offset), uncleanEpochs });
   }
   return lookups.map(({ log }) => byName.get(log.partition.name));
 }

@@ -1,14 +1,16 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
+import type { UncleanEpochs } from '../../log/unclean-epochs.ts';
 import type { ReplicaWaits } from '../../protocol/scrub-report.ts';
 import { confirmEnd } from '../damaged-logs.ts';
 import type { FollowedPartition } from '../follower.ts';
 import type { Assignment } from '../leadership.ts';
 import type { Partition } from '../partition.ts';
 import { EpochRaises } from './epoch-raises.ts';
-import { checkAgainstLeader } from './leader-check.ts';
+import { awaitUncleanEpochs, checkAgainstLeader } from './leader-check.ts';
 import { LogComparison } from './log-comparison.ts';
 import { type PeerCalls, PeerLogs } from './peer-logs.ts';
+import { raiseUncleanEpochs } from './unclean-history.ts';
 
 export interface UncleanRecoveryOptions {
   readonly calls: PeerCalls;
@@ -96,9 +98,13 @@ export class UncleanRecovery {
     return this.options.clock.monotonicMs() < this.outdatedSinceMs + this.options.timeoutMs();
   }
 
-  /** Calls `agreed` once the follower's log has no fork from its leader's, unless it stops following before that. */
-  checkFollower(follower: FollowedPartition, leader: NodeId, agreed: () => void): void {
-    checkAgainstLeader(this.peers, leader, follower)
+  /**
+   * Calls `agreed` once the follower has its leader's unclean epochs, and its log has no fork from the leader's, unless it
+   * stops following before that.
+   */
+  checkFollower(follower: FollowedPartition, leader: NodeId, mayHaveForked: boolean, agreed: () => void): void {
+    awaitUncleanEpochs(this.peers, leader, follower)
+      .then((isCurrent) => isCurrent && (!mayHaveForked || checkAgainstLeader(this.peers, leader, follower)))
       .then((mayFetch) => mayFetch && agreed())
       .catch(this.options.fatal);
   }
@@ -124,6 +130,14 @@ export class UncleanRecovery {
     return brokerEpoch !== undefined && brokerEpoch < this.stoppedAtOffset;
   }
 
+  /**
+   * Whether the leader may be an older copy that was restored with the controllers, which then have an older registration
+   * of this broker too. A system crash hides that, because it leaves no broker epoch to compare.
+   */
+  mayFollowRestored(hasLeaderKeptRunning: boolean): boolean {
+    return this.areDirectoriesOutdated && !(hasLeaderKeptRunning && Number.isFinite(this.crashRecoveredMs));
+  }
+
   /** A log was recovered after a system crash. It may be closed again before it is elected. */
   recoveredAfterCrash(): void {
     this.crashRecoveredMs = this.options.clock.monotonicMs();
@@ -134,12 +148,19 @@ export class UncleanRecovery {
     return this.compares(partition, assignment) || this.raises.defers(partition, assignment);
   }
 
-  private compares(partition: Partition, { leaderEpoch, replicas, isRecovering }: Assignment): boolean {
+  private compares(partition: Partition, { leaderEpoch, replicas, isr, isRecovering }: Assignment): boolean {
     const { log, host } = partition;
+    const noteUncompared = () =>
+      raiseUncleanEpochs(partition, leaderEpoch, { [this.kindOfDoubt(partition, isRecovering === true)]: leaderEpoch });
     const isInDoubt = log.expectedEnd !== null || (isRecovering === true && log.latestEpoch < leaderEpoch);
+    // A replica without files may have lost them, and ends its recovery without being opened (../sleep).
+    const mayHaveLostFiles = this.areDirectoriesOutdated && log.logEndOffset === 0 && leaderEpoch > 0;
+    if (!isInDoubt && mayHaveLostFiles && isr.length < replicas.length && !this.comparedEpochs.has(partition))
+      void noteUncompared();
     if (!isInDoubt || !partition.isOnline || this.comparedEpochs.get(partition) === leaderEpoch) return false;
     const timeoutMs = this.options.timeoutMs();
     if (replicas.length === 1 || (timeoutMs === 0 && log.expectedEnd?.loss !== 'evident')) {
+      if (replicas.length > 1) void noteUncompared();
       confirmEnd(partition);
       return false;
     }
@@ -157,6 +178,7 @@ export class UncleanRecovery {
       absentUntilMs,
       restartMs: log.expectedEnd === null ? 0 : timeoutMs * processCrashShare,
       hasOnlyCrashed: () => this.hasOnlyCrashed(partition, isRecovering === true),
+      noteUncompared,
     });
     this.running.set(partition, comparison);
     const ended = (mayLead: boolean): void => {
@@ -168,6 +190,12 @@ export class UncleanRecovery {
     };
     comparison.run().then(ended).catch(this.options.fatal);
     return true;
+  }
+
+  private kindOfDoubt({ log }: Partition, isUnclean: boolean): keyof UncleanEpochs {
+    const showsNoLoss = log.expectedEnd?.loss === 'suspected' && !log.hadBrokenEnd;
+    const isAsLeft = !this.areDirectoriesOutdated && !Number.isFinite(this.crashRecoveredMs);
+    return showsNoLoss && isAsLeft && !isUnclean ? 'unverified' : 'unclean';
   }
 
   /** Unless its topic allows unclean elections, a replica that the controller elects after a crash was in sync before. */

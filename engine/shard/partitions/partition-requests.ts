@@ -208,7 +208,8 @@ function lookUpOffset(
       done(failedLookup(errorCode.OFFSET_NOT_AVAILABLE));
       return;
     }
-    done({ errorCode: 0, offset: bound, timestampMs: -1, leaderEpoch: epochFor(partition.leaderEpoch) });
+    const latest = { errorCode: 0, offset: bound, timestampMs: -1, leaderEpoch: epochFor(partition.leaderEpoch) };
+    done(isConsumer ? latest : { ...latest, uncleanEpochs: log.uncleanEpochs });
     return;
   }
   findOffset(partition, item.timestampMs, request.timeoutMs ?? 0, (found) => {

@@ -7,6 +7,7 @@ import { Fetcher, type FetcherSettings, stalledAfterMs } from '../../replica/fet
 import { FollowedPartition } from '../../replica/follower.ts';
 import type { ReplicationQuota } from '../../replica/host.ts';
 import type { Partition } from '../../replica/partition.ts';
+import { hasUncertainTail } from '../../replica/recovery/unclean-history.ts';
 import type { Followers } from '../../replica/shard-replicas.ts';
 import { BrokerConnection, type BrokerConnectionOptions } from './broker-connection.ts';
 import { FetcherAssignments } from './fetcher-assignments.ts';
@@ -126,15 +127,17 @@ export class ReplicaFetchers implements Followers {
 
   /**
    * Every member of the ISR has compared its log before it joined, or was eligible with the files that the controller
-   * knows. So only the others compare, and a failover does not wait for it.
+   * knows. So only the others compare, and a failover does not wait for it. A member that has just restarted still
+   * needs the leader's unclean epochs.
    */
   private compareThenFetch(following: FollowedAssignment): void {
     const { log, leader, isInIsr } = following;
     const { host, identity } = log.partition;
-    if (isInIsr || log.lastEpoch < 0 || host.uncleanRecovery === undefined) this.fetch(following);
+    const isSettled = isInIsr && log.partition.log.expectedEnd === null && !hasUncertainTail(log.partition);
+    if (isSettled || host.uncleanRecovery === undefined) this.fetch(following);
     else if (!this.isClosed && log.isCurrent) {
       this.comparingSinceMs.set(identity.row, this.options.clock.monotonicMs());
-      host.uncleanRecovery.checkFollower(log, leader, () => this.fetch(following));
+      host.uncleanRecovery.checkFollower(log, leader, !isInIsr && log.lastEpoch >= 0, () => this.fetch(following));
     }
   }
 

@@ -71,6 +71,12 @@ export class LossWorkload {
     }
   }
 
+  /** Sends a batch to each partition. After a few milliseconds, only some replicas have it. */
+  produceFor(ms: number): Promise<void> {
+    for (const client of this.clients) client.produce();
+    return this.#run(ms);
+  }
+
   /** Returns a test for whether every partition has acknowledged a batch that was sent after this call. */
   isWritableFromNow(): () => boolean {
     const before = this.clients.map(({ sent }) => sent);

@@ -39,6 +39,8 @@ export class World {
   damage: Damage | undefined;
   losses: Pick<LossOperator, 'alarm' | 'refused'> | undefined;
   handoffs: SlotMoves | undefined;
+  /** Gets every message of the nodes above the debug level. */
+  onLogged: ((nodeId: number, message: string) => void) | undefined;
   readonly #random: SeededRandom;
 
   constructor(seed: number, echo: ((line: string) => void) | null) {
@@ -138,6 +140,7 @@ class TracingLogger extends MemoryLogger {
   }
 
   #count(message: string): void {
+    this.#world.onLogged?.(this.#nodeId, message);
     const path = pathsByMessage[message];
     if (path !== undefined) this.#world.coverage.count(path);
   }

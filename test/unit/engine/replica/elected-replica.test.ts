@@ -1,6 +1,7 @@
 /** What an elected replica waits for before it leads. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { noUncleanEpochs } from '#engine/log/unclean-epochs.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { EpochRaises } from '#engine/replica/recovery/epoch-raises.ts';
@@ -56,7 +57,8 @@ test('a replica in doubt leads at once if it is the only one, or its loss is onl
   const comparison = new Error('it follows, to compare its log');
   const leadsAtOnce = (timeoutMs: number, loss: string, replicas: number[]): boolean => {
     let isConfirmed = false;
-    const log = { expectedEnd: { loss }, epochForOffset: () => 0, confirmEnd: () => (isConfirmed = true) };
+    const epochs = { uncleanEpochs: noUncleanEpochs, setUncleanEpochs() {}, epochForOffset: () => 0 };
+    const log = { ...epochs, expectedEnd: { loss }, confirmEnd: () => (isConfirmed = true) };
     const published = { endConfirmed: () => {} };
     const partition = { isOnline: true, log, published, follow: () => assert.fail(comparison) } as unknown as Partition;
     const recovery = new UncleanRecovery({ timeoutMs: () => timeoutMs } as UncleanRecoveryOptions);

@@ -1,0 +1,48 @@
+/**
+ * The last leader epochs that may have begun without committed records (docs/internals/recovery.md). They show a
+ * returning replica whether the records that its leader lacks can have been committed.
+ */
+import { inOrder } from './continuation.ts';
+import { uncleanEpochFileName } from './file-names.ts';
+import type { Finished } from './log-error.ts';
+import type { LogState } from './log-state.ts';
+import { makePartitionDirectory } from './partition-metadata.ts';
+import { encodeText, parseInteger, splitAsciiLines } from './text-lines.ts';
+
+/** In both epochs, the leader had not compared its log with every replica. -1 means that there was no such epoch. */
+export interface UncleanEpochs {
+  /** The leader was elected uncleanly, or may have lost records. */
+  readonly unclean: number;
+  /** Only the leader's process had died. That loses nothing, but hides a file that was cut at the same time. */
+  readonly unverified: number;
+}
+
+export const noUncleanEpochs: UncleanEpochs = { unclean: -1, unverified: -1 };
+
+const maxFileBytes = 256;
+const maxEpoch = 2 ** 31 - 1;
+
+/** A file that cannot be read or parsed may have named any epoch. */
+export function loadUncleanEpochs(state: LogState, names: ReadonlySet<string>, done: Finished) {
+  if (!names.has(uncleanEpochFileName)) return done(null);
+  return state.disk.readFile(state.path(uncleanEpochFileName), maxFileBytes, (error, bytes) => {
+    const lines = (error === null ? splitAsciiLines(bytes) : null) ?? [];
+    const [unclean, unverified] = [1, 2].map((at) => parseInteger(lines[at] ?? '', -1, maxEpoch) ?? maxEpoch);
+    state.uncleanEpochs = { unclean, unverified };
+    done(null);
+  });
+}
+
+/** Makes the epochs in memory durable. Runs with `flushes` held. */
+export function storeUncleanEpochs(state: LogState, done: Finished) {
+  const { unclean, unverified } = state.uncleanEpochs;
+  if (state.isClosed || (unclean < 0 && unverified < 0)) return done(null);
+  const bytes = encodeText(`0\n${unclean}\n${unverified}\n`);
+  return inOrder(
+    [
+      (next) => (state.isDirectoryMade ? next(null) : makePartitionDirectory(state, next)),
+      (next) => state.disk.replaceFile(state.path(uncleanEpochFileName), bytes, next),
+    ],
+    done,
+  );
+}

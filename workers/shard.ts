@@ -287,7 +287,7 @@ class ShardThread {
         break;
       case 'delta':
         this.shard.apply(command.delta, () =>
-          this.report({ kind: 'deltaApplied', imageOffset: command.delta.imageOffset }),
+          this.report({ kind: 'deltaApplied', imageOffset: command.delta.imageOffset, isFull: command.delta.full }),
         );
         break;
       case 'listen':

@@ -23,6 +23,8 @@ export interface ShardRunner extends Pick<Piscina, 'threads' | 'destroy'> {
 export interface ShardPoolOptions {
   readonly shards: number;
   shardsInUse(): number;
+  /** Whether a shard has the metadata that it needs to serve connections. */
+  isAttached(shard: number): boolean;
   readonly connectionCounts: SharedArrayBuffer;
   readonly threads: ShardRunner;
   readonly logger: Logger;
@@ -70,7 +72,7 @@ export class ShardPool {
       shards: options.shardsInUse,
       connectionCounts: options.connectionCounts,
       accept: takeDescriptor,
-      isAlive: (shard) => this.isAlive(shard),
+      isAlive: (shard) => this.isAlive(shard) && options.isAttached(shard),
       send: (shard, command) => this.send(shard, command),
     });
     this.pool = options.threads;

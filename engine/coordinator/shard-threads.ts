@@ -75,6 +75,11 @@ export class ShardThreads {
   private readonly scaler: ShardScaler;
   private scalerTimer: NodeJS.Timeout | undefined;
   private readonly providerKeys = new Map<string, string>();
+  /**
+   * Restarted or added shards that have not applied the full image yet. They get no work, because they would do it
+   * without the cluster's ACLs, credentials, features and dynamic configs.
+   */
+  private readonly unattached = new Set<number>();
   private isListening = false;
   private isStopping = false;
   /** Shards that were told to close and have not reported that they did. */
@@ -92,6 +97,7 @@ export class ShardThreads {
     this.pool = new ShardPool({
       shards,
       shardsInUse: () => placement.shardsInUse,
+      isAttached: (shard) => !this.unattached.has(shard),
       threads: options.threads,
       logger: options.node.logger,
       taskOf: (shard) => this.taskOf(shard),
@@ -261,6 +267,8 @@ export class ShardThreads {
         this.options.segmentsAdded(shard, report.number);
         break;
       case 'deltaApplied':
+        if (this.unattached.has(shard) && !report.isFull) break;
+        if (this.unattached.delete(shard)) this.attachShard(shard);
         this.options.deltaApplied(shard, report.imageOffset);
         if (shard === this.options.placement.runningShards) this.scaler.running(shard);
         break;
@@ -293,7 +301,7 @@ export class ShardThreads {
       case 'ready':
         this.options.failures.threadIds[shard] = report.threadId;
         this.options.failures.pulseMonitor.begin(shard);
-        if (this.isListening) this.attachShard(shard);
+        if (this.isListening) this.sendImage(shard);
         this.milestones.note('ready');
         break;
       default:
@@ -309,12 +317,17 @@ export class ShardThreads {
     );
   }
 
-  /** A restarted or added shard is ready: the other threads use its new rings, and it gets all current data. */
+  private sendImage(shard: number): void {
+    this.unattached.add(shard);
+    this.options.restarted(shard, this.memory.link(this.memory.coordinator, shard));
+  }
+
+  /** A restarted or added shard has applied the image: the other threads use its new rings, and it opens its logs. */
   private attachShard(shard: number): void {
+    if (this.isStopping) return;
     for (let peer = 0; peer < this.options.shards; peer++) {
       if (peer !== shard) this.pool.send(peer, { kind: 'renewLink', link: this.memory.link(peer, shard) });
     }
-    this.options.restarted(shard, this.memory.link(this.memory.coordinator, shard));
     this.pool.send(shard, this.recoverCommand());
     this.listeners.attach(shard);
     this.handoffs.restarted(shard);
@@ -336,6 +349,7 @@ export class ShardThreads {
     for (const journals of this.options.journals) {
       journals.shardDied(shard).catch((failure: unknown) => node.fatal('a journal could not be removed', failure));
     }
+    this.unattached.add(shard);
     this.memory.renew(shard);
     this.handoffs.died(shard);
     this.scaler.sampled(shard, []);

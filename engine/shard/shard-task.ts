@@ -107,7 +107,7 @@ export type ShardReport =
   | { readonly kind: 'ready'; readonly threadId: number }
   | { readonly kind: 'link'; readonly message: LinkMessage }
   | { readonly kind: 'segmentsAdded'; readonly number: number }
-  | { readonly kind: 'deltaApplied'; readonly imageOffset: number }
+  | { readonly kind: 'deltaApplied'; readonly imageOffset: number; readonly isFull: boolean }
   /** Asks for the checkpoint files to be written; `checkpointed` confirms it. At most one of each kind is in flight. */
   | { readonly kind: 'checkpoint'; readonly which: CheckpointFiles }
   /** The log of this row cannot be opened, although its directory works. */

@@ -44,7 +44,7 @@ type Report =
   | { readonly kind: 'checkpoint'; readonly which: CheckpointFiles }
   | { readonly kind: 'ready' }
   | { readonly kind: 'segmentsAdded'; readonly number: number }
-  | { readonly kind: 'deltaApplied'; readonly imageOffset: number };
+  | { readonly kind: 'deltaApplied'; readonly imageOffset: number; readonly isFull: boolean };
 
 interface Thread {
   readonly index: number;
@@ -54,6 +54,8 @@ interface Thread {
   readonly reports: Port<Report>;
   /** Connections reach the thread only after its first image. */
   hasImage: boolean;
+  /** A restarted or added thread is attached to the others once it has applied the full image. */
+  isAttached: boolean;
 }
 
 /** One direction of a message channel: messages arrive in order, each after a random delay. */
@@ -135,7 +137,7 @@ export class SeveralShards implements ShardThreads {
   }
 
   accept(transport: Transport): TransportEvents | null {
-    const ready = this.#alive.filter(({ hasImage, life }) => hasImage && !life.isPaused);
+    const ready = this.#alive.filter(({ hasImage, isAttached, life }) => hasImage && isAttached && !life.isPaused);
     if (ready.length === 0) return null;
     const { shard, life } = pick(this.#options.random, ready);
     if (transport instanceof StreamEnd) transport.life = life;
@@ -211,6 +213,7 @@ export class SeveralShards implements ShardThreads {
       index,
       life,
       hasImage: false,
+      isAttached: !this.#isServing,
       shard: this.#factory.make({ index, isRestarted, clock, disk, defer, connect, askForCheckpoints }),
       commands: new Port(clock, delayMs, (command) => this.#handleCommand(thread, command)),
       reports: new Port(this.#coordinator.environment.clock, delayMs, (report) => {
@@ -237,7 +240,7 @@ export class SeveralShards implements ShardThreads {
       case 'delta':
         shard.apply(command.delta, () => {
           thread.hasImage = true;
-          reports.post({ kind: 'deltaApplied', imageOffset: command.delta.imageOffset });
+          reports.post({ kind: 'deltaApplied', imageOffset: command.delta.imageOffset, isFull: command.delta.full });
         });
         break;
       case 'renewLink':
@@ -256,10 +259,13 @@ export class SeveralShards implements ShardThreads {
 
   #reported(index: number, report: Report): void {
     const publisher = this.#coordinator.publisher();
-    if (report.kind === 'ready') this.#restartShard(index);
+    if (report.kind === 'ready') this.#sendImage(index);
     else if (report.kind === 'checkpoint') this.#writeCheckpoints(index, report.which);
     else if (report.kind === 'segmentsAdded') publisher.acknowledgeSegments(index, report.number);
     else if (report.kind === 'deltaApplied') {
+      const thread = this.#threads[index]!;
+      if (!thread.isAttached && !report.isFull) return;
+      if (!thread.isAttached) this.#attach(thread);
       publisher.acknowledge(index, report.imageOffset);
       if (index === this.placement.runningShards) this.placement.runningShards = index + 1;
     } else if (report.kind !== 'trafficSampled') {
@@ -273,13 +279,19 @@ export class SeveralShards implements ShardThreads {
     writeCheckpoints().then(() => this.#post(index, { kind: 'checkpointed', which }), environment.failed);
   }
 
-  #restartShard(index: number): void {
+  #sendImage(index: number): void {
     const { memory, coordinatorEnd } = this.#factory;
+    coordinatorEnd.renewLink(memory.link(memory.coordinator, index));
+    this.#coordinator.publisher().shardRestarted(index);
+  }
+
+  #attach(thread: Thread): void {
+    const { index } = thread;
+    const { memory } = this.#factory;
+    thread.isAttached = true;
     for (let peer = 0; peer < this.#options.maxShards; peer++) {
       if (peer !== index) this.#post(peer, { kind: 'renewLink', link: memory.link(peer, index) });
     }
-    coordinatorEnd.renewLink(memory.link(memory.coordinator, index));
-    this.#coordinator.publisher().shardRestarted(index);
     this.#post(index, { kind: 'recover', directoryIds: this.#directoryIds });
     this.handoffs.restarted(index);
   }

@@ -24,6 +24,7 @@ import { dataTopic } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type ActionName, actionNames, actions, type Files, type Means } from './actions.ts';
 import { checkSameMetadata, checkSameRecords, lacksSnapshot } from './same-history.ts';
+import { firstOffsetSetAside } from './unflushed-gaps.ts';
 
 const layouts = {
   'one node': { voters: [1], observers: [], controllersOnly: [] },
@@ -294,7 +295,8 @@ export class OperatorSimulation {
       const { deletedBelow } = model;
       model.keepStored(brokers);
       if (model.endOffset === model.deletedBelow) this.#emptied.add(model);
-      // Recovery ends a log at a gap above its recovery point, and sets the later records aside.
+      model.forfeit(firstOffsetSetAside(model, brokers));
+      // The oldest records, if no broker has them, may leave a gap above the recovery point too.
       const isUnflushed = (node: SimulatedNode) => model.checkpointed(node, 'recoveryPoint') < model.deletedBelow;
       if (model.deletedBelow > deletedBelow && brokers.some(isUnflushed)) {
         this.#startsInDoubt.set(model, deletedBelow);
@@ -330,10 +332,16 @@ export class OperatorSimulation {
     }
     await workload.untilWritable('partitions become writable');
     if (this.#startsInDoubt.size > 0 || this.#emptied.size > 0) await workload.pass(5_000);
-    for (const model of this.#emptied) model.startAtFirstReadable();
     for (const [model, offset] of this.#startsInDoubt) {
       const replicas = cluster.brokers.flatMap(({ data }) => data!.live()).filter(({ name }) => name === model.name);
-      if (replicas.some(({ log }) => log.logEndOffset < model.deletedBelow)) model.deletedBelow = offset;
+      if (replicas.every(({ log }) => log.logEndOffset >= model.deletedBelow)) continue;
+      model.deletedBelow = offset;
+      this.#emptied.add(model);
+    }
+    for (const model of this.#emptied) {
+      // A batch that has only a filler does not show where the log goes on.
+      await workload.until('a tracked record is acknowledged', () => model.endOffset > model.deletedBelow, true);
+      model.startAtFirstReadable();
     }
     await workload.readAll();
     await this.#checkInSync();

@@ -52,6 +52,8 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
     [902_019],
     "a log that ends where the leader's starts is not continued without a comparison",
   ],
+  [{ withOperators: true }, [1_122_102], 'the model allows the only copy of records to lie behind an unflushed gap'],
+  [{ withOperators: true }, [1_122_170, 1_122_171], 'the model allows a log without records to start at any segment'],
   [{ withOperators: true }, [21_951], 'a restored follower serves no consumer before it is in sync'],
   [{ ...data, withDamage: true }, [15], 'the checkers allow the tail of a log to outlast a truncation of its file'],
   [{ ...data, withDamage: true }, [902_055], 'the checkers compare the tail of a log with its removed file'],

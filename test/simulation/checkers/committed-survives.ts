@@ -1,5 +1,5 @@
 import type { LeaderEpoch, Offset } from '#engine/base/brands.ts';
-import type { ShadowEntry } from '../cluster/log-shadow.ts';
+import type { LogShadow, ShadowEntry } from '../cluster/log-shadow.ts';
 import { type Checker, InvariantViolated, nameOf, type ObservedNode } from './checker.ts';
 
 const invariant = 'what is committed stays';
@@ -37,6 +37,11 @@ export class CommittedSurvives implements Checker {
       if (committed !== undefined && committed.inEpoch > inEpoch) continue;
       throw new InvariantViolated(invariant, `${nameOf(node)} truncates ${endOffset}@${epoch}, which is committed`);
     }
+  }
+
+  /** Whether the log has every committed batch. A log of an earlier epoch may be as long without having them. */
+  areAllIn(shadow: LogShadow): boolean {
+    return shadow.endingAt(this.end)?.chain === this.#history.get(this.end);
   }
 
   /** A leader has everything that was committed in earlier epochs. A stale leader may lack later commits. */

@@ -159,7 +159,7 @@ export class LossSimulation {
     const directories = [...logs, ...logs, ''];
     // Two victims are mostly hit in the same log.
     const common = pick(random, directories);
-    const hasAllMetadata = this.#spared.observed!.shadow.end.endOffset >= this.#world.checkers.committed.end;
+    const hasAllMetadata = this.#world.checkers.committed.areAllIn(this.#spared.observed!.shadow);
     for (const node of victims) {
       for (const directory of [common, ...(random.oneIn(2) ? [pick(random, directories)] : [])]) {
         // The latest metadata may be on the two victims only.

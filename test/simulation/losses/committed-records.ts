@@ -94,9 +94,12 @@ export class CommittedRecords {
     );
   }
 
-  /** The offset up to which the checkpoints of a stopped node prove that it had committed records. */
-  provenUpTo(node: SimulatedNode): number {
-    const flushed = node.markedEpoch >= 0 ? Number.POSITIVE_INFINITY : this.checkpointed(node, 'recoveryPoint');
+  /**
+   * The offset up to which the checkpoints of a stopped node prove that it had committed records. Beyond the timeout, it
+   * waits for an absent replica only if they were flushed.
+   */
+  provenUpTo(node: SimulatedNode, mayTimeOut = false): number {
+    const flushed = node.markedEpoch >= 0 && !mayTimeOut ? Number.POSITIVE_INFINITY : this.checkpointed(node, 'recoveryPoint');
     return Math.min(this.checkpointed(node, 'highWatermark'), flushed);
   }
 

@@ -97,7 +97,9 @@ export class LossSimulation {
     if (random.oneIn(2)) await workload.pass(random.below(2_000));
     workload.isReading = random.oneIn(2);
     await this.#end(ending);
-    const proofs = this.#damage(victims);
+    const absentMs = absent === undefined ? 0 : random.below(2 * recoveryTimeoutMs);
+    // The others may have begun to wait while they started, one after the other.
+    const proofs = this.#damage(victims, absentMs > (2 * recoveryTimeoutMs) / 3);
     if (!isStopping) return;
     const present = this.#shuffled(nodes.filter((node) => node !== absent));
     const isSelfSufficient = this.#forfeit(present, proofs) && behind === undefined;
@@ -107,7 +109,7 @@ export class LossSimulation {
     }
     if (absent === undefined) return;
     if (isSelfSufficient) await this.#untilWritableWithout(absent, ending);
-    else await workload.pass(random.below(2 * recoveryTimeoutMs), true);
+    else await workload.pass(absentMs, true);
     absent.start();
   }
 
@@ -151,10 +153,10 @@ export class LossSimulation {
     }
   }
 
-  #damage(victims: readonly SimulatedNode[]): Proofs {
+  #damage(victims: readonly SimulatedNode[], mayTimeOut: boolean): Proofs {
     const random = this.#random;
     const { nodes } = this.#cluster;
-    const proofs = new Map(nodes.map((node) => [node, this.#models.map((model) => model.provenUpTo(node))]));
+    const proofs = new Map(nodes.map((node) => [node, this.#models.map((model) => model.provenUpTo(node, mayTimeOut))]));
     const logs = [...this.#models.map(({ name }) => name), metadataLogDirectory];
     const directories = [...logs, ...logs, ''];
     // Two victims are mostly hit in the same log.

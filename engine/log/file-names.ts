@@ -27,6 +27,9 @@ export const expectedEndFileName = 'expected-end-checkpoint';
 /** This file is specific to Millrace, and exists only if a leader of the partition may have lacked committed records. */
 export const uncleanEpochFileName = 'unclean-epoch-checkpoint';
 
+/** This file is specific to Millrace, and exists only from a power failure until the replica is in sync. */
+export const recoveredStraysFileName = 'recovered-strays';
+
 /** This file is specific to Millrace, and exists only in logs that have used a journal. */
 export const journalIdFileName = 'journal.id';
 

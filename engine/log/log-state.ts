@@ -16,6 +16,7 @@ import type { LogFailure } from './log-error.ts';
 import type { ProducerBudget } from './producer-budget.ts';
 import type { ProducerSnapshotEncoder } from './producer-snapshot.ts';
 import { ProducerState } from './producer-state.ts';
+import type { RecoveredStray } from './recovered-strays.ts';
 import { ResumePositions } from './resume-positions.ts';
 import type { CorruptRanges } from './scrub/corrupt-ranges.ts';
 import type { Segment } from './segment.ts';
@@ -123,6 +124,7 @@ export class LogState {
   /** Recovery has removed a corrupt or incomplete batch from the end of the log. */
   hadBrokenEnd = false;
   uncleanEpochs: UncleanEpochs = noUncleanEpochs;
+  recoveredStrays: readonly RecoveredStray[] = [];
   /** The wall-clock time of the last flush. */
   lastFlushMs: number;
   /** Bytes that this process has appended. */

@@ -112,6 +112,11 @@ export class LogStatus {
     return this.state.hadBrokenEnd;
   }
 
+  /** Whether stray logs from a power failure wait until this replica is in sync. */
+  get hasRecoveredStrays(): boolean {
+    return this.state.recoveredStrays.length > 0;
+  }
+
   get uncleanEpochs(): UncleanEpochs {
     return this.state.uncleanEpochs;
   }

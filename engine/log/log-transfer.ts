@@ -36,6 +36,7 @@ const logFields = [
   'expectedEnd',
   'hadBrokenEnd',
   'uncleanEpochs',
+  'recoveredStrays',
 ] as const;
 
 const segmentFields = [

@@ -60,7 +60,7 @@ export class TolerantReader implements Pick<Disk, 'read'> {
 export function findIntactBatch(
   state: LogState,
   reader: Pick<Disk, 'read'>,
-  segment: Segment,
+  segment: Pick<Segment, 'file' | 'sizeBytes' | 'baseOffset'>,
   fromBytes: number,
   done: LogDone<SegmentSuffix | null>,
 ): void {
@@ -95,7 +95,7 @@ export function findIntactBatch(
 }
 
 /** Returns the position of the first complete header that could belong to the segment, or -1. */
-function plausibleHeaderIn(bytes: Uint8Array, segment: Segment, remainingBytes: number): number {
+function plausibleHeaderIn(bytes: Uint8Array, segment: Pick<Segment, 'baseOffset'>, remainingBytes: number): number {
   for (let at = 0; ; at++) {
     at = bytes.indexOf(magicV2, at + magicPosition) - magicPosition;
     if (at < 0 || at + batchHeaderBytes > bytes.length) return -1;

@@ -42,6 +42,7 @@ import {
 } from './partition-metadata.ts';
 import { PreloadedDisk } from './preloaded-disk.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
+import { loadRecoveredStrays } from './recovered-strays.ts';
 import {
   findEnd,
   type LogWriter,
@@ -179,6 +180,7 @@ class LogLoader {
         (next) => this.#checkTopic(next),
         (next) => loadExpectedEnd(state, this.#files.names, next),
         (next) => loadUncleanEpochs(state, this.#files.names, next),
+        (next) => loadRecoveredStrays(state, this.#files.names, next),
         (next) => loadDurableMarker(state, this.#files.names, next),
         (next) => this.#checkLastSegment(next),
         (next) => removeLeftovers(state, this.#files.leftovers, next),

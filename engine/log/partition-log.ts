@@ -377,7 +377,7 @@ export class PartitionLog extends LogStatus {
 
   /** Makes `offset` the next one. Nothing may be staged. With `setsAside`, a stray log keeps the removed records. */
   truncateTo(offset: number, done: Finished, setsAside = false, reason?: StrayReason): void {
-    const stray = setsAside ? new StrayLog(this.state, reason) : null;
+    const stray = setsAside ? new StrayLog(this.state, () => reason ?? 'mayBeCommitted') : null;
     this.#exclusively((finish) => truncateLog(this.state, offset, finish, stray), done);
   }
 

@@ -18,6 +18,7 @@ import { revokeJournalEntries } from './journal/journal-id.ts';
 import { type Finished, type LogDone, LogError } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { findIntactBatch, isIndexedBeyond, TolerantReader } from './loss-evidence.ts';
+import { maxRecoveredStrays } from './recovered-strays.ts';
 import { emptyIndexes, type Segment } from './segment.ts';
 import { StrayLog } from './stray-log.ts';
 
@@ -35,6 +36,9 @@ export interface RecoveryOptions {
    * with other replicas remembers that it has lost records.
    */
   readonly replicaCount?: number;
+  /** The machine has crashed, which explains holes from `recoveryPoint` on. */
+  readonly isAfterSystemCrash?: boolean;
+  readonly recoveryPoint: number;
 }
 
 interface Recovery {
@@ -52,10 +56,13 @@ export function recoverSegments(
   state: LogState,
   first: number,
   writer: LogWriter,
-  { replicaCount = 0 }: RecoveryOptions,
+  { replicaCount = 0, isAfterSystemCrash = false, recoveryPoint }: RecoveryOptions,
   done: Finished,
 ): void {
-  const stray = replicaCount > 0 ? new StrayLog(state) : null;
+  const mayWait = replicaCount > 1 && state.recoveredStrays.length < maxRecoveredStrays;
+  const mayHaveHoles = mayWait && isAfterSystemCrash && state.durableMarker === 'absent';
+  const reason = () => (mayHaveHoles && state.logEndOffset >= recoveryPoint ? 'powerFailure' : 'mayBeCommitted');
+  const stray = replicaCount > 0 ? new StrayLog(state, reason) : null;
   const reader = stray === null ? state.disk : new TolerantReader(state.disk);
   const recovery = { state, hasOtherReplicas: replicaCount > 1, reader, stray };
   let at = first;

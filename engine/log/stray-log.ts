@@ -12,6 +12,7 @@ import {
 import type { Finished } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { formatPartitionMetadata } from './partition-metadata.ts';
+import { storeRecoveredStrays } from './recovered-strays.ts';
 import type { Segment } from './segment.ts';
 
 /** Where a part of a segment begins. */
@@ -20,14 +21,16 @@ export interface SegmentSuffix {
   readonly baseOffset: number;
 }
 
-const messages = {
+export const strayMessages = {
   mayBeCommitted:
     'records that may be committed are set aside before a truncation; the stray log may be their only copy, so keep it until the owners of the topic have what they need',
   unverified:
     'records that the leader lacks are kept in a stray log as a precaution; they were never committed, unless the files of the other replicas were damaged while their brokers were down',
+  powerFailure:
+    'a system crash has left a hole before intact batches, which are kept in a stray log until the replica is in sync',
 } as const;
 
-export type StrayReason = keyof typeof messages;
+export type StrayReason = keyof typeof strayMessages;
 
 /**
  * A `-stray` directory for records that are cut off the end of a log although they may be committed. It is created on
@@ -35,10 +38,11 @@ export type StrayReason = keyof typeof messages;
  */
 export class StrayLog {
   private readonly state: LogState;
-  private readonly reason: StrayReason;
+  private readonly reason: () => StrayReason;
   private directory: string | undefined;
 
-  constructor(state: LogState, reason: StrayReason = 'mayBeCommitted') {
+  /** @param reason is asked when the directory is created. */
+  constructor(state: LogState, reason: () => StrayReason) {
     this.state = state;
     this.reason = reason;
   }
@@ -98,13 +102,16 @@ export class StrayLog {
   private create(done: Finished) {
     if (this.directory !== undefined) return done(null);
     const { disk, environment, topic, partition, topicId, directory: log } = this.state;
-    const stray = strayDirectoryName(topic, partition, randomDirectoryId(environment.random));
+    const [id, reason] = [randomDirectoryId(environment.random), this.reason()];
+    const stray = strayDirectoryName(topic, partition, id);
     this.directory = stray;
-    const level = this.reason === 'mayBeCommitted' ? 'warn' : 'info';
-    environment.logger[level]({ directory: disk.root, log, stray }, messages[this.reason]);
+    const level = reason === 'mayBeCommitted' ? 'warn' : 'info';
+    environment.logger[level]({ directory: disk.root, log, stray }, strayMessages[reason]);
+    const waiting = [...this.state.recoveredStrays, { id, isOfLastCrash: true }];
     const metadata = formatPartitionMetadata({ version: 0, topicId, hasNoGaps: false });
     return inOrder(
       [
+        (next) => (reason === 'powerFailure' ? storeRecoveredStrays(this.state, waiting, next) : next(null)),
         (next) => disk.makeDirectory(stray, next),
         (next) => disk.replaceFile(`${stray}/${partitionMetadataFileName}`, metadata, next),
       ],

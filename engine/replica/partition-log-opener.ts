@@ -62,6 +62,7 @@ export class PartitionLogOpener {
           config: host.settingsOf(topicRow).log,
           cleanShutdown: wasClosedCleanly,
           replicaCount: partitions.replicaCount(row),
+          isAfterSystemCrash: directory.crash === 'system' && !wasClosedCleanly,
           wasOpen: !isNew && wasClosedCleanly && runtime.sizeBytes(row) > 0,
           recoveryPoint: isNew ? 0 : runtime.recoveryPoint(row),
           logStartOffset: isNew ? 0 : runtime.logStartOffset(row),

@@ -27,7 +27,7 @@ Scenarios (default: only the quorum):
   --flips         bits are flipped in the files of stopped nodes; alone or with --data, --delays or --groups
   --durable       topics have flush.messages=1, and all nodes lose power; alone or with a workload or --handoffs
   --losses        disks lose pages and files, and all nodes stop or crash together; alone
-  --restarts      nodes are only killed and stopped, and must not warn about records; alone
+  --restarts      nodes are killed or stopped, or one loses power, and none may warn about records; alone
   --operators     an operator removes, formats and restores the files of stopped nodes; alone
   --handoffs      shards hand off partitions; with any scenario except --hosts
   --mirror        a topic is mirrored from a faulty source; alone or with --handoffs`;

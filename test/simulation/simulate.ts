@@ -97,7 +97,7 @@ export interface SimulationOptions {
   readonly withDurability?: boolean;
   /** Alone: disks lose pages and files, and all nodes stop or crash together (./losses). */
   readonly withLosses?: boolean;
-  /** Alone: nodes are only killed and stopped, which must leave no warning about records (./losses). */
+  /** Alone: nodes restart without losing anything, which must leave no warning about records (./losses). */
   readonly withRestarts?: boolean;
   /** Alone: an operator changes the directories of stopped nodes (./operators). */
   readonly withOperators?: boolean;

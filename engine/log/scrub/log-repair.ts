@@ -10,6 +10,7 @@ import { rollSegment } from '../roll.ts';
 import { type Segment, segmentIndexFor } from '../segment.ts';
 import type { AbortedTransaction } from '../transaction-index.ts';
 import { CorruptRanges } from './corrupt-ranges.ts';
+import { settleStrays, type UncommittedTest } from './redundant-strays.ts';
 import { type Replacement, readSegment, rewriteSegment, splice } from './rewrite-segment.ts';
 import { parseTransactionIndex } from './transaction-check.ts';
 import type { CorruptRange, ScrubbedSegment } from './verification.ts';
@@ -43,6 +44,14 @@ export class LogRepair {
       state.cleaningPauseCount--;
       if (state.corruption?.isEmpty === true) state.corruption = null;
     }
+  }
+
+  /** Deletes the stray logs of a power failure, or warns about them. The replica must be in sync. */
+  settleStrays(isUncommitted: UncommittedTest): Promise<void> {
+    return this.hold(async () => {
+      await completed((done) => this.locks.flush(done));
+      await settleStrays(this.state, isUncommitted);
+    });
   }
 
   /** Returns up to `maxCount` segments, starting with the one that contains `offset`. */

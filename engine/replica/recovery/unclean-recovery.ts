@@ -1,5 +1,7 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
+import { DiskError } from '../../base/disk.ts';
+import { LogError } from '../../log/log-error.ts';
 import type { UncleanEpochs } from '../../log/unclean-epochs.ts';
 import type { ReplicaWaits } from '../../protocol/scrub-report.ts';
 import { confirmEnd } from '../damaged-logs.ts';
@@ -56,6 +58,7 @@ export class UncleanRecovery {
   private readonly raises: EpochRaises;
   private readonly running = new Map<Partition, LogComparison>();
   private readonly comparedEpochs = new WeakMap<Partition, number>();
+  private readonly settling = new Set<Partition>();
   private stoppedAtOffset = 0;
   private crashRecoveredMs = Number.NEGATIVE_INFINITY;
   private outdatedSinceMs = Number.NEGATIVE_INFINITY;
@@ -109,6 +112,30 @@ export class UncleanRecovery {
       .catch(this.options.fatal);
   }
 
+  /**
+   * The replica has joined the ISR of `leader`, or leads. Only now is it known whether the stray logs of a power failure
+   * have records that the partition lacks.
+   */
+  caughtUp(partition: Partition, leader?: NodeId): void {
+    const { log, host, identity, leaderEpoch, name } = partition;
+    if (!log.hasRecoveredStrays || !partition.isOnline || this.settling.has(partition)) return;
+    const brokerEpoch = leader === undefined ? undefined : host.replication.brokers.activeEpoch(leader);
+    const isIntact =
+      this.hasKeptRunning(brokerEpoch) && host.settingsOf(identity.topicRow).allowsUncleanElection !== true;
+    // A power failure of all replicas may take committed records, so only a cleanly elected successor proves anything.
+    const isUncommitted = (epoch: number) =>
+      isIntact && leaderEpoch === epoch + 1 && log.uncleanEpochs.unclean <= epoch;
+    this.settling.add(partition);
+    log
+      .forRepair()
+      .settleStrays(isUncommitted)
+      .catch((error: unknown) => {
+        if (!(error instanceof LogError || error instanceof DiskError)) return this.options.fatal(error);
+        return host.logger.warn({ err: error, partition: name }, 'stray logs are checked again after the next restart');
+      })
+      .finally(() => this.settling.delete(partition));
+  }
+
   waits(): ReplicaWaits {
     const brokers = new Set<number>();
     const partitions: string[] = [];
@@ -145,7 +172,9 @@ export class UncleanRecovery {
 
   /** Returns whether the elected replica, whose log is open, must not lead yet. It is then a follower. */
   defers(partition: Partition, assignment: Assignment): boolean {
-    return this.compares(partition, assignment) || this.raises.defers(partition, assignment);
+    if (this.compares(partition, assignment) || this.raises.defers(partition, assignment)) return true;
+    this.caughtUp(partition);
+    return false;
   }
 
   private compares(partition: Partition, { leaderEpoch, replicas, isr, isRecovering }: Assignment): boolean {

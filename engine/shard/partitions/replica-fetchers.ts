@@ -107,7 +107,10 @@ export class ReplicaFetchers implements Followers {
     if (isSame || this.isClosed) return;
     // The leader admits only a replica that has every committed record.
     const isAdmitted = isInIsr && known?.isInIsr === false && known.log.leaderEpoch === leaderEpoch;
-    if (isAdmitted && partition.isOnline && partition.sleepState.hasHeardFromLeader) confirmEnd(partition);
+    if (isInIsr && partition.isOnline && partition.hasLog && partition.sleepState.hasHeardFromLeader) {
+      if (isAdmitted) confirmEnd(partition);
+      partition.host.uncleanRecovery?.caughtUp(partition, leader);
+    }
     this.remove(row);
     const place = group === undefined ? -1 : this.assignments.take(group);
     // A leader that has lost records soon removes its followers from the ISR, which must not allow them to

@@ -1,7 +1,8 @@
 /**
- * Nodes are killed or stopped cleanly under load, in any order, and no file is damaged. That loses nothing, so no node
- * may warn about records or set any aside.
+ * Nodes are killed or stopped cleanly under load, in any order, or one node at a time loses power. No file is damaged.
+ * That loses nothing, so no node may warn about records or keep a stray log.
  */
+import { strayMessages } from '#engine/log/stray-log.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
@@ -18,9 +19,11 @@ const claims = /only copy|stray|lost|damaged|another history/;
 const precaution = 'kept in a stray log as a precaution';
 const uncompared = 'a leader continues without comparing its log with every replica';
 
-const endings = ['kill -9', 'a clean stop', 'kills and clean stops'] as const;
+const endings = ['kill -9', 'a clean stop', 'kills and clean stops', 'a power failure of one node'] as const;
 
-export const restartPaths = [...endings, 'a replica is truncated'];
+const strayDeletedPath = 'the stray log of a power failure is deleted';
+
+export const restartPaths = [...endings, 'a replica is truncated', strayDeletedPath];
 
 export class RestartSimulation {
   readonly #world: World;
@@ -49,7 +52,8 @@ export class RestartSimulation {
     await workload.untilWritable('partitions become writable');
     const ending = pick(this.#random, endings);
     this.#world.coverage.count(ending);
-    for (let left = 2 + this.#random.below(3); left > 0; left--) await this.#episode(ending);
+    for (let left = 2 + this.#random.below(3); left > 0; left--)
+      await (ending === 'a power failure of one node' ? this.#powerFailure() : this.#episode(ending));
     await workload.untilWritable('partitions become writable');
     await workload.until('all replicas are in sync', () => workload.isInSync);
     await workload.readAll();
@@ -80,8 +84,23 @@ export class RestartSimulation {
     else await workload.until('all replicas are in sync', () => workload.isInSync, true);
   }
 
+  async #powerFailure(): Promise<void> {
+    const random = this.#random;
+    const workload = this.#workload;
+    const node = pick(random, this.#cluster.nodes);
+    await workload.work(5 + random.below(20));
+    await workload.produceFor(random.below(4));
+    node.powerOff();
+    await workload.pass(random.below(recoveryTimeoutMs), true);
+    node.start();
+    await workload.until('all replicas are in sync', () => workload.isInSync, true);
+    await workload.pass(500);
+  }
+
   #logged(nodeId: number, message: string): void {
     if (message === uncompared) this.#wasUncompared = true;
+    else if (message.startsWith('a stray log is deleted')) this.#world.coverage.count(strayDeletedPath);
+    else if (message === strayMessages.powerFailure) return;
     else if (message.includes(precaution) && this.#wasKilled && this.#wasUncompared) {
       this.#precautionCount++;
       this.#world.coverage.count('records are kept as a precaution');

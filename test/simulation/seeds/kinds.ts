@@ -112,7 +112,7 @@ export const hardwareKinds: readonly TestedKind[] = [
     { withLosses: true },
     { fresh: 12, within: 300 },
   ),
-  tested('kills and clean stops leave no warning about records', { withRestarts: true }, { fresh: 4, within: 30 }),
+  tested('restarts that lose nothing leave no warning about records', { withRestarts: true }, { fresh: 4, within: 30 }),
   tested(
     'the cluster comes back with the best copies after an operator has changed its files',
     { withOperators: true },

@@ -43,5 +43,6 @@ export async function openStored(files: Files, options: TestLogOptions = {}, dis
   const suspected: number[] = [];
   const environment = { ...fixture.environment, suspectLog: (_: unknown, at: number) => void suspected.push(at) };
   const choices = { recoveryPoint: 10, highWatermark: 10, ...options, config: { ...smallSegments, ...options.config } };
-  return { log: await openTestLog(disk, { ...fixture, environment }, choices), disk, suspected, clock: fixture.clock };
+  const { clock, logger } = fixture;
+  return { log: await openTestLog(disk, { ...fixture, environment }, choices), disk, suspected, clock, logger };
 }

@@ -1,0 +1,111 @@
+/** Decides what becomes of the stray logs that a power failure has left (../recovered-strays.ts). */
+import { type DirectoryEntry, DiskError } from '../../base/disk.ts';
+import { logLimits } from '../../base/limits.ts';
+import { completed, promised } from '../../base/promised.ts';
+import * as view from '../../protocol/records/batch-view.ts';
+import { type BatchVisitor, scanBatches, scanRequest } from '../batch-scanner.ts';
+import { classifyFiles } from '../directory-files.ts';
+import { fileSuffix, offsetFileName, strayDirectoryName } from '../file-names.ts';
+import { LogError } from '../log-error.ts';
+import type { LogState } from '../log-state.ts';
+import { findIntactBatch, TolerantReader } from '../loss-evidence.ts';
+import { type RecoveredStray, storeRecoveredStrays } from '../recovered-strays.ts';
+import { scanFrom } from '../scan-from.ts';
+import { segmentIndexFor } from '../segment.ts';
+import { type SegmentSuffix, strayMessages } from '../stray-log.ts';
+import { nullIfMissing } from './segment-window.ts';
+
+/** Whether the records of this epoch that the log lacks were certainly never committed. */
+export type UncommittedTest = (epoch: number) => boolean;
+
+/** Stands for consecutive batches, so that two logs are compared in constant memory. */
+class BatchSum {
+  firstOffset = -1;
+  nextOffset = -1;
+  sum = 0;
+
+  add(bytes: Uint8Array, at: number): void {
+    if (this.firstOffset < 0) this.firstOffset = view.batchBaseOffset(bytes, at);
+    this.nextOffset = view.batchNextOffset(bytes, at);
+    this.sum = Math.imul(this.sum ^ view.batchCrc(bytes, at), 0x01000193) + (this.nextOffset | 0);
+  }
+}
+
+/**
+ * Deletes each stray log whose batches the log has again, or which were never committed, and warns about the others. The
+ * log must be in sync and flushed, and must not be compacted meanwhile.
+ */
+export async function settleStrays(state: LogState, isUncommitted: UncommittedTest): Promise<void> {
+  const { disk, directory: log, environment } = state;
+  for (const stray of state.recoveredStrays) {
+    const name = strayDirectoryName(state.topic, state.partition, stray.id);
+    const fields = { directory: disk.root, log, stray: name };
+    const isRedundant = await holdsNothingElse(state, stray, name, isUncommitted).catch((error: unknown) => {
+      if (state.isClosed || !(error instanceof LogError || error instanceof DiskError)) throw error;
+      environment.logger.warn({ ...fields, err: error }, 'a stray log could not be compared with its log');
+      return false;
+    });
+    if (isRedundant) {
+      await nullIfMissing(completed((done) => disk.removeDirectory(name, done)));
+      await completed((done) => disk.syncDirectory('', done));
+      environment.logger.info(fields, 'a stray log is deleted, because the replica has all committed records again');
+    } else environment.logger.warn(fields, strayMessages.mayBeCommitted);
+  }
+  await completed((done) => storeRecoveredStrays(state, [], done));
+}
+
+async function holdsNothingElse(state: LogState, stray: RecoveredStray, name: string, isUncommitted: UncommittedTest) {
+  const { disk } = state;
+  const entries = await nullIfMissing(promised<readonly DirectoryEntry[]>((done) => disk.list(name, done)));
+  for (const baseOffset of classifyFiles(entries ?? []).segments) {
+    const file = disk.file(`${name}/${offsetFileName(baseOffset, fileSuffix.log)}`);
+    try {
+      const segment = { file, baseOffset, sizeBytes: await promised<number>((done) => disk.size(file.path, done)) };
+      if (!(await isCovered(state, segment, (epoch) => stray.isOfLastCrash && isUncommitted(epoch)))) return false;
+    } finally {
+      await completed((done) => disk.close(file, done));
+    }
+  }
+  return true;
+}
+
+/** Goes through the runs of intact batches, because the file may have more holes. */
+async function isCovered(state: LogState, segment: Parameters<typeof scanRequest>[0], isUncommitted: UncommittedTest) {
+  const reader = new TolerantReader(state.disk);
+  for (let fromBytes: number | undefined = 0; fromBytes !== undefined; ) {
+    const shared = new BatchSum();
+    let isMissing = false;
+    const visit: BatchVisitor = (bytes, at) => {
+      const [lastOffset, epoch] = [view.batchLastOffset(bytes, at), view.batchPartitionLeaderEpoch(bytes, at)];
+      if (lastOffset < state.logStartOffset) return true;
+      if (lastOffset < state.flushedOffset && state.epochs.epochForOffset(lastOffset) === epoch) shared.add(bytes, at);
+      else isMissing = !isUncommitted(epoch);
+      return !isMissing;
+    };
+    const request = scanRequest(segment, fromBytes, logLimits.recoveryChunkBytes, state.environment.checksum);
+    const endBytes = await promised<number>((done) => scanBatches(reader, request, visit, done));
+    // The leader may have compacted these batches, and then only their offsets and epochs can be compared.
+    const isComparable = shared.firstOffset >= 0 && !state.config.cleanupCompact;
+    if (isMissing || (isComparable && (await sumInLog(state, shared)) !== shared.sum)) return false;
+    const next = await promised<SegmentSuffix | null>((done) =>
+      findIntactBatch(state, reader, segment, endBytes, done),
+    );
+    fromBytes = next?.positionBytes;
+  }
+  return true;
+}
+
+/** The log's batches at these offsets were verified when they were copied. */
+async function sumInLog(state: LogState, { firstOffset, nextOffset }: BatchSum): Promise<number> {
+  const own = new BatchSum();
+  const visit: BatchVisitor = (bytes, at) => {
+    const baseOffset = view.batchBaseOffset(bytes, at);
+    if (baseOffset >= firstOffset && baseOffset < nextOffset) own.add(bytes, at);
+    return baseOffset < nextOffset;
+  };
+  for (const segment of state.segments.slice(Math.max(0, segmentIndexFor(state.segments, firstOffset)))) {
+    if (segment.baseOffset >= nextOffset) break;
+    await completed((done) => scanFrom(state, segment, firstOffset, logLimits.scanChunkBytes, visit, done));
+  }
+  return own.sum;
+}

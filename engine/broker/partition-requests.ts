@@ -1,5 +1,5 @@
 import type { NodeId, PartitionRow } from '../base/brands.ts';
-import type { UncleanEpochs } from '../log/unclean-epochs.ts';
+import type { UncleanEpochs } from '../protocol/generated/list-offsets-response.js';
 import type { MirroredLogChange, RestoreBatchesRequest } from '../protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog, RestoreBatchesResponse } from '../protocol/generated/write-txn-markers-response.js';
 import type { WakeListCursor, WakeListPage } from '../protocol/wake-list.ts';

@@ -1,5 +1,7 @@
 import { assert } from '../../base/assert.ts';
+import { DiskError } from '../../base/disk.ts';
 import { eachInOrder, inOrder } from '../continuation.ts';
+import { finishSwaps, removeSwap } from '../directory-files.ts';
 import type { EntryTable } from '../entry-table.ts';
 import { fileSuffix, offsetFileName } from '../file-names.ts';
 import { maxTransactionBytes } from '../index-loader.ts';
@@ -15,8 +17,8 @@ import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
  * Replaces segments with the cleaned segment that was made from them. Its durable `.cleaned` files are first renamed to
  * `.swap`. The swap is committed once the last of these renames is durable: after a later crash, the next start
  * completes the remaining steps. Then the old files become `.deleted`, and the new ones get their final names. Reads
- * use the new segment as soon as the swap is committed. Runs with `flushes` held; a failure takes the directory
- * offline.
+ * use the new segment as soon as the swap is committed. Runs with `flushes` held; a failure of the disk takes
+ * the directory offline.
  */
 export function replaceSegments(state: LogState, cleaned: CleanedSegment, done: LogDone<ReplaceVerdict>) {
   if (!state.mayBeCleaned) return done(null, 'stop');
@@ -48,28 +50,28 @@ function swap(
   suffixes: readonly string[],
   done: LogDone<ReplaceVerdict>,
 ): void {
-  const renameAll = (from: string, to: string, next: Finished) =>
-    eachInOrder(
-      suffixes,
-      (suffix, each) => state.disk.rename(segment.path(suffix) + from, segment.path(suffix) + to, each),
-      next,
-    );
-  inOrder(
-    [
-      (next) => revokeJournalEntries(state, next),
-      (next) => renameAll(fileSuffix.cleaned, fileSuffix.swap, next),
-      (next) => {
-        state.removalCount += 1;
-        retireSegments(state, state.segments.splice(first, count, segment), next);
-      },
-      (next) => renameAll(fileSuffix.swap, '', next),
-    ],
-    (error) => {
-      if (error === null) state.loadedIndexes.note(segment, state.environment.checksum);
-      else failed(state, segment, error);
-      done(error, 'replaced');
-    },
-  );
+  const toSwap = (suffix: string, next: Finished) =>
+    state.disk.rename(segment.path(suffix) + fileSuffix.cleaned, segment.path(suffix) + fileSuffix.swap, next);
+  const ended: Finished = (error) => {
+    if (error === null) state.loadedIndexes.note(segment, state.environment.checksum);
+    else failed(state, segment, error);
+    done(error, 'replaced');
+  };
+  inOrder([(next) => revokeJournalEntries(state, next), (next) => eachInOrder(suffixes, toSwap, next)], (error) => {
+    if (error instanceof DiskError && error.code === 'ENOENT') {
+      // Another program has removed a file. The old segments are untouched, so the directory need not go offline.
+      const close = (next: Finished) => state.disk.close(segment.file, next);
+      return inOrder([close, (next) => removeSwap(state, segment.baseOffset, next)], (undoError) =>
+        undoError === null ? done(error, 'stop') : ended(undoError),
+      );
+    }
+    if (error !== null) return ended(error);
+    state.removalCount += 1;
+    // A file that vanishes from now on is repaired like any other file of the log.
+    const names = suffixes.map((suffix) => offsetFileName(segment.baseOffset, suffix));
+    const retire = (next: Finished) => retireSegments(state, state.segments.splice(first, count, segment), next);
+    return inOrder([retire, (next) => finishSwaps(state, names, next)], ended);
+  });
 }
 
 /** Whether the segments that were cleaned are still in the log, next to each other, and none of them is active. */

@@ -163,3 +163,27 @@ for (const [id, isSameTopic] of [
     if (isSameTopic) assert.deepEqual(await world.consume(1), world.committed);
   });
 }
+
+for (const name of ['log.cleaned', 'timeindex.cleaned', 'log.swap', 'index.swap']) {
+  test(`a .${name} file that vanishes during a compaction takes no directory offline, and loses no key`, async () => {
+    const world = await clusterWithRecords({ isCompacted: true });
+    const { cluster } = world;
+    await world.allowRebuilds();
+    const disk = cluster.disks.get(1)!;
+    const rename = disk.rename.bind(disk);
+    let isRemoved = false;
+    disk.rename = (from, to, done) => {
+      if (isRemoved || !from.endsWith(`.${name}`)) return rename(from, to, done);
+      isRemoved = true;
+      return disk.remove(from, () => rename(from, to, done));
+    };
+    await world.compact(1).catch((error: Error) => assert.match(error.message, /ENOENT/));
+    assert.deepEqual([isRemoved, disk.isOnline()], [true, true]);
+    await world.scrub(1);
+    await cluster.run(100);
+    await cluster.until(() => cluster.state(0).isr.length === 2, 'both are in sync');
+    await world.compact(1);
+    assert.deepEqual(new Set((await world.consume(1)).values()), new Set(world.committed.values()));
+    assert.deepEqual(world.files(1, /\.(swap|cleaned)$/), []);
+  });
+}

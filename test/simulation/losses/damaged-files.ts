@@ -56,6 +56,8 @@ export class DamagedFiles {
     const { trace, coverage, checkers } = this.#world;
     const files = Object.entries(node.disk.contents())
       .filter(([path, { length }]) => length > 0 && parentOf(path) === directory && !path.endsWith('.deleted'))
+      // Damage to a segment that is about to replace others equals damage just after that, which the model can follow.
+      .filter(([path]) => !node.isUp || !/\.log\.(cleaned|swap)$/.test(path))
       .sort(([a], [b]) => (a < b ? -1 : 1));
     if (files.length === 0) return;
     const byKind = Map.groupBy(files, ([path]) => kindOf(path));

@@ -99,7 +99,8 @@ export class CommittedRecords {
    * waits for an absent replica only if they were flushed.
    */
   provenUpTo(node: SimulatedNode, mayTimeOut = false): number {
-    const flushed = node.markedEpoch >= 0 && !mayTimeOut ? Number.POSITIVE_INFINITY : this.checkpointed(node, 'recoveryPoint');
+    const flushed =
+      node.markedEpoch >= 0 && !mayTimeOut ? Number.POSITIVE_INFINITY : this.checkpointed(node, 'recoveryPoint');
     return Math.min(this.checkpointed(node, 'highWatermark'), flushed);
   }
 

@@ -156,7 +156,9 @@ export class LossSimulation {
   #damage(victims: readonly SimulatedNode[], mayTimeOut: boolean): Proofs {
     const random = this.#random;
     const { nodes } = this.#cluster;
-    const proofs = new Map(nodes.map((node) => [node, this.#models.map((model) => model.provenUpTo(node, mayTimeOut))]));
+    const proofs = new Map(
+      nodes.map((node) => [node, this.#models.map((model) => model.provenUpTo(node, mayTimeOut))]),
+    );
     const logs = [...this.#models.map(({ name }) => name), metadataLogDirectory];
     const directories = [...logs, ...logs, ''];
     // Two victims are mostly hit in the same log.

@@ -271,8 +271,10 @@ export class SimulatedDisk implements Disk {
     this.#replacing.set(name, queue);
     const finished: Done<void> = (error) => {
       queue.shift();
+      // A replacement that `done` adds to the empty queue starts by itself.
+      const [next] = queue;
       done(error, nothing);
-      queue[0]?.();
+      next?.();
     };
     const replace = (): void => {
       this.#replaceNow(name, copy);

@@ -160,6 +160,21 @@ for (const [kind, make] of Object.entries(kinds)) {
       assert.deepEqual(await calls.list(''), [{ name: 'checkpoint', isDirectory: false }]);
     });
 
+    it('replaces a file once if that is requested when its last replacement ends', async (t) => {
+      const calls = new DiskCalls(make(t));
+      let endedCount = 0;
+      await new Promise<void>((resolve) =>
+        calls.disk.replaceFile('checkpoint', text('one'), () =>
+          calls.disk.replaceFile('checkpoint', text('two'), () => {
+            endedCount++;
+            resolve();
+          }),
+        ),
+      );
+      await calls.replaceFile('checkpoint', text('three'));
+      assert.equal(endedCount, 1);
+    });
+
     it('creates and removes directories and files, and tolerates missing ones', async (t) => {
       const calls = new DiskCalls(make(t));
       await calls.makeDirectory('a/b/c');

@@ -9,11 +9,11 @@ import type { AssignedPartitions, AssignmentTask } from '#engine/groups/consumer
 import type { TaskAssignment, TaskTargets } from '#engine/groups/streams/sticky.ts';
 import { systemClock } from '#engine/io/clock.ts';
 import type {
-  CleanedSegment,
   CleaningJob,
   CleaningJobs,
   CleaningReport,
   CleaningRequest,
+  CompactedSegment,
   ReplaceVerdict,
 } from '#engine/log/compaction/cleaning-request.ts';
 import type { CompletedBatch } from '#engine/log/validation/complete-batch.ts';
@@ -116,13 +116,15 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   clean(
     root: string,
     request: CleaningRequest,
-    replace: (cleaned: CleanedSegment, respond: (verdict: ReplaceVerdict) => void) => void,
+    replace: (cleaned: CompactedSegment, respond: (verdict: ReplaceVerdict) => void) => void,
     done: (report: CleaningReport) => void,
   ): CleaningJob {
     const state = this.directoryStates.get(root) ?? new SharedArrayBuffer(4);
     const { port1: ours, port2: port } = new MessageChannel();
     const order = (message: CleaningCommand): void => ours.postMessage(message);
-    ours.on('message', (cleaned: CleanedSegment) => replace(cleaned, (verdict) => order({ kind: 'verdict', verdict })));
+    ours.on('message', (cleaned: CompactedSegment) =>
+      replace(cleaned, (verdict) => order({ kind: 'verdict', verdict })),
+    );
     const ended = (report: CleaningReport): void => {
       ours.close();
       done(report);

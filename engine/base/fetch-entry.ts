@@ -1,3 +1,6 @@
+import type { SourceCompaction } from './compaction-state.ts';
+import { getWide, putWide } from './words.ts';
+
 /**
  * The layout of one Fetch partition in Int32 words, either in a list chunk sent between threads or in the requesting
  * thread's memory. Offsets take two words. The partition's owner writes its result into the same entry.
@@ -47,9 +50,42 @@ export const fetchEntry = {
   watchId: 32,
   /** 1 if the follower's watch must also fire when the high watermark advances. */
   awaitsCommit: 33,
+  /** Result: 1 if the remaining words hold a `SourceCompaction`. */
+  hasCompaction: 34,
+  generation: 35,
+  purgedTombstoneOffset: 36,
+  purgedMarkerOffset: 38,
+  cleanOffset: 40,
+  compactedOffset: 42,
+  compactedEpoch: 44,
+  retainedOffset: 45,
 } as const;
 
-export const fetchEntryWords = 34;
+export const fetchEntryWords = 47;
+
+export function putCompaction(words: Int32Array, at: number, compaction: SourceCompaction): void {
+  words[at + fetchEntry.hasCompaction] = 1;
+  words[at + fetchEntry.generation] = compaction.generation;
+  putWide(words, at + fetchEntry.purgedTombstoneOffset, compaction.purgedTombstoneOffset);
+  putWide(words, at + fetchEntry.purgedMarkerOffset, compaction.purgedMarkerOffset);
+  putWide(words, at + fetchEntry.cleanOffset, compaction.cleanOffset);
+  putWide(words, at + fetchEntry.compactedOffset, compaction.compactedOffset);
+  words[at + fetchEntry.compactedEpoch] = compaction.compactedEpoch;
+  putWide(words, at + fetchEntry.retainedOffset, compaction.retainedOffset);
+}
+
+export function getCompaction(words: Int32Array, at: number): SourceCompaction | undefined {
+  if (words[at + fetchEntry.hasCompaction] !== 1) return undefined;
+  return {
+    generation: words[at + fetchEntry.generation],
+    purgedTombstoneOffset: getWide(words, at + fetchEntry.purgedTombstoneOffset),
+    purgedMarkerOffset: getWide(words, at + fetchEntry.purgedMarkerOffset),
+    cleanOffset: getWide(words, at + fetchEntry.cleanOffset),
+    compactedOffset: getWide(words, at + fetchEntry.compactedOffset),
+    compactedEpoch: words[at + fetchEntry.compactedEpoch],
+    retainedOffset: getWide(words, at + fetchEntry.retainedOffset),
+  };
+}
 
 /**
  * Added to the `budget` of the first partition with records: its first batch is returned even if it exceeds every

@@ -1,3 +1,4 @@
+import type { SourceCompaction } from '../base/compaction-state.ts';
 import type { FileRegion } from '../base/disk.ts';
 import type { AbortedTransactionEntry } from '../protocol/views/fetch-response-writer.ts';
 
@@ -84,6 +85,7 @@ export class FetchPartition {
   divergingEpoch = -1;
   divergingEndOffset = -1;
   preferredReplica = -1;
+  compaction: SourceCompaction | undefined = undefined;
   records: FetchedRecords | undefined = undefined;
   /** For read_committed: aborted transactions that may overlap the records. */
   abortedTransactions = noAbortedTransactions;
@@ -144,6 +146,7 @@ export class FetchPartition {
     this.isIdle = false;
     this.highWatermark = this.lastStableOffset = this.logStartOffset = -1;
     this.divergingEpoch = this.preferredReplica = -1;
+    this.compaction = undefined;
   }
 
   /** Drops the records of the result. The partition is not idle, so the next fetch reads them again. */

@@ -30,6 +30,9 @@ export const uncleanEpochFileName = 'unclean-epoch-checkpoint';
 /** This file is specific to Millrace, and exists only from a power failure until the replica is in sync. */
 export const recoveredStraysFileName = 'recovered-strays';
 
+/** This file is specific to Millrace, and exists only in logs that were compacted, here or on another replica. */
+export const compactionFileName = 'compaction-checkpoint';
+
 /** This file is specific to Millrace, and exists only in logs that have used a journal. */
 export const journalIdFileName = 'journal.id';
 

@@ -6,6 +6,7 @@ import { logLimits } from '../base/limits.ts';
 import { isDurable, type LogConfig } from '../base/log-config.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
+import { type CompactionCheckpoint, emptyCheckpoint } from './compaction/compaction-checkpoint.ts';
 import { TaskQueue } from './continuation.ts';
 import type { DurableMarker } from './durable-marker.ts';
 import type { ExpectedEnd } from './expected-end.ts';
@@ -99,6 +100,8 @@ export class LogState {
   flushedOffset = 0;
   /** Records below this offset were compacted, as far as required; 0 if none were. */
   cleanedOffset = 0;
+  /** What `compaction-checkpoint` holds. */
+  compaction: CompactionCheckpoint = emptyCheckpoint;
   /**
    * Set by the replica layer to protect delayed records: retention and compaction do not touch the log from this offset
    * on.

@@ -1,4 +1,5 @@
 import { isDurable } from '../base/log-config.ts';
+import type { OldCopy } from './compaction/compaction-checkpoint.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
 import type { ExpectedEnd } from './expected-end.ts';
 import type { EpochEndOffset } from './leader-epochs.ts';
@@ -180,5 +181,24 @@ export class LogStatus {
   /** Records below this offset were compacted; for the cleaner's checkpoint. */
   get cleanedOffset(): number {
     return this.state.cleanedOffset;
+  }
+
+  /** No offset of the log's `CompactionState` is higher. */
+  get compactedOffset(): number {
+    return Math.max(this.state.compaction.state.compactedOffset, this.state.cleanedOffset);
+  }
+
+  /** False if the log was never compacted, and its topic's policy keeps it so. */
+  get mayBeCompacted(): boolean {
+    return this.state.config.cleanupCompact || this.compactedOffset > 0;
+  }
+
+  get oldCopies(): readonly OldCopy[] {
+    return this.state.compaction.oldCopies;
+  }
+
+  /** See `CompactedCopy.setAside`. */
+  get isSettingAside(): boolean {
+    return this.state.compaction.isSettingAside;
   }
 }

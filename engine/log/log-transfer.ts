@@ -23,6 +23,7 @@ const logFields = [
   'highWatermark',
   'flushedOffset',
   'cleanedOffset',
+  'compaction',
   'lastFlushMs',
   'appendedBytes',
   'removalCount',

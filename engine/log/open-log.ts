@@ -6,6 +6,7 @@ import { batchLastOffset } from '../protocol/records/batch-view.ts';
 import { writeActiveIndexes } from './active-indexes.ts';
 import { scanBatches } from './batch-scanner.ts';
 import { closeFiles } from './close.ts';
+import { loadCompactionCheckpoint } from './compaction/compaction-checkpoint.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
 import {
   classifyFiles,
@@ -194,6 +195,7 @@ class LogLoader {
         (next) => this.#reconcileOffsets(next),
         (next) => (this.#epochsAreLost ? rebuildEpochs(state, next) : next(null)),
         (next) => this.#trim(next),
+        (next) => loadCompactionCheckpoint(state, this.#files.names, next),
         (next) => removeStraySnapshots(state, this.#trustedOffset, next),
         (next) => restoreProducers(state, this.#trustedOffset, next),
         (next) => writeActiveIndexes(state, next),

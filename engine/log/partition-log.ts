@@ -5,6 +5,7 @@ import { Appender } from './appender.ts';
 import { beginLog, type LogBeginning, readBeginning } from './beginning.ts';
 import { closeLog, retireDirectory } from './close.ts';
 import type { CleaningJobs, CleaningReport, CleaningSettings } from './compaction/cleaning-request.ts';
+import { CompactedCopy } from './compaction/compacted-copy.ts';
 import { type CleaningPlan, planCleaning } from './compaction/plan-cleaning.ts';
 import { runCleaning } from './compaction/run-cleaning.ts';
 import type { EpochStart } from './epoch-checkpoint.ts';
@@ -75,6 +76,10 @@ export class PartitionLog extends LogStatus {
       exclusively: (task, done) => this.#exclusively(task, done),
       flush: (done) => this.flush(done),
     });
+  }
+
+  forCopies(): CompactedCopy {
+    return new CompactedCopy(this.state, (task, done) => this.#exclusively(task, done));
   }
 
   /** Nothing is staged, in flight or waiting. */
@@ -318,12 +323,7 @@ export class PartitionLog extends LogStatus {
   }
 
   /** Compacts the log as planned, while it is read and appended to. Closing or truncating the log ends the cleaning. */
-  clean(
-    plan: CleaningPlan,
-    settings: CleaningSettings,
-    jobs: CleaningJobs,
-    done: (report: CleaningReport) => void,
-  ): void {
+  clean(plan: CleaningPlan, settings: CleaningSettings, jobs: CleaningJobs, done: (report: CleaningReport) => void) {
     runCleaning(this.state, plan, settings, jobs, done);
   }
 

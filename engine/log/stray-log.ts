@@ -28,6 +28,7 @@ export const strayMessages = {
     'records that the leader lacks are kept in a stray log as a precaution; they were never committed, unless the files of the other replicas were damaged while their brokers were down',
   powerFailure:
     'a system crash has left a hole before intact batches, which are kept in a stray log until the replica is in sync',
+  oldCopy: 'the segments of a replica are kept in a stray log until its new copy is in sync',
 } as const;
 
 export type StrayReason = keyof typeof strayMessages;
@@ -39,12 +40,14 @@ export type StrayReason = keyof typeof strayMessages;
 export class StrayLog {
   private readonly state: LogState;
   private readonly reason: () => StrayReason;
+  private readonly id: string | undefined;
   private directory: string | undefined;
 
-  /** @param reason is asked when the directory is created. */
-  constructor(state: LogState, reason: () => StrayReason) {
+  /** `reason` is asked when the directory is created. Without an `id`, its name has a random one. */
+  constructor(state: LogState, reason: () => StrayReason, id?: string) {
     this.state = state;
     this.reason = reason;
+    this.id = id;
   }
 
   /** Moves the file of a closed segment here. */
@@ -102,7 +105,7 @@ export class StrayLog {
   private create(done: Finished) {
     if (this.directory !== undefined) return done(null);
     const { disk, environment, topic, partition, topicId, directory: log } = this.state;
-    const [id, reason] = [randomDirectoryId(environment.random), this.reason()];
+    const [id, reason] = [this.id ?? randomDirectoryId(environment.random), this.reason()];
     const stray = strayDirectoryName(topic, partition, id);
     this.directory = stray;
     const level = reason === 'mayBeCommitted' ? 'warn' : 'info';

@@ -4,6 +4,7 @@ import { logLimits } from '../base/limits.ts';
 import { batchBaseOffset, batchLastOffset, batchMaxTimestamp } from '../protocol/records/batch-view.ts';
 import { writeActiveIndexes } from './active-indexes.ts';
 import { scanBatches, scanOrFail, scanRequest } from './batch-scanner.ts';
+import { storeTruncation } from './compaction/compaction-checkpoint.ts';
 import { eachInOrder, inOrder } from './continuation.ts';
 import { removeIndexes, removeSegmentFiles } from './directory-files.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
@@ -30,7 +31,14 @@ export function truncateLog(state: LogState, offset: number, done: Finished, str
     state.epochs.truncateFromEnd(state.logEndOffset);
     return done(null);
   }
-  return inOrder([(next) => revokeJournalEntries(state, next), (next) => removeFrom(state, offset, next, stray)], done);
+  return inOrder(
+    [
+      (next) => storeTruncation(state, offset, next),
+      (next) => revokeJournalEntries(state, next),
+      (next) => removeFrom(state, offset, next, stray),
+    ],
+    done,
+  );
 }
 
 function removeFrom(state: LogState, offset: number, done: Finished, stray: StrayLog | null) {

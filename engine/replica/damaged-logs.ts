@@ -22,6 +22,7 @@ import { unknownSize } from '../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { directoryId } from '../protocol/uuid.ts';
+import { releaseOldCopies } from './compaction/old-copies.ts';
 import type { ReplicaHost } from './host.ts';
 import type { LogDirectory } from './log-directory.ts';
 import type { LogRetirement } from './log-retirement.ts';
@@ -61,8 +62,10 @@ export function resignDamaged(partition: Partition): void {
 }
 
 /** A file that cannot be removed only causes another comparison after the next restart. */
-export function confirmEnd({ log, host, name, published }: Partition): void {
+export function confirmEnd(partition: Partition): void {
+  const { log, host, name, published } = partition;
   published.endConfirmed();
+  releaseOldCopies(partition);
   log.confirmEnd((error) => {
     if (error !== null) host.logger.warn({ err: error, partition: name }, 'a checkpoint was not removed');
   });

@@ -2,6 +2,7 @@ import { fetchEntry } from '../base/fetch-entry.ts';
 import { type FetchReader, readsToLogEnd } from '../base/fetch-reader.ts';
 import { getWide, putWide } from '../base/words.ts';
 import { errorCode } from '../protocol/errors.ts';
+import { evaluateCompaction } from './compaction/fetched-compaction.ts';
 import { diverges, failEntry } from './fetch-entries.ts';
 import { evaluateInTier } from './fetch-from-tier.ts';
 import type { Partition } from './partition.ts';
@@ -22,6 +23,7 @@ export function evaluateEntry(
   words[at + fetchEntry.preferredReplica] = -1;
   words[at + fetchEntry.readable] = 0;
   words[at + fetchEntry.isIdle] = 0;
+  words[at + fetchEntry.hasCompaction] = 0;
   const refused =
     partition.readError(words[at + fetchEntry.currentLeaderEpoch]!, reader.requiresLeader) ||
     (readsToLogEnd(reader) ? 0 : consumerError(partition));
@@ -35,6 +37,7 @@ export function evaluateEntry(
   putWide(words, at + fetchEntry.highWatermark, log.highWatermark);
   putWide(words, at + fetchEntry.lastStableOffset, log.lastStableOffset);
   putWide(words, at + fetchEntry.logStartOffset, log.logStartOffset);
+  evaluateCompaction(words, at, partition, reader);
   if (diverges(words, at, log, fetchOffset)) return null;
   if (fetchOffset < log.logStartOffset || fetchOffset > log.logEndOffset) {
     failEntry(words, at, errorCode.OFFSET_OUT_OF_RANGE);

@@ -1,5 +1,6 @@
 import type { NodeId } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
+import { type CompactionState, neverCompacted, type SourceCompaction } from '../base/compaction-state.ts';
 import type { Finished } from '../log/log-error.ts';
 import type { StrayReason } from '../log/stray-log.ts';
 import { errorCode } from '../protocol/errors.ts';
@@ -8,6 +9,8 @@ import { hasDelayMark } from '../protocol/records/delay-marks.ts';
 import { isLegacyBatch } from '../protocol/records/old-batches.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
 import { emptyBytes } from '../protocol/types.ts';
+import { setLogAside } from './compaction/old-copies.ts';
+import { SourceCheck } from './compaction/source-check.ts';
 import { confirmEnd } from './damaged-logs.ts';
 import { followerLacksSpace, leadingMarkers } from './disk-admission.ts';
 import type { FetchWaiter } from './fetch-waiters.ts';
@@ -47,6 +50,7 @@ export interface LeaderRecords {
   readonly recordsEnd: number;
   readonly highWatermark: number;
   readonly logStartOffset: number;
+  readonly compaction?: SourceCompaction | undefined;
 }
 
 /** The log of one partition as its fetcher sees it, in one epoch of the leader. */
@@ -95,8 +99,9 @@ export interface FollowedLeader {
 
 const walk = walkStored(emptyBytes);
 
-function copyOf({ bytes, recordsStart, recordsEnd, highWatermark, logStartOffset }: LeaderRecords): LeaderRecords {
-  return { bytes, recordsStart, recordsEnd, highWatermark, logStartOffset };
+function copyOf(records: LeaderRecords): LeaderRecords {
+  const { bytes, recordsStart, recordsEnd, highWatermark, logStartOffset, compaction } = records;
+  return { bytes, recordsStart, recordsEnd, highWatermark, logStartOffset, compaction };
 }
 
 /**
@@ -115,6 +120,7 @@ export class FollowedPartition implements FollowedLog {
   private hasEnded = false;
   private reportedCorruptOffset = -1;
   private waiter: FetchWaiter | undefined;
+  private check: SourceCheck | undefined;
 
   constructor(partition: Partition, leaderEpoch: number, checksum: Checksum, leader?: FollowedLeader) {
     this.leader = leader;
@@ -190,7 +196,36 @@ export class FollowedPartition implements FollowedLog {
     return this.partition.log.logStartOffset;
   }
 
-  append(records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
+  get sourceCheck(): SourceCheck {
+    this.check ??= new SourceCheck(this);
+    return this.check;
+  }
+
+  /** `source` is the replica that has sent the records. */
+  append(records: LeaderRecords, done: (outcome: ReplicationOutcome) => void, source = this.leader?.id ?? -1): void {
+    const { log, replication } = this.partition;
+    const { compaction } = records;
+    if (!this.isCurrent) {
+      done('gone');
+      return;
+    }
+    if (compaction !== undefined || Number.isFinite(replication.retainedOffset))
+      replication.purgeHolds.leaderResponded(compaction?.retainedOffset ?? -1);
+    // A replica in sync is beyond everything that either log has compacted.
+    if (Math.max(log.compactedOffset, compaction?.compactedOffset ?? 0) <= log.logEndOffset) {
+      this.appendChecked(records, done);
+      return;
+    }
+    const kept = copyOf(records);
+    void this.sourceCheck
+      .admit(source, compaction ?? neverCompacted, kept.recordsEnd > kept.recordsStart)
+      .then((outcome) => {
+        if (outcome === 'ok') this.appendChecked(kept, done);
+        else done(outcome === 'emptied' ? 'ok' : outcome);
+      });
+  }
+
+  private appendChecked(records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
     if (this.lacksSpace(records.recordsEnd - records.recordsStart)) this.appendMarkers(records, done);
     else this.write(records, done);
   }
@@ -204,7 +239,7 @@ export class FollowedPartition implements FollowedLog {
   private write(records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
     const { partition } = this;
     if (!this.isCurrent) done('gone');
-    else if (!partition.isOpen) partition.whenOpen(this.append.bind(this, copyOf(records), done));
+    else if (!partition.isOpen) partition.whenOpen(this.appendChecked.bind(this, copyOf(records), done));
     else if (records.recordsEnd === records.recordsStart && partition.log.failure === null) {
       this.adoptOffsets(records, true);
       done('ok');
@@ -218,7 +253,7 @@ export class FollowedPartition implements FollowedLog {
   private appendFrom(offset: number, records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
     this.beginAt(offset, (outcome) => {
       if (outcome === 'ok')
-        this.append(records, (appended) => checkpointLogStart(this.partition, () => done(appended)));
+        this.appendChecked(records, (appended) => checkpointLogStart(this.partition, () => done(appended)));
       else done(outcome);
     });
   }
@@ -244,8 +279,10 @@ export class FollowedPartition implements FollowedLog {
     else if (this.leader !== undefined) {
       // The high watermark of a new leader may lag, so it does not show that the lost records are back. Admission to
       // the ISR does (replica-fetchers.ts), and so does a sleeping leader (sleep-manager.ts).
-      const { expectedEnd, logEndOffset } = partition.log;
-      if (expectedEnd !== null && (isAtEnd || logEndOffset >= expectedEnd.offset)) confirmEnd(partition);
+      const { expectedEnd, logEndOffset, oldCopies } = partition.log;
+      const isBack = expectedEnd !== null && (isAtEnd || logEndOffset >= expectedEnd.offset);
+      // An old copy is deleted only in the ISR.
+      if (oldCopies.length > 0 ? this.leader.mustHaveCommitted : isBack) confirmEnd(partition);
     }
   }
 
@@ -337,6 +374,16 @@ export class FollowedPartition implements FollowedLog {
     this.change(offset, (finished) => restartLog(this.partition, offset, finished), done);
   }
 
+  /** Empties the log, so that it is replicated again. A member of the ISR could be elected, so it waits until it has left. */
+  setAside(reason: string, done: (outcome: ReplicationOutcome) => void): void {
+    if (this.leader?.mustHaveCommitted === true) done('later');
+    else this.change(null, (finished) => setLogAside(this.partition, reason, finished), done);
+  }
+
+  takeOverCompaction(source: CompactionState, done: (outcome: ReplicationOutcome) => void): void {
+    this.change(null, (finished) => this.partition.log.forCopies().takeOver(source, finished), done);
+  }
+
   get skipsTieredRecords(): boolean {
     const { log, logConfig, host } = this.partition;
     const isEmpty = log.logEndOffset === log.logStartOffset;
@@ -369,8 +416,9 @@ export class FollowedPartition implements FollowedLog {
     }
   }
 
+  /** `offset` is where the log ends afterwards, or null if the task announces its own changes. */
   private change(
-    offset: number,
+    offset: number | null,
     task: (finished: (error: Error | null) => void) => void,
     done: (outcome: ReplicationOutcome) => void,
   ): void {
@@ -395,7 +443,7 @@ export class FollowedPartition implements FollowedLog {
       if (error !== null) {
         partition.replicationFailed(error);
         ended('failed');
-      } else if (offset === from) ended('ok');
+      } else if (offset === null || offset === from) ended('ok');
       else afterTruncation(partition, from, highWatermark, () => ended('ok'));
     });
   }

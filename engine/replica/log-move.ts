@@ -1,4 +1,5 @@
 import type { Checksum } from '../base/codec.ts';
+import { isSameCompaction } from '../base/compaction-state.ts';
 import type { Disk } from '../base/disk.ts';
 import { limits } from '../base/limits.ts';
 import type { LogConfig } from '../base/log-config.ts';
@@ -88,8 +89,8 @@ export class LogMove implements MovingLog {
       done('source-lost', 0);
       return;
     }
-    if (!partition.isOnline) {
-      // The partition is being closed or removed, which ends the move, too.
+    // Closing or removing the partition ends the move, too. An old copy is deleted only from the directory of its log.
+    if (!partition.isOnline || partition.log.oldCopies.length > 0) {
       done('unreadable', 0);
       return;
     }
@@ -100,7 +101,20 @@ export class LogMove implements MovingLog {
     future.setConfig(configWhileMoving(partition.logConfig));
     future.setHighWatermark(Math.min(partition.log.highWatermark, future.logEndOffset));
     if (this.mayHaveDiverged) this.truncateToCurrent(done);
-    else this.alignStarts(buffer, done);
+    else if (isSameCompaction(future.forCopies().state, partition.log.forCopies().state))
+      this.alignStarts(buffer, done);
+    else this.alignCompaction(done);
+  }
+
+  /** The current log is compacted only while the move is interrupted, but may then purge what the future log lacks. */
+  private alignCompaction(done: StepDone): void {
+    const { future } = this;
+    const { state } = this.partition.log.forCopies();
+    const hasPurged = state.generation !== future.forCopies().state.generation;
+    if (hasPurged && future.logEndOffset > future.localLogStartOffset) {
+      this.onTruncated();
+      this.resetFutureLog(done);
+    } else this.changeFutureLog((finish) => future.forCopies().store(state, finish), done);
   }
 
   /** Truncates the future log where it diverges from the current one, using leader epochs as a follower does. */

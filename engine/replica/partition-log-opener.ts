@@ -8,6 +8,7 @@ import { openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
+import { finishSettingAside } from './compaction/old-copies.ts';
 import type { DamagedLogs } from './damaged-logs.ts';
 import { loadDelayState } from './delays/delay-file.ts';
 import type { ReplicaHost } from './host.ts';
@@ -75,7 +76,11 @@ export class PartitionLogOpener {
       if (error === null && !isFirst && !partition.published.isForgotten) {
         // A shard that died before its comparison must not let a log lead that a crash of the broker has shortened.
         if (!wasClosedCleanly && runtime.isEndInDoubt(row)) log.doubtEnd();
-        const check = (next: Finished) => damaged.check(partition, log, directory, wasClosedCleanly, next);
+        // The checkpoints may still have the offsets of a log that was being set aside, which is no loss.
+        const check = (next: Finished) =>
+          log.isSettingAside
+            ? finishSettingAside(log, next)
+            : damaged.check(partition, log, directory, wasClosedCleanly, next);
         inOrder([check, (next) => log.storeStartOffset(next)], (failure) => {
           if (failure === null) done(null, log);
           else log.close(() => opened(failure, log));

@@ -8,6 +8,7 @@ import type { ReadLocation } from '../log/reader.ts';
 import type { AbortedTransaction } from '../log/transaction-index.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { abortedBytes, writeAborted } from './aborted-list.ts';
+import { reevaluateCompaction } from './compaction/fetched-compaction.ts';
 import { evaluateEntry, readBound } from './evaluate-entry.ts';
 import { failEntry } from './fetch-entries.ts';
 import type { FetchMemory } from './fetch-memory.ts';
@@ -140,6 +141,8 @@ export class PartitionReads {
         if (location.status === 'out-of-range') evaluateEntry(this.words, at, partition, this.reader);
         finished();
       } else {
+        // Reads of a segment that is replaced from now on fail, and are repeated.
+        reevaluateCompaction(words, at, partition, this.reader);
         if (!isReplicating) partition.readFailures.consumed(location);
         // If the segment was replaced or deleted since the lookup, the records are looked up again.
         const again = tries > 1 ? () => this.readFromFile(at, partition, finished, tries - 1) : undefined;

@@ -3,6 +3,7 @@ import type { NodeId } from '../base/brands.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { submitAlterPartition } from './alter-partition.ts';
 import type { Append } from './append.ts';
+import { PurgeHolds } from './compaction/purge-holds.ts';
 import { type Assignment, Leadership } from './leadership.ts';
 import type { LogChange, Partition } from './partition.ts';
 import { WaitingAppends } from './waiting-appends.ts';
@@ -46,6 +47,7 @@ export class PartitionReplication {
   private isSoleReplica = false;
   private markersKnownMs: number;
   private lagCount = 0;
+  private holds: PurgeHolds | undefined;
   /** As a follower: how often the high watermark has advanced since a consumer last fetched. */
   private unreadCommitCount = maxUnreadCommits;
 
@@ -88,6 +90,17 @@ export class PartitionReplication {
   /** As a follower: whether consumers read this replica (KIP-392), and keep up with it. */
   get hasConsumers(): boolean {
     return this.unreadCommitCount < maxUnreadCommits;
+  }
+
+  /** Created for the first hold. */
+  get purgeHolds(): PurgeHolds {
+    this.holds ??= new PurgeHolds(this.partition);
+    return this.holds;
+  }
+
+  /** See `PurgeHolds.retainedOffset`. */
+  get retainedOffset(): number {
+    return this.holds?.retainedOffset ?? Number.POSITIVE_INFINITY;
   }
 
   consumerFetched(): void {

@@ -1,6 +1,8 @@
 import type { PartitionRow } from '../base/brands.ts';
+import type { Disk } from '../base/disk.ts';
 import { partitionDirectoryName } from '../log/file-names.ts';
 import { type LogDone, LogError } from '../log/log-error.ts';
+import type { PartitionLog } from '../log/partition-log.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { logFailed } from './close-log.ts';
@@ -58,7 +60,7 @@ export class ReplicaStorage {
         else this.options.host.writeCheckpoints('all', release);
       };
       const retire = (): void => {
-        if (partition?.hasLog === true) partition.log.retire(this.retirement.randomHex(), retired);
+        if (partition?.hasLog === true) this.retireOpen(partition.log, disk!, removed, retired);
         else if (disk !== undefined) this.retirement.retireClosed(disk, name, removed, retired);
         else release();
       };
@@ -67,6 +69,17 @@ export class ReplicaStorage {
       else if (futureDirectory === undefined) retire();
       else this.retirement.retireFuture(futureDirectory.disk, removed, retire);
     });
+  }
+
+  /** The old copies of a replica go with it, because nothing else would delete them. */
+  private retireOpen(log: PartitionLog, disk: Disk, removed: RemovedPartition, retired: LogDone<string | null>): void {
+    for (const old of log.oldCopies) {
+      const name = log.forCopies().directoryOf(old);
+      this.retirement.retireClosed(disk, name, removed, (error, renamed) =>
+        this.retirement.retired(name, disk, error, renamed),
+      );
+    }
+    log.retire(this.retirement.randomHex(), retired);
   }
 
   /** Opens the log of a new `Partition`, in the directory that has it or in a chosen one. */

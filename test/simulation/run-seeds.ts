@@ -1,3 +1,4 @@
+import { absencePaths } from './absences/absence-simulation.ts';
 import { Coverage, dataPaths, groupPaths, rarePaths, transactionPaths } from './coverage.ts';
 import { durablePaths } from './durability/durable-setup.ts';
 import { flipPaths } from './faults/bit-flips.ts';
@@ -39,6 +40,7 @@ export type SeedKind = Pick<
   | 'withLosses'
   | 'withRestarts'
   | 'withOperators'
+  | 'withAbsences'
 >;
 
 export interface SeedsResult {
@@ -101,11 +103,13 @@ export function namesToBeSeen({
   withLosses,
   withRestarts,
   withOperators,
+  withAbsences,
 }: SeedKind): string[] {
   if (withDurability === true) return [...durablePaths];
   if (withLosses === true) return lossPaths;
   if (withRestarts === true) return restartPaths;
   if (withOperators === true) return operatorPaths;
+  if (withAbsences === true) return absencePaths;
   if (withFlips === true) return flipPaths;
   if (withDisks === true && withHandoffs !== true) return [...sickDiskPaths];
   if (withMirror === true) return [...mirrorPaths];
@@ -144,6 +148,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}${result.withDisks ? ' --disks' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withDurability ? ' --durable' : ''}${result.withLosses ? ' --losses' : ''}${result.withRestarts ? ' --restarts' : ''}${result.withOperators ? ' --operators' : ''}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withDurability ? ' --durable' : ''}${result.withLosses ? ' --losses' : ''}${result.withRestarts ? ' --restarts' : ''}${result.withOperators ? ' --operators' : ''}${result.withAbsences ? ' --absences' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

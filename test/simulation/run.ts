@@ -29,6 +29,7 @@ Scenarios (default: only the quorum):
   --losses        disks lose pages and files, and all nodes stop or crash together; alone
   --restarts      nodes are killed or stopped, or one loses power, and none may warn about records; alone
   --operators     an operator removes, formats and restores the files of stopped nodes; alone
+  --absences      brokers miss the tombstones and markers of a compacted topic, and copy it slowly; alone
   --handoffs      shards hand off partitions; with any scenario except --hosts
   --mirror        a topic is mirrored from a faulty source; alone or with --handoffs`;
 
@@ -55,6 +56,7 @@ const { values } = parseArgs({
     losses: { type: 'boolean', default: false },
     restarts: { type: 'boolean', default: false },
     operators: { type: 'boolean', default: false },
+    absences: { type: 'boolean', default: false },
     hosts: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
     delays: { type: 'boolean', default: false },
@@ -124,6 +126,7 @@ const result = await runSeeds(chosen, (failed) => printLine(describeFailure(fail
   withLosses: values.losses,
   withRestarts: values.restarts,
   withOperators: values.operators,
+  withAbsences: values.absences,
   withDisks: values.disks,
   ...(values.verbose ? { echo: printLine } : {}),
 });

@@ -3,6 +3,7 @@ import { transactionTopic } from '#engine/broker/transaction-requests.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { remoteMetadataTopic } from '#engine/remote/metadata-records.ts';
 import type { SeededRandom } from '../support/samples/seeded-random.ts';
+import { AbsenceSimulation } from './absences/absence-simulation.ts';
 import { checkReplicas, haveSameEndOffsets } from './checkers/replicas-agree.ts';
 import { Cluster } from './cluster/cluster.ts';
 import {
@@ -101,6 +102,8 @@ export interface SimulationOptions {
   readonly withRestarts?: boolean;
   /** Alone: an operator changes the directories of stopped nodes (./operators). */
   readonly withOperators?: boolean;
+  /** Alone: brokers miss the tombstones and markers of a compacted topic (./absences). */
+  readonly withAbsences?: boolean;
 }
 
 export interface SimulationResult {
@@ -120,6 +123,7 @@ export interface SimulationResult {
   readonly withLosses: boolean;
   readonly withRestarts: boolean;
   readonly withOperators: boolean;
+  readonly withAbsences: boolean;
   /** Null if every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
@@ -151,6 +155,7 @@ function setupFrom(random: SeededRandom, options: SimulationOptions): Setup {
 function simulationOf(world: World, options: SimulationOptions) {
   if (options.withLosses === true) return new LossSimulation(world);
   if (options.withRestarts === true) return new RestartSimulation(world);
+  if (options.withAbsences === true) return new AbsenceSimulation(world);
   if (options.withOperators === true) return new OperatorSimulation(world);
   if (options.withTransactions === true && options.withData !== true) return new Scenario(world);
   return new (options.withMirror === true ? MirrorSimulation : Simulation)(world, options);
@@ -186,6 +191,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withLosses: options.withLosses === true,
     withRestarts: options.withRestarts === true,
     withOperators: options.withOperators === true,
+    withAbsences: options.withAbsences === true,
     failure,
     plan: 'plan' in simulation ? simulation.plan : [],
     coverage: world.coverage,

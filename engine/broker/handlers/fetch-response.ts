@@ -178,6 +178,7 @@ function writePartition(partition: FetchPartition, reader: FetchReader, hints: L
   );
   if (partition.divergingEpoch !== -1)
     responseWriter.divergingEpoch(partition.divergingEpoch, partition.divergingEndOffset);
+  if (code === 0 && partition.compaction !== undefined) responseWriter.compaction(partition.compaction);
   if (code === errorCode.NOT_LEADER_OR_FOLLOWER || code === errorCode.FENCED_LEADER_EPOCH) {
     const leader = hints?.leaderOfId(partition.topic, partition.partition);
     if (leader !== undefined) responseWriter.currentLeader(leader.id, leader.epoch);

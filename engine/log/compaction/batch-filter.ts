@@ -7,23 +7,24 @@ import {
   batchIsControl,
   batchLastOffset,
   batchProducerEpoch,
+  batchRecordCount,
   batchSizeBytes,
 } from '../../protocol/records/batch-view.ts';
 import type { RecordCursor } from '../../protocol/records/record-cursor.ts';
-import { type ProducerKey, readProducerKey } from '../producer-key.ts';
+import { readProducerKey } from '../producer-key.ts';
 import { BatchRecords } from './batch-records.ts';
 import { BatchRewriter, emptyBatch } from './batch-rewriter.ts';
-import type { LastRecord } from './cleaning-request.ts';
+import type { CleaningRequest } from './cleaning-request.ts';
 import type { OffsetMap } from './offset-map.ts';
 import type { TransactionTracker } from './transaction-tracker.ts';
 
-export interface FilterOptions {
+export interface FilterOptions
+  extends Pick<
+    CleaningRequest,
+    'lastRecords' | 'nowMs' | 'deleteRetentionMs' | 'purgeLimitOffset' | 'epochStartOffsets'
+  > {
   readonly map: OffsetMap;
   readonly transactions: TransactionTracker;
-  readonly lastRecords: ReadonlyMap<ProducerKey, LastRecord>;
-  readonly nowMs: number;
-  readonly deleteRetentionMs: number;
-  readonly keepsTombstones: boolean;
   readonly checksum: Checksum;
   readonly compression: Compression;
 }
@@ -42,6 +43,7 @@ export class BatchFilter {
    * A batch was too large to decompress and was kept as is. Later tombstones may cover its keys, so they are kept too.
    */
   #hasUnreadBatch = false;
+  #purges = { purgedTombstoneOffset: 0, purgedMarkerOffset: 0 };
 
   constructor(options: FilterOptions) {
     this.#options = options;
@@ -49,19 +51,31 @@ export class BatchFilter {
     this.#rewriter = new BatchRewriter(options.checksum, options.compression);
   }
 
+  /** The offsets after the last tombstone and the last marker that were purged since the previous call, or 0. */
+  takePurges() {
+    const purges = this.#purges;
+    this.#purges = { purgedTombstoneOffset: 0, purgedMarkerOffset: 0 };
+    return purges;
+  }
+
   /**
    * Returns the filtered batch, valid until the next call, or null to drop it. With `isLast`, the batch marks the end
    * of the segment and is kept even if empty.
    */
   filter(bytes: Uint8Array, at: number, isLast: boolean): Uint8Array | null {
-    const { map, transactions, nowMs, deleteRetentionMs, keepsTombstones } = this.#options;
+    const { map, transactions, nowMs, deleteRetentionMs, purgeLimitOffset, epochStartOffsets } = this.#options;
+    const baseOffset = batchBaseOffset(bytes, at);
+    const lastOffset = batchLastOffset(bytes, at);
     const isControl = batchIsControl(bytes, at);
     const isOver = isControl ? transactions.endsEmptyTransaction(bytes, at) : transactions.isAborted(bytes, at);
     const horizonMs = batchHasDeleteHorizon(bytes, at) ? batchBaseTimestamp(bytes, at) : null;
-    const isPastHorizon = horizonMs !== null && horizonMs <= nowMs && !keepsTombstones;
+    const isPastHorizon = horizonMs !== null && horizonMs <= nowMs && lastOffset < purgeLimitOffset;
     const isDiscarded = isOver && (!isControl || isPastHorizon);
-    const isKeptEmpty = isLast || this.#isLastOfProducer(bytes, at, isControl);
-    if (isDiscarded || map.superseded.hasAll(batchBaseOffset(bytes, at), batchLastOffset(bytes, at)))
+    if (isDiscarded && isControl && batchRecordCount(bytes, at) > 0) this.#purges.purgedMarkerOffset = lastOffset + 1;
+    // A new replica learns the leader epochs from the batches. If an epoch seemed to begin later, that replica would not
+    // make a former leader truncate its uncommitted records.
+    const isKeptEmpty = isLast || epochStartOffsets.has(baseOffset) || this.#isLastOfProducer(bytes, at, isControl);
+    if (isDiscarded || map.superseded.hasAll(baseOffset, lastOffset))
       return isKeptEmpty ? this.#empty(bytes, at) : null;
     if (!this.#records.open(bytes, at)) {
       this.#hasUnreadBatch = true;
@@ -91,7 +105,9 @@ export class BatchFilter {
     const { offset } = cursor;
     if (offset > map.latestOffset) return true;
     if (cursor.keyLength < 0 || map.isSuperseded(cursor.bytes, cursor.keyAt, cursor.keyLength, offset)) return false;
-    return cursor.valueLength >= 0 || !isPastHorizon || this.#hasUnreadBatch;
+    if (cursor.valueLength >= 0 || !isPastHorizon || this.#hasUnreadBatch) return true;
+    this.#purges.purgedTombstoneOffset = offset + 1;
+    return false;
   }
 
   /**

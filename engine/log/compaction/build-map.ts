@@ -8,6 +8,12 @@ import type { CleaningRequest, SourceSegment } from './cleaning-request.ts';
 import { OffsetMap } from './offset-map.ts';
 import { TransactionTracker } from './transaction-tracker.ts';
 
+export interface MappedSection {
+  readonly map: OffsetMap;
+  /** The section ends within a transaction. */
+  readonly hasOpenTransaction: boolean;
+}
+
 /**
  * Maps the keys of the dirty section to their latest offsets, until the map is full at `latestOffset`. Aborted records
  * are ignored.
@@ -16,18 +22,19 @@ export async function buildOffsetMap(
   request: CleaningRequest,
   context: ReadContext,
   compression: Compression,
-): Promise<OffsetMap> {
+): Promise<MappedSection> {
   const { segments, firstDirtyOffset, mapBytes, loadFactor, hashKey } = request;
   const dirty = segments.filter(({ endOffset }) => endOffset > firstDirtyOffset);
   const endOffset = segments.at(-1)?.endOffset ?? firstDirtyOffset;
   const map = new OffsetMap(endOffset - firstDirtyOffset, mapBytes, loadFactor, hashKey, firstDirtyOffset);
   const aborted = request.aborted.filter(({ lastOffset }) => lastOffset >= firstDirtyOffset);
-  const builder = new MapBuilder(map, firstDirtyOffset, new TransactionTracker(aborted), compression);
+  const transactions = new TransactionTracker(aborted);
+  const builder = new MapBuilder(map, firstDirtyOffset, transactions, compression);
   for (const segment of dirty) {
-    if (!(await readSegment(request, context, segment, (bytes, at) => builder.take(bytes, at)))) return map;
+    if (!(await readSegment(request, context, segment, (bytes, at) => builder.take(bytes, at)))) break;
     map.latestOffset = Math.max(map.latestOffset, segment.endOffset - 1);
   }
-  return map;
+  return { map, hasOpenTransaction: transactions.hasOpenTransaction };
 }
 
 async function readSegment(

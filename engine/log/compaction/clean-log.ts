@@ -10,9 +10,9 @@ import { buildOffsetMap } from './build-map.ts';
 import { CleanedWriter } from './cleaned-writer.ts';
 import { CleaningError } from './cleaning-error.ts';
 import type {
-  CleanedSegment,
   CleaningReport,
   CleaningRequest,
+  CompactedSegment,
   ReplaceVerdict,
   SourceSegment,
 } from './cleaning-request.ts';
@@ -28,7 +28,7 @@ export interface CleaningHost {
   readonly throttle: CleanerThrottle;
   isStopped(): boolean;
   /** Asks the log's owner to swap in a cleaned segment. */
-  replace(cleaned: CleanedSegment): Promise<ReplaceVerdict>;
+  replace(cleaned: CompactedSegment): Promise<ReplaceVerdict>;
 }
 
 /**
@@ -90,7 +90,7 @@ class Cleaning {
     const request = this.#request;
     const { disk, checksum, compression } = this.#host;
     await removeLeftoverFiles(disk, request.directory);
-    const map = await buildOffsetMap(request, this.#context, compression);
+    const { map, hasOpenTransaction } = await buildOffsetMap(request, this.#context, compression);
     const endOffset = map.latestOffset + 1;
     const sized = await sizeSegments(
       disk,
@@ -98,23 +98,17 @@ class Cleaning {
       request.segments.filter(({ baseOffset }) => baseOffset < endOffset),
     );
     const transactions = new TransactionTracker(request.aborted, (aborted) => this.#writer?.recordAbort(aborted));
-    const { lastRecords, nowMs, deleteRetentionMs, keepsTombstones } = request;
-    const options = {
-      map,
-      transactions,
-      lastRecords,
-      nowMs,
-      deleteRetentionMs,
-      keepsTombstones,
-      checksum,
-      compression,
-    };
-    const filter = new BatchFilter(options);
-    for (const group of groupSegments(sized, request)) await this.#cleanGroup(group, filter);
+    const filter = new BatchFilter({ ...request, map, transactions, checksum, compression });
+    const mapped = { mappedOffset: endOffset, hasOpenTransaction };
+    for (const group of groupSegments(sized, request)) await this.#cleanGroup(group, filter, mapped);
     return Math.max(endOffset, request.firstDirtyOffset);
   }
 
-  async #cleanGroup(group: readonly SourceSegment[], filter: BatchFilter): Promise<void> {
+  async #cleanGroup(
+    group: readonly SourceSegment[],
+    filter: BatchFilter,
+    mapped: Pick<CompactedSegment, 'mappedOffset' | 'hasOpenTransaction'>,
+  ): Promise<void> {
     const { directory, indexIntervalBytes } = this.#request;
     const [{ baseOffset }] = group;
     const writer = new CleanedWriter(this.#host.disk, directory, baseOffset, indexIntervalBytes);
@@ -127,7 +121,7 @@ class Cleaning {
       const written = await writer.finish();
       isClosed = true;
       const sources = group.map((source) => source.baseOffset);
-      const verdict = await this.#host.replace({ baseOffset, sources, ...written });
+      const verdict = await this.#host.replace({ baseOffset, sources, ...written, ...mapped, ...filter.takePurges() });
       if (verdict === 'stop') throw new CleaningError('stopped', 'its log cannot be cleaned now');
       if (verdict === 'gone') await writer.discard(isClosed);
     } catch (error) {

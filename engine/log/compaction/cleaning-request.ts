@@ -29,6 +29,8 @@ export interface CleaningSettings {
   readonly bytesPerSecond: number;
   /** 4 random words. */
   readonly hashKey: Uint32Array;
+  /** Tombstones and markers from this offset on are kept for a replica that is copying the log. */
+  readonly retainedOffset?: number;
 }
 
 /** The cleaning of one log, as plain data for another thread. */
@@ -42,8 +44,10 @@ export interface CleaningRequest extends CleaningSettings {
   /** The wall-clock time against which tombstones expire. */
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
-  /** Older records may be in tiered storage, which is never compacted, so tombstones and markers must be kept. */
-  readonly keepsTombstones: boolean;
+  /** Tombstones and markers from this offset on are kept even after their delete horizon. */
+  readonly purgeLimitOffset: number;
+  /** The offsets at which leader epochs begin. */
+  readonly epochStartOffsets: ReadonlySet<number>;
   readonly segmentBytes: number;
   readonly segmentIndexBytes: number;
   readonly indexIntervalBytes: number;
@@ -60,6 +64,17 @@ export interface CleanedSegment {
   readonly maxTimestampMs: number;
   readonly offsetOfMaxTimestamp: number;
   readonly hasAborts: boolean;
+}
+
+/** What compaction has relied on for a segment, and what it has purged from it. */
+export interface CompactedSegment extends CleanedSegment {
+  /** The offset after the records whose keys were mapped. */
+  readonly mappedOffset: number;
+  /** Some of those records are in a transaction whose marker lies beyond them. */
+  readonly hasOpenTransaction: boolean;
+  /** The offsets after the last purged tombstone and marker; 0 if there is none. */
+  readonly purgedTombstoneOffset: number;
+  readonly purgedMarkerOffset: number;
 }
 
 /** The outcome of a swap: it succeeded, the source segments no longer exist, or the cleaning must stop. */
@@ -85,7 +100,7 @@ export interface CleaningJobs {
   clean(
     root: string,
     request: CleaningRequest,
-    replace: (cleaned: CleanedSegment, respond: (verdict: ReplaceVerdict) => void) => void,
+    replace: (cleaned: CompactedSegment, respond: (verdict: ReplaceVerdict) => void) => void,
     done: (report: CleaningReport) => void,
   ): CleaningJob;
 }

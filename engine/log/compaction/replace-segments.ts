@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { afterCleaning, type CleaningEffect } from '../../base/compaction-state.ts';
 import { DiskError } from '../../base/disk.ts';
 import { eachInOrder, inOrder } from '../continuation.ts';
 import { finishSwaps, removeSwap } from '../directory-files.ts';
@@ -12,6 +13,7 @@ import { expectGaps } from '../partition-metadata.ts';
 import { retireSegments } from '../retention.ts';
 import { dataSuffixes, emptyIndexes, Segment } from '../segment.ts';
 import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
+import { compactionOf, storeCompactionState } from './compaction-checkpoint.ts';
 
 /**
  * Replaces segments with the cleaned segment that was made from them. Its durable `.cleaned` files are first renamed to
@@ -20,14 +22,21 @@ import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
  * use the new segment as soon as the swap is committed. Runs with `flushes` held; a failure of the disk takes
  * the directory offline.
  */
-export function replaceSegments(state: LogState, cleaned: CleanedSegment, done: LogDone<ReplaceVerdict>) {
+export function replaceSegments(
+  state: LogState,
+  cleaned: CleanedSegment,
+  effect: CleaningEffect,
+  done: LogDone<ReplaceVerdict>,
+) {
   if (!state.mayBeCleaned) return done(null, 'stop');
   const first = state.segments.findIndex((segment) => segment.baseOffset === cleaned.baseOffset);
   if (first < 0 || !areSourcesPresent(state, cleaned, first))
     return done(null, isAnySourcePresent(state, cleaned) ? 'stop' : 'gone');
   const endOffset = state.segments[first + cleaned.sources.length].baseOffset;
   assert(endOffset <= state.highWatermark, 'only committed records may be compacted');
-  return expectGaps(state, (error) =>
+  // The effect is stored first, or a crash could leave a log that does not tell its followers of a purge.
+  const store = (next: Finished) => storeCompactionState(state, afterCleaning(compactionOf(state), effect), next);
+  return inOrder([(next) => expectGaps(state, next), store], (error) =>
     error === null ? swapInSegment(state, cleaned, first, done) : done(error, 'stop'),
   );
 }

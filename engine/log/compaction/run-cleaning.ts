@@ -1,3 +1,4 @@
+import { type CleaningEffect, purgeLimit } from '../../base/compaction-state.ts';
 import { collectAborted } from '../aborted-transactions.ts';
 import { eachInOrder } from '../continuation.ts';
 import { requiredEndOffset } from '../gaps.ts';
@@ -7,15 +8,16 @@ import type { ActiveCleaning, LogState } from '../log-state.ts';
 import type { ProducerKey } from '../producer-key.ts';
 import type { AbortedTransaction } from '../transaction-index.ts';
 import type {
-  CleanedSegment,
   CleaningJob,
   CleaningJobs,
   CleaningReport,
   CleaningRequest,
   CleaningSettings,
+  CompactedSegment,
   LastRecord,
   ReplaceVerdict,
 } from './cleaning-request.ts';
+import { compactionOf } from './compaction-checkpoint.ts';
 import type { CleaningPlan } from './plan-cleaning.ts';
 import { replaceSegments } from './replace-segments.ts';
 
@@ -55,6 +57,7 @@ class RunningCleaning implements ActiveCleaning {
   readonly #done: (report: CleaningReport) => void;
   #job: CleaningJob | null = null;
   #isStopped = false;
+  #earlierPurgeOffset = 0;
   /** Why a cleaned segment could not be swapped in. */
   #failure = '';
 
@@ -97,6 +100,7 @@ class RunningCleaning implements ActiveCleaning {
   }
 
   #begin(request: CleaningRequest): void {
+    this.#earlierPurgeOffset = compactionOf(this.#state).purgedTombstoneOffset;
     this.#job = this.#jobs.clean(
       this.#state.disk.root,
       request,
@@ -105,10 +109,10 @@ class RunningCleaning implements ActiveCleaning {
     );
   }
 
-  #replace(cleaned: CleanedSegment, respond: (verdict: ReplaceVerdict) => void): void {
+  #replace(cleaned: CompactedSegment, respond: (verdict: ReplaceVerdict) => void): void {
     const { flushes, environment } = this.#state;
     flushes.run(() =>
-      replaceSegments(this.#state, cleaned, (error, verdict) => {
+      replaceSegments(this.#state, cleaned, this.#effectOf(cleaned), (error, verdict) => {
         flushes.release();
         if (error !== null) {
           this.#failure = error.message;
@@ -117,6 +121,22 @@ class RunningCleaning implements ActiveCleaning {
         respond(error !== null || this.#isStopped ? 'stop' : verdict);
       }),
     );
+  }
+
+  #effectOf(cleaned: CompactedSegment): CleaningEffect {
+    const { highWatermark, epochs } = this.#state;
+    const { purgedTombstoneOffset: purged, purgedMarkerOffset, mappedOffset, hasOpenTransaction } = cleaned;
+    const cleanOffset = this.#plan.firstDirtyOffset;
+    // The outcome of such a transaction has decided which records stay. Its marker lies below the high watermark.
+    const compactedOffset = Math.max(hasOpenTransaction ? highWatermark : mappedOffset, cleanOffset);
+    return {
+      // `withoutHistoryFrom` may have set the offset above tombstones that remain, and their purge must still show.
+      purgedTombstoneOffset: purged === 0 ? 0 : Math.max(purged, this.#earlierPurgeOffset + 1),
+      purgedMarkerOffset,
+      cleanOffset,
+      compactedOffset,
+      compactedEpoch: epochs.epochForOffset(compactedOffset - 1),
+    };
   }
 
   #end(report: CleaningReport): void {
@@ -144,6 +164,8 @@ function requestOf(state: LogState, plan: CleaningPlan, settings: CleaningSettin
     if (lastOffset < firstUncleanableOffset) lastRecords.set(producerId, { lastOffset, epoch });
   }
   const { deleteRetentionMs, segmentBytes, segmentIndexBytes, indexIntervalBytes } = state.config;
+  const limit = purgeLimit(compactionOf(state), firstDirtyOffset, settings.retainedOffset ?? Number.POSITIVE_INFINITY);
+  const epochStarts = state.epochs.entries().map(({ startOffset }) => startOffset);
   return {
     ...settings,
     directory: state.directory,
@@ -151,7 +173,9 @@ function requestOf(state: LogState, plan: CleaningPlan, settings: CleaningSettin
     firstDirtyOffset,
     nowMs: state.environment.clock.wallMs(),
     deleteRetentionMs,
-    keepsTombstones: state.config.isTiered,
+    // Older records may be in tiered storage, which is never compacted.
+    purgeLimitOffset: state.config.isTiered ? 0 : limit,
+    epochStartOffsets: new Set(epochStarts.filter((offset) => offset > state.logStartOffset)),
     segmentBytes,
     segmentIndexBytes,
     indexIntervalBytes,

@@ -35,6 +35,11 @@ export class TransactionTracker {
     this.#onAbort = onAbort;
   }
 
+  /** Whether a batch was seen whose marker was not. */
+  get hasOpenTransaction(): boolean {
+    return this.#committed.size + this.#aborted.size > 0;
+  }
+
   /** Whether a batch of data belongs to an aborted transaction. */
   isAborted(bytes: Uint8Array, at: number): boolean {
     this.#advanceTo(bytes, at);

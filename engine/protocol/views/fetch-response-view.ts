@@ -1,3 +1,4 @@
+import type { SourceCompaction } from '../../base/compaction-state.ts';
 import { ProtocolError } from '../protocol-error.ts';
 import { Reader } from '../reader.ts';
 import { emptyBytes } from '../types.ts';
@@ -8,6 +9,8 @@ const topicMinBytes = 18;
 const partitionMinBytes = 37;
 const abortedTransactionMinBytes = 17;
 const divergingEpochTag = 0;
+/** The tag of the extension `compaction`, which is written and read here without the generated codec. */
+export const compactionTag = 0x4d43;
 
 /**
  * Reads a Fetch response with topic IDs (versions 13 to 18) in place, as a follower needs it. `open` validates the whole
@@ -30,6 +33,7 @@ export class FetchResponseView {
   /** -1 unless the follower's log diverges from the leader's. */
   divergingEpoch = -1;
   divergingEndOffset = -1;
+  compaction: SourceCompaction | undefined = undefined;
   /** The records lie between these positions, which are equal if there are none. */
   recordsStart = 0;
   recordsEnd = 0;
@@ -106,15 +110,18 @@ export class FetchResponseView {
     const reader = this.#reader;
     this.divergingEpoch = -1;
     this.divergingEndOffset = -1;
+    this.compaction = undefined;
     for (let left = reader.tagCount(); left > 0; left--) {
       const tag = reader.uvarint();
       const end = reader.tagEnd();
-      if (tag !== divergingEpochTag) {
+      if (tag === divergingEpochTag) {
+        this.divergingEpoch = reader.int32();
+        this.divergingEndOffset = reader.int64Clamped();
+      } else if (tag === compactionTag) this.compaction = readCompaction(reader);
+      else {
         reader.position = end;
         continue;
       }
-      this.divergingEpoch = reader.int32();
-      this.divergingEndOffset = reader.int64Clamped();
       reader.skipTags();
       reader.closeTag(end);
     }
@@ -125,4 +132,16 @@ export class FetchResponseView {
     if (count < 0) throw new ProtocolError('unexpected-null', 'a null array in a FetchResponse');
     return count;
   }
+}
+
+function readCompaction(reader: Reader): SourceCompaction {
+  return {
+    generation: reader.int32(),
+    purgedTombstoneOffset: reader.int64Clamped(),
+    purgedMarkerOffset: reader.int64Clamped(),
+    cleanOffset: reader.int64Clamped(),
+    compactedOffset: reader.int64Clamped(),
+    compactedEpoch: reader.int32(),
+    retainedOffset: reader.int64Clamped(),
+  };
 }

@@ -1,6 +1,8 @@
 import { assert } from '../../base/assert.ts';
+import type { SourceCompaction } from '../../base/compaction-state.ts';
 import { type FileRange, type Sendable, sendableBytes } from '../../base/transport.ts';
 import { splicedFromBytes, type Writer } from '../writer.ts';
+import { compactionTag } from './fetch-response-view.ts';
 import { type NodeEndpoint, writeNodeEndpoints } from './produce-response-writer.ts';
 
 const sessionsFrom = 7;
@@ -37,6 +39,7 @@ export class FetchResponseWriter {
   #leaderEpoch = absent;
   #snapshotEndOffset = absent;
   #snapshotEpoch = absent;
+  #compaction: SourceCompaction | undefined = undefined;
 
   /** Versions before 7 have neither error nor session. */
   begin(
@@ -157,6 +160,11 @@ export class FetchResponseWriter {
     this.#snapshotEpoch = epoch;
   }
 
+  /** Sets the extension `compaction`. Omitted before version 12. */
+  compaction(compaction: SourceCompaction): void {
+    this.#compaction = compaction;
+  }
+
   end(nodeEndpoints: readonly NodeEndpoint[]): void {
     this.#leaveTopic();
     if (this.#compact) writeNodeEndpoints(this.#writer, this.#version >= endpointsFrom ? nodeEndpoints : noEndpoints);
@@ -181,6 +189,7 @@ export class FetchResponseWriter {
     this.#divergingEpoch = this.#divergingEndOffset = absent;
     this.#leaderId = this.#leaderEpoch = absent;
     this.#snapshotEndOffset = this.#snapshotEpoch = absent;
+    this.#compaction = undefined;
   }
 
   #tags(): void {
@@ -188,7 +197,8 @@ export class FetchResponseWriter {
     const diverging = this.#divergingEpoch !== absent || this.#divergingEndOffset !== absent;
     const leader = this.#leaderId !== absent || this.#leaderEpoch !== absent;
     const snapshot = this.#snapshotEndOffset !== absent || this.#snapshotEpoch !== absent;
-    writer.uvarint((diverging ? 1 : 0) + (leader ? 1 : 0) + (snapshot ? 1 : 0));
+    const compaction = this.#compaction;
+    writer.uvarint((diverging ? 1 : 0) + (leader ? 1 : 0) + (snapshot ? 1 : 0) + (compaction ? 1 : 0));
     if (diverging) {
       beginSmallTag(writer, 0, 13);
       writer.int32(this.#divergingEpoch);
@@ -207,6 +217,7 @@ export class FetchResponseWriter {
       writer.int32(this.#snapshotEpoch);
       writer.uvarint(0);
     }
+    if (compaction) writeCompaction(writer, compaction);
   }
 
   #leaveTopic(): void {
@@ -214,6 +225,18 @@ export class FetchResponseWriter {
     if (this.#insideTopic && this.#compact) this.#writer.uvarint(0);
     this.#insideTopic = false;
   }
+}
+
+function writeCompaction(writer: Writer, compaction: SourceCompaction): void {
+  beginSmallTag(writer, compactionTag, 49);
+  writer.int32(compaction.generation);
+  writer.int64Number(compaction.purgedTombstoneOffset);
+  writer.int64Number(compaction.purgedMarkerOffset);
+  writer.int64Number(compaction.cleanOffset);
+  writer.int64Number(compaction.compactedOffset);
+  writer.int32(compaction.compactedEpoch);
+  writer.int64Number(compaction.retainedOffset);
+  writer.uvarint(0);
 }
 
 function beginSmallTag(writer: Writer, tag: number, sizeBytes: number): void {

@@ -27,7 +27,12 @@ export async function checkAgainstLeader(peers: PeerLogs, leader: NodeId, follow
   while (follower.isCurrent) {
     const finding = await check.run('leader');
     if (!follower.isCurrent) break;
-    if ((await removeUnshared(follower, leader, finding)) === 'ok') return true;
+    if ((await removeUnshared(follower, leader, finding)) === 'ok') break;
+    await pause(follower.partition.host.clock, backoff.nextMs());
+  }
+  while (follower.isCurrent) {
+    const outcome = await follower.sourceCheck.beforeFetching(peers, leader);
+    if (outcome === 'ok' || outcome === 'emptied') return true;
     await pause(follower.partition.host.clock, backoff.nextMs());
   }
   return false;

@@ -179,7 +179,8 @@ export class LogComparison implements ComparedLog {
     if (!(await adoptUncleanEpochs(this.options.peers, node, this.follower, 'replica'))) return false;
     const finding = await new ForkCheck(this.options.peers, node, this).run('replica');
     if (finding.kind === 'retry') return false;
-    if (finding.kind === 'none' || finding.kind === 'refused') return true;
+    if (finding.kind === 'none' || finding.kind === 'refused')
+      return ['ok', 'emptied'].includes(await this.follower.sourceCheck.compareHistory(this.options.peers, node));
     if (finding.kind === 'fork' || this.hasLaterEpoch(node)) {
       this.forked.add(node);
       return false;
@@ -203,7 +204,7 @@ export class LogComparison implements ComparedLog {
       if (start > offset && !partition.logConfig.isTiered) await new Promise((done) => follower.beginAt(start, done));
     } else if (read.errorCode !== 0) return false;
     else if (diverging === null)
-      await new Promise((done) => follower.append({ ...read, recordsStart: 0, recordsEnd: bytes.length }, done));
+      await new Promise((done) => follower.append({ ...read, recordsStart: 0, recordsEnd: bytes.length }, done, node));
     else if (!this.hasLaterEpoch(node))
       await new Promise((done) => follower.truncateTo(diverging.epoch, diverging.endOffset, done));
     const { logEndOffset } = partition.log;

@@ -1,12 +1,13 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
+import type { SourceCompaction } from '../../base/compaction-state.ts';
 import { readerId } from '../../base/fetch-reader.ts';
 import type { BatchIdentity } from '../../base/fork-search.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import type { UncleanEpochs } from '../../log/unclean-epochs.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { FetchRequest } from '../../protocol/generated/fetch-request.js';
-import type { FetchResponse } from '../../protocol/generated/fetch-response.js';
+import type { FetchResponse, PartitionData } from '../../protocol/generated/fetch-response.js';
 import type { ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import type { ListOffsetsResponse } from '../../protocol/generated/list-offsets-response.js';
 import { batchIdentity } from '../../protocol/records/batch-view.ts';
@@ -47,6 +48,7 @@ export interface PeerRecords {
   /** Null unless the two logs diverge. */
   readonly diverging: { readonly epoch: number; readonly endOffset: number } | null;
   readonly bytes: Uint8Array;
+  readonly compaction: SourceCompaction | undefined;
 }
 
 interface OffsetLookup extends Lookup {
@@ -68,8 +70,7 @@ interface EndLookup extends Lookup {
 interface Peer {
   readonly offsets: Record<PeerRole, LookupQueue<OffsetLookup, PeerOffset>>;
   readonly identities: LookupQueue<EndLookup, BatchIdentity | number>;
-  /** Whether the peer's log does not diverge before this end. */
-  readonly ends: LookupQueue<EndLookup, boolean>;
+  readonly ends: LookupQueue<EndLookup, PeerRecords>;
   readonly reads: Semaphore;
   respondedMs: number;
   throttledUntilMs: number;
@@ -113,12 +114,19 @@ export class PeerLogs {
     if (code !== 0) return code;
     const needsEpoch = offset > epochAbove;
     // Most logs are equal, and one request confirms that for many of them.
-    const isSame = needsEpoch && offset === own.offset && own.epoch >= 0 && (await peer.ends.lookUp({ log, end: own }));
-    const last = !needsEpoch || isSame === true ? null : await this.read(node, log, offset - 1, -1, 1);
+    const found =
+      needsEpoch && offset === own.offset && own.epoch >= 0 && (await this.probe(node, log, offset, own.epoch));
+    const isSame = found !== false && found.errorCode === 0 && found.diverging === null;
+    const last = !needsEpoch || isSame ? null : await this.read(node, log, offset - 1, -1, 1);
     if (last?.errorCode === errorCode.NETWORK_EXCEPTION) return last.errorCode;
     peer.respondedMs = this.clock.monotonicMs();
-    if (isSame === true) return own;
+    if (isSame) return own;
     return { offset, epoch: firstIdentity(last?.bytes ?? emptyBytes)?.epoch ?? null };
+  }
+
+  /** What the peer responds to a log that ends at this offset and epoch, without the records. */
+  async probe(node: NodeId, log: ComparedLog, offset: number, epoch: number): Promise<PeerRecords> {
+    return (await this.peerOf(node).ends.lookUp({ log, end: { offset, epoch } })) ?? recordsOf(undefined);
   }
 
   /** Returns an error code if the range is not known. */
@@ -176,8 +184,10 @@ export class PeerLogs {
     const request = fetchRequest(replicaId, [{ log, end: { offset, epoch } }], maxBytes);
     return this.peerOf(node).reads.run(async () =>
       log.isCurrent
-        ? new Promise<PeerRecords>((done) => this.sendFetch(node, request, (response) => done(recordsOf(response))))
-        : recordsOf(null),
+        ? new Promise<PeerRecords>((done) =>
+            this.sendFetch(node, request, (response) => done(recordsOf(response?.responses[0]?.partitions[0]))),
+          )
+        : recordsOf(undefined),
     );
   }
 
@@ -209,7 +219,9 @@ export class PeerLogs {
           );
       }),
       ends: new LookupQueue((lookups, done) =>
-        calls.fetch(node, fetchRequest(readerId.comparer, lookups, 1), (response) => done(matches(lookups, response))),
+        calls.fetch(node, fetchRequest(readerId.comparer, lookups, 1), (response) =>
+          done(partitionsOf(lookups, response).map((data) => recordsOf(data && { ...data, records: null }))),
+        ),
       ),
       reads: new Semaphore(() => fetchesPerPeer),
       respondedMs: Number.NEGATIVE_INFINITY,
@@ -267,10 +279,6 @@ function partitionsOf(lookups: readonly Lookup[], response: FetchResponse | null
   return lookups.map(({ log }) => byName.get(`${log.partition.identity.topicId}-${log.partition.identity.partition}`));
 }
 
-function matches(lookups: readonly Lookup[], response: FetchResponse | null): boolean[] {
-  return partitionsOf(lookups, response).map((data) => data?.errorCode === 0 && (data.divergingEpoch?.epoch ?? -1) < 0);
-}
-
 function identities(lookups: readonly Lookup[], response: FetchResponse | null) {
   return partitionsOf(lookups, response).map(
     (data) => data && (firstIdentity(data.records ?? emptyBytes) ?? data.errorCode),
@@ -281,8 +289,7 @@ function firstIdentity(bytes: Uint8Array): BatchIdentity | undefined {
   return hasBatchHeader(bytes, 0, bytes.length) && !isLegacyBatch(bytes, 0) ? batchIdentity(bytes, 0) : undefined;
 }
 
-function recordsOf(response: FetchResponse | null): PeerRecords {
-  const data = response?.responses[0]?.partitions[0];
+function recordsOf(data: PartitionData | undefined): PeerRecords {
   const { epoch = -1, endOffset = -1n } = data?.divergingEpoch ?? {};
   return {
     errorCode: data?.errorCode ?? errorCode.NETWORK_EXCEPTION,
@@ -290,5 +297,6 @@ function recordsOf(response: FetchResponse | null): PeerRecords {
     logStartOffset: Number(data?.logStartOffset ?? -1),
     diverging: epoch < 0 ? null : { epoch, endOffset: Number(endOffset) },
     bytes: new Uint8Array(data?.records ?? []),
+    compaction: data?.compaction,
   };
 }

@@ -53,8 +53,8 @@ const processCrashShare = 1 / 10;
  * controller.
  */
 export class UncleanRecovery {
+  readonly peers: PeerLogs;
   private readonly options: UncleanRecoveryOptions;
-  private readonly peers: PeerLogs;
   private readonly raises: EpochRaises;
   private readonly running = new Map<Partition, LogComparison>();
   private readonly comparedEpochs = new WeakMap<Partition, number>();

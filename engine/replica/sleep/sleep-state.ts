@@ -135,6 +135,8 @@ export class SleepState {
     // because closing costs a flush.
     if (partition.host.sharedMs() - this.lastNeededMs < keeper.idleMs()) return false;
     if (partition.leadership === null) return true;
+    // A throttled replica may not fetch for a while, and its hold is only in memory.
+    if (Number.isFinite(partition.replication.retainedOffset)) return false;
     const lingerMs = Math.min(keeper.idleMs(), sleepLimits.lingerMs);
     const isFetched = partition.host.clock.monotonicMs() - this.fetchedMs < lingerMs;
     return !isFetched && partition.followerWaiters.isEmpty && !this.hasChanged && keeper.isIsrPublished(partition);

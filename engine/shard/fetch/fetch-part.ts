@@ -1,5 +1,5 @@
 import type { ThreadIndex } from '../../base/brands.ts';
-import { fetchEntry, fetchEntryWords } from '../../base/fetch-entry.ts';
+import { fetchEntry, fetchEntryWords, getCompaction } from '../../base/fetch-entry.ts';
 import { getWide, putWide } from '../../base/words.ts';
 import type { FetchPartition } from '../../broker/fetch-partition.ts';
 import type { FetchGroup } from '../../replica/fetch-group.ts';
@@ -67,6 +67,7 @@ export function writeEntry(words: Int32Array, at: number, target: FetchPartition
   words[at + fetchEntry.chunk] = noChunk;
   words[at + fetchEntry.abortedChunk] = noChunk;
   words[at + fetchEntry.firstBatch] = 0;
+  words[at + fetchEntry.hasCompaction] = 0;
 }
 
 /** Reads the owner's result from an entry, apart from the records. */
@@ -81,4 +82,5 @@ export function readEntry(words: Int32Array, at: number, target: FetchPartition)
   target.divergingEpoch = words[at + fetchEntry.divergingEpoch];
   if (target.divergingEpoch !== -1) target.divergingEndOffset = getWide(words, at + fetchEntry.divergingEndOffset);
   target.preferredReplica = words[at + fetchEntry.preferredReplica];
+  target.compaction = getCompaction(words, at);
 }

@@ -283,7 +283,8 @@ export class LogCleaner {
   private clean(partition: Partition, plan: CleaningPlan, next: () => void): void {
     const { clock, jobs } = this.options;
     const startedMs = clock.monotonicMs();
-    partition.log.clean(plan, this.settings(), jobs, (report) => {
+    const { retainedOffset } = partition.replication;
+    partition.log.clean(plan, { ...this.settings(), retainedOffset }, jobs, (report) => {
       partition.logChanged('end');
       this.ended(partition, report, Math.round(clock.monotonicMs() - startedMs));
       next();

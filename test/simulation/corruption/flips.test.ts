@@ -103,13 +103,14 @@ const fileKinds = [
   '.txnindex',
   '.snapshot',
   '.log',
+  'compaction-checkpoint',
 ];
 
 /** The node loads the corrupt file at startup and then becomes leader, so the other replica adopts its state. */
 async function runWithRestart(seed: number, notes: string[]): Promise<void> {
   const random = new SeededRandom(seed);
   const kind = fileKinds[seed % fileKinds.length]!;
-  const isCompacted = kind === 'cleaner-offset';
+  const isCompacted = kind === 'cleaner-offset' || kind === 'compaction-checkpoint';
   const world = await ScrubbedCluster.start({ seed, nodes: 2, isCompacted });
   const { cluster } = world;
   await writeHistory(world, random, isCompacted);

@@ -16,6 +16,7 @@ interface ScrubbedClusterOptions {
   readonly seed?: number;
   readonly nodes?: number;
   readonly diskMs?: number;
+  readonly directories?: number;
   readonly isCompacted?: boolean;
   readonly deleteRetentionMs?: number;
   readonly retentionMs?: number;
@@ -136,7 +137,7 @@ export class ScrubbedCluster {
   async compact(id: number): Promise<void> {
     const { cluster } = this;
     const replica = await this.replica(id);
-    await cluster.finish(cleanTestLog(replica.log, jobsOver(cluster.disks.get(id)!), cluster.clock.wallMs()));
+    await cluster.finish(cleanTestLog(replica.log, jobsOver(replica.disk!), cluster.clock.wallMs()));
     replica.logChanged('end');
   }
 

@@ -53,7 +53,9 @@ export function kindOf({
   withDamage,
   withHandoffs,
   withDurability,
+  withAbsences,
 }: Mutation): string[] {
+  if (withAbsences === true) return ['--absences'];
   if (withDurability === true) return withTransactions === true ? ['--durable', '--transactions'] : ['--durable'];
   if (withHandoffs === true) return ['--handoffs'];
   if (withDamage === true) return ['--damage'];

@@ -1,3 +1,4 @@
+import { absenceMutations } from '../absences/mutations.ts';
 import { durabilityMutations } from '../durability/mutations.ts';
 import { damageMutations } from '../faults/damage-mutations.ts';
 import { handoffMutations } from '../handoffs/mutations.ts';
@@ -33,6 +34,7 @@ export interface Mutation {
   readonly withDamage?: boolean;
   readonly withHandoffs?: boolean;
   readonly withDurability?: boolean;
+  readonly withAbsences?: boolean;
 }
 
 export const mutations: readonly Mutation[] = [
@@ -482,4 +484,5 @@ export const mutations: readonly Mutation[] = [
   ...damageMutations,
   ...handoffMutations,
   ...durabilityMutations,
+  ...absenceMutations,
 ];

@@ -70,6 +70,11 @@ export const featureKinds: readonly TestedKind[] = [
     { ...data, withMirror: true },
     { fresh: 3, within: 400 },
   ),
+  tested(
+    'replicas in sync agree on a compacted topic after any absence',
+    { withAbsences: true },
+    { fresh: 4, within: 100 },
+  ),
   tested('the tier loses nothing, changes nothing and keeps no orphans', tier, { fresh: 1, within: 300 }),
   tested('the tier keeps transactions', { ...tier, withTransactions: true }, { fresh: 2, within: 300 }),
   tested('a share group reads from the tier', { ...tier, withShares: true }, { fresh: 1 }),

@@ -127,6 +127,17 @@ export class DataClient {
     });
   }
 
+  /** Sends any other request. The body of the response is only valid in the callback. */
+  send(
+    to: number,
+    key: number,
+    version: number,
+    body: Uint8Array,
+    onResponse: (body: Uint8Array | null) => void,
+  ): void {
+    this.#client(to).send(key, version, body, produceTimeoutMs, onResponse);
+  }
+
   /** The next request to this node opens a new connection. */
   disconnect(from: number): void {
     this.#clients.get(from)?.close();

@@ -40,7 +40,7 @@ export class World {
   losses: Pick<LossOperator, 'alarm' | 'refused'> | undefined;
   handoffs: SlotMoves | undefined;
   /** Gets every message of the nodes above the debug level. */
-  onLogged: ((nodeId: number, message: string) => void) | undefined;
+  onLogged: ((nodeId: number, message: string, fields: object) => void) | undefined;
   readonly #random: SeededRandom;
 
   constructor(seed: number, echo: ((line: string) => void) | null) {
@@ -103,21 +103,21 @@ class TracingLogger extends MemoryLogger {
     // These messages are irrelevant to a run.
   }
 
-  override info(_fields: object, message: string): void {
-    this.#count(message);
+  override info(fields: object, message: string): void {
+    this.#count(message, fields);
     this.#trace.note(`${this.#nodeId}: ${message}`);
   }
 
   override warn(fields: object, message: string): void {
     this.#trace.note(`${this.#nodeId}: ${message} ${JSON.stringify(fields, showErrors)}`);
-    this.#count(message);
+    this.#count(message, fields);
     if (message === 'fencing a broker')
       this.#world.hosts?.fences(this.#nodeId, fields as Parameters<Hosts['fences']>[1]);
   }
 
   override error(fields: object, message: string): void {
     this.#trace.note(`${this.#nodeId}: ${message} ${JSON.stringify(fields, showErrors)}`);
-    this.#count(message);
+    this.#count(message, fields);
     const isFound = 'err' in fields && fields.err instanceof LogError && fields.err.reason === 'damaged';
     if (isFound) this.#world.coverage.count('damage is found when a log is opened');
     if (this.#world.losses !== undefined) {
@@ -139,8 +139,8 @@ class TracingLogger extends MemoryLogger {
     }
   }
 
-  #count(message: string): void {
-    this.#world.onLogged?.(this.#nodeId, message);
+  #count(message: string, fields: object): void {
+    this.#world.onLogged?.(this.#nodeId, message, fields);
     const path = pathsByMessage[message];
     if (path !== undefined) this.#world.coverage.count(path);
   }

@@ -120,7 +120,8 @@ export class CompactionModel {
     }
     for (const batch of this.batches) {
       if (batch.baseOffset >= segmentsEnd || batch.isControl) continue;
-      const isPastHorizon = batch.horizonMs !== null && batch.horizonMs <= nowMs;
+      // Only the clean section is purged.
+      const isPastHorizon = batch.horizonMs !== null && batch.horizonMs <= nowMs && batch.endOffset <= fromOffset;
       batch.records = batch.records.filter(({ offset, key, value }) => {
         if (batch.isAborted) return false;
         if (offset >= endOffset) return true;

@@ -58,7 +58,7 @@ test('a replica in doubt leads at once if it is the only one, or its loss is onl
   const leadsAtOnce = (timeoutMs: number, loss: string, replicas: number[]): boolean => {
     let isConfirmed = false;
     const epochs = { uncleanEpochs: noUncleanEpochs, setUncleanEpochs() {}, epochForOffset: () => 0 };
-    const log = { ...epochs, expectedEnd: { loss }, confirmEnd: () => (isConfirmed = true) };
+    const log = { ...epochs, expectedEnd: { loss }, oldCopies: [], confirmEnd: () => (isConfirmed = true) };
     const published = { endConfirmed: () => {} };
     const partition = { isOnline: true, log, published, follow: () => assert.fail(comparison) } as unknown as Partition;
     const recovery = new UncleanRecovery({ timeoutMs: () => timeoutMs } as UncleanRecoveryOptions);

@@ -13,8 +13,9 @@ test("a follower without a fork is truncated only to drop an empty epoch above i
       offsets.push(offset);
       done('ok');
     };
-    const follower = { isCurrent: true, leaderEpoch: 4, lastEpoch, endOffset: 10, truncateToOffset };
-    assert.ok(await checkAgainstLeader({} as PeerLogs, 1, follower as FollowedPartition));
+    const sourceCheck = { beforeFetching: async () => 'ok' };
+    const follower = { sourceCheck, isCurrent: true, leaderEpoch: 4, lastEpoch, endOffset: 10, truncateToOffset };
+    assert.ok(await checkAgainstLeader({} as PeerLogs, 1, follower as unknown as FollowedPartition));
     return offsets;
   };
   assert.deepEqual([await truncationsWith(4), await truncationsWith(5)], [[], [10]]);

@@ -1,0 +1,143 @@
+import {
+  afterCopying,
+  afterEmptying,
+  type CompactionState,
+  isSameCompaction,
+  truncatedEpoch,
+} from '../../base/compaction-state.ts';
+import { eachInOrder, inOrder } from '../continuation.ts';
+import { storeExpectedEnd } from '../expected-end.ts';
+import { deletedDirectoryName, randomDirectoryId, strayDirectoryName } from '../file-names.ts';
+import { closedError, type Finished } from '../log-error.ts';
+import type { LogState } from '../log-state.ts';
+import { StrayLog } from '../stray-log.ts';
+import { truncateWholeLog } from '../truncation.ts';
+import {
+  compactionOf,
+  type OldCopy,
+  storeCompactionCheckpoint,
+  storeCompactionState,
+} from './compaction-checkpoint.ts';
+
+type Task = (finish: Finished) => void;
+
+/** A log as one of several copies that are compacted separately. */
+export class CompactedCopy {
+  readonly #state: LogState;
+  readonly #exclusively: (task: Task, done: Finished) => void;
+
+  constructor(state: LogState, exclusively: (task: Task, done: Finished) => void) {
+    this.#state = state;
+    this.#exclusively = exclusively;
+  }
+
+  get state(): CompactionState {
+    return compactionOf(this.#state);
+  }
+
+  /** The state for a replica that copies this log. A truncation concerns it only as a purge. */
+  get sourceState(): CompactionState {
+    const { state } = this;
+    if (state.compactedEpoch !== truncatedEpoch) return state;
+    return { ...state, compactedEpoch: this.#state.epochs.epochForOffset(state.compactedOffset - 1) };
+  }
+
+  /** Whether the log can append records of `source` without `takeOver`. */
+  hasStateOf(source: CompactionState): boolean {
+    return isSameCompaction(this.#afterCopying(source), this.state);
+  }
+
+  takeOver(source: CompactionState, done: Finished): void {
+    this.#whileOpen((finish) => storeCompactionState(this.#state, this.#afterCopying(source), finish), done);
+  }
+
+  #afterCopying(source: CompactionState): CompactionState {
+    const { logStartOffset, logEndOffset } = this.#state;
+    return afterCopying(this.state, source, logEndOffset, logEndOffset === logStartOffset);
+  }
+
+  /** For a future log, which is an exact copy. */
+  store(next: CompactionState, done: Finished): void {
+    this.#whileOpen((finish) => storeCompactionState(this.#state, next, finish), done);
+  }
+
+  /**
+   * Moves all segments to a stray log. The empty log expects their offsets again, so that it does not lead without them.
+   * Call `endSettingAside` once no checkpoint has the old offsets. Until then, opening the log empties it again.
+   */
+  setAside(done: Finished): void {
+    const state = this.#state;
+    const begin = (next: Finished): void => {
+      const { logEndOffset: endOffset, epochs, compaction, environment } = state;
+      const old = {
+        id: randomDirectoryId(environment.random),
+        endOffset,
+        lastEpoch: epochs.epochForOffset(endOffset - 1),
+      };
+      const oldCopies = [...compaction.oldCopies, old];
+      storeCompactionCheckpoint(
+        state,
+        { state: afterEmptying(compaction.state), oldCopies, isSettingAside: true },
+        next,
+      );
+    };
+    const expect = (next: Finished) => storeExpectedEnd(state, state.logEndOffset, state.highWatermark, next);
+    const move = (next: Finished): void => {
+      const stray = new StrayLog(state, () => 'oldCopy', state.compaction.oldCopies.at(-1)!.id);
+      truncateWholeLog(state, state.logStartOffset, next, stray);
+    };
+    this.#exclusively(
+      (finish) => inOrder(state.compaction.isSettingAside ? [move] : [expect, begin, move], finish),
+      done,
+    );
+  }
+
+  endSettingAside(done: Finished): void {
+    const state = this.#state;
+    this.#whileOpen(
+      (finish) => storeCompactionCheckpoint(state, { ...state.compaction, isSettingAside: false }, finish),
+      done,
+    );
+  }
+
+  directoryOf({ id }: OldCopy): string {
+    return strayDirectoryName(this.#state.topic, this.#state.partition, id);
+  }
+
+  /** Whether this log continues the history of the old copy, which then has no record that a consumer needs. */
+  supersedes({ endOffset, lastEpoch }: OldCopy): boolean {
+    const { epochs, logStartOffset, logEndOffset } = this.#state;
+    const end = epochs.endOffsetFor(lastEpoch, logEndOffset);
+    return endOffset <= logStartOffset || (end.epoch === lastEpoch && end.endOffset >= endOffset);
+  }
+
+  /** Deletes `deleted`, and leaves `kept` to the operator. */
+  forgetOldCopies(deleted: readonly OldCopy[], kept: readonly OldCopy[], done: Finished): void {
+    const state = this.#state;
+    const forget = (next: Finished): void => {
+      const ids = [...deleted, ...kept].map(({ id }) => id);
+      const oldCopies = state.compaction.oldCopies.filter(({ id }) => !ids.includes(id));
+      storeCompactionCheckpoint(state, { ...state.compaction, oldCopies }, next);
+    };
+    const deleteAll = (next: Finished) => eachInOrder(deleted, (old, each) => this.#delete(old, each), next);
+    inOrder([deleteAll, (next) => this.#whileOpen(forget, next)], done);
+  }
+
+  /** The new name makes the next start finish an interrupted deletion. */
+  #delete(old: OldCopy, done: Finished): void {
+    const { disk, topic, partition } = this.#state;
+    const deleted = deletedDirectoryName(topic, partition, old.id);
+    disk.rename(this.directoryOf(old), deleted, (error) => {
+      if (error === null) disk.removeDirectory(deleted, done);
+      else done(error.code === 'ENOENT' ? null : error);
+    });
+  }
+
+  #whileOpen(task: Task, done: Finished): void {
+    const state = this.#state;
+    state.flushes.runUntilDone(
+      (finish) => (state.isClosed ? finish(closedError(state.directory)) : task(finish)),
+      done,
+    );
+  }
+}

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { truncatedEpoch } from '#engine/base/compaction-state.ts';
+import { formatCompactionCheckpoint, parseCompactionCheckpoint } from '#engine/log/compaction/compaction-checkpoint.ts';
+import { checksum } from '#native/checksum.ts';
+import { freshRuns } from '../../../../support/samples/seeds.ts';
+
+const offset = fc.maxSafeNat();
+const oldCopy = fc.record({
+  id: fc.stringMatching(/^[0-9a-f]{32}$/),
+  endOffset: offset,
+  lastEpoch: fc.integer({ min: -1 }),
+});
+const checkpoints = fc
+  .tuple(
+    fc.nat(),
+    fc.tuple(offset, offset, offset, offset),
+    fc.integer({ min: truncatedEpoch }),
+    fc.array(oldCopy, { maxLength: 3 }),
+    fc.boolean(),
+  )
+  .map(([generation, offsets, compactedEpoch, oldCopies, isSettingAside]) => {
+    const [purgedTombstoneOffset, cleanOffset, purgedMarkerOffset, compactedOffset] = offsets.toSorted((a, b) => a - b);
+    return {
+      state: { generation, purgedTombstoneOffset, purgedMarkerOffset, cleanOffset, compactedOffset, compactedEpoch },
+      oldCopies: oldCopies.map((each) => ({ ...each })),
+      isSettingAside: isSettingAside && oldCopies.length > 0,
+    };
+  });
+
+test('the file has the documented lines', () => {
+  const state = {
+    generation: 1,
+    purgedTombstoneOffset: 2,
+    purgedMarkerOffset: 3,
+    cleanOffset: 4,
+    compactedOffset: 5,
+    compactedEpoch: 6,
+  };
+  const oldCopies = [{ id: 'a'.repeat(32), endOffset: 7, lastEpoch: 8 }];
+  const text = Buffer.from(formatCompactionCheckpoint({ state, oldCopies, isSettingAside: true }, checksum)).toString();
+  const lines = `0\n1 2 3 4 5 6 1\n${'a'.repeat(32)} 7 8`;
+  assert.equal(text, `${lines}\n${checksum.crc32c(Buffer.from(lines))}\n`);
+});
+
+test('a checkpoint is read as it was written, also with CRLF, and never with a flipped bit', () => {
+  const property = fc.property(checkpoints, fc.nat(), fc.nat(7), (checkpoint, position, bit) => {
+    const bytes = formatCompactionCheckpoint(checkpoint, checksum);
+    const withCrlf = Buffer.from(Buffer.from(bytes).toString().replaceAll('\n', '\r\n'));
+    for (const each of [bytes, withCrlf]) assert.deepEqual(parseCompactionCheckpoint(each, checksum), checkpoint);
+    const at = position % bytes.length;
+    assert.equal(parseCompactionCheckpoint(bytes.with(at, bytes[at] ^ (1 << bit)), checksum), null);
+  });
+  fc.assert(property, freshRuns(300));
+});
+
+test('a file with a right checksum and wrong contents is refused', () => {
+  const id = 'a'.repeat(32);
+  const parse = (text: string) =>
+    parseCompactionCheckpoint(Buffer.from(`${text}\n${checksum.crc32c(Buffer.from(text))}\n`), checksum);
+  assert.notEqual(parse(`0\n1 2 3 4 5 6 0\n${id} 7 8`), null);
+  for (const text of [
+    '0',
+    '1\n1 2 3 4 5 6 0',
+    '0\n1 2 3 4 5 6',
+    '0\n1 2 3 4 5 x 0',
+    '0\n1 5 3 4 5 6 0',
+    '0\n1 2 6 4 5 6 0',
+    '0\n1 2 3 6 5 6 0',
+    '0\n1 2 3 4 5 6 1',
+    '0\n1 2 3 4 5 6 0\n../x 7 8',
+    `0\n1 2 3 4 5 6 0\n${id} 7`,
+  ])
+    assert.equal(parse(text), null, text);
+});

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { byTopic, partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
+import { resourceType } from '#client/describe-configs.ts';
 import { throwIfError } from '#client/errors.ts';
 import { specialTimestamps } from '#client/list-offsets.ts';
 import { readerId } from '#engine/base/fetch-reader.ts';
@@ -12,6 +13,7 @@ import { failureText } from '#features/health/scrub-texts.ts';
 import { fetchReplicas } from '../../kit/fetch-replicas.ts';
 import type { Context } from '../context.ts';
 import { reportComparisons } from './comparison-report.ts';
+import { ConsumerResults, maxTrackedRecords } from './consumer-results.ts';
 import { errorText, ReplicaComparison } from './replica-comparison.ts';
 import { progressMs, type ScrubOptions } from './run.ts';
 
@@ -33,18 +35,38 @@ async function chosenPartitions(client: Client, { topic, broker }: ScrubOptions)
   const named = topic === undefined ? null : [...new Set(topic)].map((name) => ({ name }));
   const { topics, brokers } = await client.call(apiKey.Metadata, { topics: named, allowAutoTopicCreation: false });
   const running = new Set(brokers.map(({ nodeId }) => nodeId));
+  const uncompacted = await uncompactedTopics(
+    client,
+    topics.flatMap(({ errorCode, name }) => (errorCode === 0 ? [name!] : [])),
+  );
+  const budget = { left: maxTrackedRecords };
   const comparisons: ReplicaComparison[] = [];
   for (const { errorCode, name, topicId, partitions } of topics) {
     throwIfError(errorCode, `topic ${name}`);
     for (const { partitionIndex: partition, leaderId: leader, replicaNodes: replicas, isrNodes: isr } of partitions) {
       if (replicas.length < 2 || (broker !== undefined && !replicas.includes(broker))) continue;
-      const comparison = new ReplicaComparison({ topic: name!, topicId, partition, leader, replicas, isr });
+      const results = uncompacted.has(name!) ? undefined : new ConsumerResults(budget);
+      const comparison = new ReplicaComparison({ topic: name!, topicId, partition, leader, replicas, isr }, results);
       for (const id of replicas) if (!running.has(id)) comparison.giveUp(id, 'It is down.');
       comparisons.push(comparison);
     }
   }
   if (comparisons.length > 0) return comparisons;
   throw new CommandError('Nothing was compared, because no selected partition that you may describe has two replicas.');
+}
+
+/** A topic whose configs this user may not describe is taken for a compacted one. */
+async function uncompactedTopics(client: Client, names: readonly string[]): Promise<Set<string>> {
+  const resources = names.map((resourceName) => ({
+    resourceType: resourceType.topic,
+    resourceName,
+    configurationKeys: ['cleanup.policy'],
+  }));
+  const { results } = await client.call(apiKey.DescribeConfigs, { resources });
+  const uncompacted = results.filter(({ configs }) =>
+    configs.some(({ value }) => value?.includes('compact') === false),
+  );
+  return new Set(uncompacted.map(({ resourceName }) => resourceName));
 }
 
 class ReplicaReader {
@@ -74,6 +96,7 @@ class ReplicaReader {
       idlePasses = pending.some(({ offset }, at) => offset > before[at]) ? 0 : idlePasses + 1;
       if (idlePasses < maxIdlePasses) continue;
       for (const each of pending) each.giveUpObstacles();
+      for (const each of pending) each.finishIfDone();
       idlePasses = 0;
     }
   }
@@ -84,6 +107,7 @@ class ReplicaReader {
     for (const each of group) each.onOffsets((broker) => logOf(broker, each));
     for (;;) {
       const ready = group.filter(({ sources }) => sources.length > 0);
+      for (const each of group) each.finishIfDone();
       if (ready.length === 0) return;
       const responseOf = await this.askBrokers(ready, 'sources', (broker, own) => this.fetch(broker, own));
       for (const each of ready) {

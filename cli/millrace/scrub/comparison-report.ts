@@ -10,6 +10,10 @@ Read them with kafka-dump-log.sh --print-data-log, and choose a copy that is in 
 other copies, and move the partition's directory on each to a place outside log.dirs. Start them again, so that
 they replicate the chosen copy. Keep the moved directories until you have recovered their records.`;
 
+const disagreementAdvice = `Such a replica has missed tombstones or transaction markers that the others have compacted away. Stop its broker
+while the others are in sync, and move the partition's directory to a place outside log.dirs. Start the broker
+again, so that it replicates the partition, and delete the moved directory once it is in sync.`;
+
 export function reportComparisons(
   comparisons: readonly ReplicaComparison[],
   format: CommonOptions['format'],
@@ -17,13 +21,20 @@ export function reportComparisons(
 ): void {
   const results = comparisons.map(resultOf);
   const forked = results.filter(({ fork }) => fork !== null);
-  const incomplete = results.filter(({ unread }) => unread.length > 0);
-  if (forked.length + incomplete.length > 0) context.status = 1;
+  const disagreeing = results.filter(({ disagreements }) => disagreements.length > 0);
+  const incomplete = results.filter(({ unread, untrackedCount }) => unread.length + untrackedCount > 0);
+  if (forked.length + disagreeing.length + incomplete.length > 0) context.status = 1;
   if (format === 'json') {
     context.say(JSON.stringify(results, null, 2));
     return;
   }
   for (const result of forked) printFork(result, context);
+  for (const result of disagreeing) printDisagreements(result, context);
+  for (const result of incomplete.filter(({ untrackedCount }) => untrackedCount > 0)) {
+    context.say(
+      `${countText(result.untrackedCount, 'record')} of ${partitionName(result)} did not fit in memory, and may have outlived a tombstone. Compare this topic alone, once its replicas have compacted it equally far.`,
+    );
+  }
   const unread = incomplete.flatMap((result) =>
     result.unread.map((each) => ({ ...each, where: `${partitionName(result)} from offset ${each.fromOffset}` })),
   );
@@ -31,28 +42,56 @@ export function reportComparisons(
     const [{ broker, reason }] = alike;
     context.say(`Broker ${broker} was not compared in ${abbreviateList(alike.map(({ where }) => where))}. ${reason}`);
   }
-  const unmatched = results.filter(({ unmatchedCount }) => unmatchedCount > 0).map(partitionName);
+  const unmatched = results
+    .filter(({ unmatchedCount, disagreements }) => unmatchedCount > 0 && disagreements.length === 0)
+    .map(partitionName);
   if (unmatched.length > 0) {
     context.say(`Some records of ${abbreviateList(unmatched)} are not on every replica, as is usual after compaction.`);
   }
   const whole = `${results.length - incomplete.length} of ${countText(results.length, 'replicated partition')}`;
   const found = forked.length === 0 ? 'no fork' : countText(forked.length, 'fork');
-  context.say(`Compared all replicas in ${whole} that you may describe, and found ${found}.`);
+  const others =
+    disagreeing.length === 0 ? '' : ` and ${countText(disagreeing.length, 'partition')} whose replicas disagree`;
+  context.say(`Compared all replicas in ${whole} that you may describe, and found ${found}${others}.`);
   if (forked.length > 0) context.say(advice);
+  if (disagreeing.length > 0) context.say(disagreementAdvice);
 }
 
-function resultOf({ place, logs, fork, unread, unmatchedCount }: ReplicaComparison) {
+function resultOf({ place, logs, fork, unread, unmatchedCount, disagreements, untrackedCount }: ReplicaComparison) {
   const { topic, partition, leader, isr } = place;
   const roleOf = (broker: number) => (broker === leader ? 'leader' : isr.includes(broker) ? 'in sync' : 'out of sync');
   return {
     topic,
     partition,
-    state: fork !== null ? 'forked' : unread.size > 0 ? 'incomplete' : 'consistent',
+    state:
+      fork !== null
+        ? 'forked'
+        : disagreements.length > 0
+          ? 'inconsistent'
+          : unread.size + untrackedCount > 0
+            ? 'incomplete'
+            : 'consistent',
     replicas: [...logs].map(([broker, log]) => ({ broker, role: roleOf(broker), ...log })),
     fork,
     unread: [...unread].map(([broker, why]) => ({ broker, ...why })),
     unmatchedCount,
+    disagreements,
+    untrackedCount,
   };
+}
+
+function printDisagreements(result: ReturnType<typeof resultOf>, context: Context): void {
+  for (const { broker, keyCount, firstOffset, openTransactions } of result.disagreements) {
+    const subject = `The replica of ${partitionName(result)} on broker ${broker}`;
+    if (keyCount > 0)
+      context.say(
+        `${subject} has values for ${countText(keyCount, 'key')} that another replica has deleted or aborted, from offset ${firstOffset} on.`,
+      );
+    if (openTransactions.length > 0)
+      context.say(
+        `${subject} has ${countText(openTransactions.length, 'open transaction')} that another replica has ended, from offset ${Math.min(...openTransactions)} on.`,
+      );
+  }
 }
 
 function printFork(result: ReturnType<typeof resultOf>, context: Context): void {

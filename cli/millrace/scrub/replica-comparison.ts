@@ -1,12 +1,14 @@
 import type { TopicPartition } from '#client/cluster.ts';
 import { errorName } from '#engine/protocol/errors.ts';
 import type { FetchedReplica } from '../../kit/fetch-replicas.ts';
+import type { ConsumerResults, Disagreement } from './consumer-results.ts';
 import {
+  hasUnsharedBatch,
   haveSameContent,
   intactBatches,
   type ReplicaBatches,
   type ReplicaRecord,
-  unsharedRecords,
+  recordsByOffset,
 } from './replica-records.ts';
 
 interface ComparedPartition extends TopicPartition {
@@ -36,6 +38,7 @@ const noRecords = 'It returns no records.';
 /**
  * Compares the committed records of one partition's replicas, without doing I/O. Only two different records at one offset
  * are a fork, because compaction, retention, tiering and accepted losses remove records from each replica separately.
+ * In a compacted partition, the records that remain must also give a consumer the same result.
  */
 export class ReplicaComparison {
   readonly place: ComparedPartition;
@@ -45,15 +48,28 @@ export class ReplicaComparison {
   fork: Fork | null = null;
   /** The offsets at which some replicas have a record and others have none. */
   unmatchedCount = 0;
+  /** Known once the comparison is done. */
+  disagreements: readonly Disagreement[] = [];
   /** The replicas have been compared up to this offset. */
   offset = 0;
   /** The greatest high watermark in the first responses, so that producers cannot prolong the comparison. */
   private endOffset: number | undefined;
+  /** The start offsets as they were last looked up, in ascending order. */
+  private startedAt: readonly number[] = [];
   /** Why replicas keep the comparison from advancing, by broker. */
   private readonly obstacles = new Map<number, string>();
 
-  constructor(place: ComparedPartition) {
+  private readonly results: ConsumerResults | undefined;
+
+  /** `results` is given for a compacted partition. */
+  constructor(place: ComparedPartition, results?: ConsumerResults) {
     this.place = place;
+    this.results = results;
+  }
+
+  /** See `ConsumerResults.untrackedCount`. */
+  get untrackedCount(): number {
+    return this.results?.untrackedCount ?? 0;
   }
 
   /** The brokers whose replicas have not been given up. */
@@ -81,7 +97,11 @@ export class ReplicaComparison {
       else this.logs.set(broker, log);
     }
     // Below the second start offset, there is nothing to compare a record with.
-    if (this.obstacles.size === 0) this.offset = Math.max(this.offset, this.startOffsets()[1] ?? 0);
+    if (this.obstacles.size > 0) return;
+    const starts = this.startOffsets();
+    if (this.startedAt.some((start, at) => start <= this.offset && starts[at] > this.offset)) this.results?.clear();
+    this.startedAt = starts;
+    this.offset = Math.max(this.offset, starts[1] ?? 0);
   }
 
   /** Takes the responses of `sources`, and either advances or waits for `onOffsets`. Throws KafkaError. */
@@ -99,6 +119,7 @@ export class ReplicaComparison {
     // A replica that starts later may have committed more than these.
     if (sources.length === this.brokers.length) this.endOffset ??= Math.max(...highWatermarks);
     if (this.isDone) return;
+    const { unmatchedCount } = this;
     const replicas = responses.map((response) => this.batchesOf(response));
     if (this.obstacles.size > 0) return;
     const laterStarts = this.startOffsets().filter((start) => start > this.offset);
@@ -106,6 +127,17 @@ export class ReplicaComparison {
       replicas,
       Math.min(...highWatermarks, ...laterStarts, ...replicas.map(({ nextOffset }) => nextOffset)),
     );
+    // A replica may have removed a record because of one that was written after the comparison began.
+    if (this.results !== undefined && this.unmatchedCount > unmatchedCount && this.endOffset !== undefined)
+      this.endOffset = Math.max(this.endOffset, ...highWatermarks);
+  }
+
+  /** Finds the disagreements, and frees the memory for other comparisons. */
+  finishIfDone(): void {
+    const { brokers, results } = this;
+    if (!this.isDone || results?.isTracking !== true) return;
+    if (this.fork === null && brokers.length > 1) this.disagreements = results.disagreements(brokers);
+    results.clear();
   }
 
   giveUp(broker: number, reason: string): void {
@@ -136,10 +168,14 @@ export class ReplicaComparison {
   }
 
   private compare(replicas: readonly ReplicaBatches[], endOffset: number): void {
-    for (const records of unsharedRecords(this.place, replicas, endOffset)) {
+    const { results } = this;
+    const brokers = replicas.map(({ broker }) => broker);
+    const includesShared = results !== undefined && (results.isTracking || hasUnsharedBatch(replicas, endOffset));
+    for (const records of recordsByOffset(this.place, replicas, endOffset, includesShared)) {
       const [first, ...others] = records;
       if (first.offset < this.offset) continue;
       if (records.length < replicas.length) this.unmatchedCount++;
+      results?.add(records, brokers);
       if (others.every((other) => haveSameContent(first, other))) continue;
       this.fork ??= { firstOffset: first.offset, lastOffset: -1, offsetCount: 0, records: records.map(excerptOf) };
       this.fork.lastOffset = first.offset;

@@ -5,9 +5,11 @@ import { batchLayout } from '#engine/protocol/batch-layout.ts';
 import {
   batchBaseOffset,
   batchIsControl,
+  batchIsTransactional,
   batchMaxTimestamp,
   batchNextOffset,
   batchPartitionLeaderEpoch,
+  batchProducerId,
   noPartitionLeaderEpoch,
 } from '#engine/protocol/records/batch-view.ts';
 import { controlRecordType, readControlRecordType } from '#engine/protocol/records/control-records.ts';
@@ -30,6 +32,8 @@ export interface ReplicaRecord {
   readonly broker: number;
   readonly offset: number;
   readonly leaderEpoch: number;
+  /** Null outside a transaction. */
+  readonly producerId: bigint | null;
   /** What is compared. Compaction changes the header of a batch, but none of this. */
   readonly content: Pick<ConsumerRecord, 'timestampMs' | 'key' | 'value' | 'headers'> & {
     readonly type: 'record' | 'commit marker' | 'abort marker';
@@ -48,19 +52,32 @@ export function intactBatches(from: TopicPartition, broker: number, records: Uin
   return { broker, batches, nextOffset, isCorrupt: walk.stopped === null || walk.stopped === 'corrupt' };
 }
 
+/** Whether a batch that begins below `endOffset` is not the same on all replicas. */
+export function hasUnsharedBatch(replicas: readonly ReplicaBatches[], endOffset: number): boolean {
+  const isBelow = (batch: Uint8Array) => isLegacyBatch(batch, 0) || batchBaseOffset(batch, 0) < endOffset;
+  return replicas.some(({ batches }) =>
+    batches.entries().some(([header, batch]) => isBelow(batch) && !isShared(replicas, header)),
+  );
+}
+
+function isShared(replicas: readonly ReplicaBatches[], header: string): boolean {
+  return replicas.every((each) => each.batches.has(header));
+}
+
 /**
- * Yields the records that the replicas have at each offset below `endOffset`, except in the batches that they all have.
- * Only one batch of each replica is decoded at a time. Throws KafkaError.
+ * Yields the records that the replicas have at each offset below `endOffset`. Without `includesShared`, it omits the
+ * batches that they all have. Only one batch of each replica is decoded at a time. Throws KafkaError.
  */
-export function* unsharedRecords(
+export function* recordsByOffset(
   from: TopicPartition,
   replicas: readonly ReplicaBatches[],
   endOffset: number,
+  includesShared: boolean,
 ): Generator<ReplicaRecord[]> {
   const cursors = replicas.map(({ broker, batches }) => {
     const records = batches
       .entries()
-      .filter(([header]) => !replicas.every((each) => each.batches.has(header)))
+      .filter(([header]) => includesShared || !isShared(replicas, header))
       .flatMap(([, batch]) => recordsOf(from, broker, batch));
     return { records, head: records.next().value };
   });
@@ -89,11 +106,13 @@ export function haveSameContent({ content: a }: ReplicaRecord, { content: b }: R
 function recordsOf(from: TopicPartition, broker: number, batch: Uint8Array): ReplicaRecord[] {
   const isLegacy = isLegacyBatch(batch, 0);
   const leaderEpoch = isLegacy ? noPartitionLeaderEpoch : batchPartitionLeaderEpoch(batch, 0);
+  const producerId = !isLegacy && batchIsTransactional(batch, 0) ? batchProducerId(batch, 0) : null;
   if (isLegacy || !batchIsControl(batch, 0)) {
     return readRecords(from, batch, 0, null).records.map((record) => ({
       broker,
       offset: record.offset,
       leaderEpoch,
+      producerId,
       content: { ...record, type: 'record' },
     }));
   }
@@ -104,5 +123,5 @@ function recordsOf(from: TopicPartition, broker: number, batch: Uint8Array): Rep
   const isAbort = readControlRecordType(marker.bytes, marker.keyAt, marker.keyLength) === controlRecordType.abort;
   const type = isAbort ? 'abort marker' : 'commit marker';
   const content = { type, timestampMs: batchMaxTimestamp(batch, 0), key: null, value: null, headers: [] } as const;
-  return [{ broker, offset: batchBaseOffset(batch, 0), leaderEpoch, content }];
+  return [{ broker, offset: batchBaseOffset(batch, 0), leaderEpoch, producerId, content }];
 }

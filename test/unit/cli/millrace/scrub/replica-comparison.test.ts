@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { ConsumerResults } from '#cli/millrace/scrub/consumer-results.ts';
 import { ReplicaComparison } from '#cli/millrace/scrub/replica-comparison.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { batchNextOffset } from '#engine/protocol/records/batch-view.ts';
 import { controlRecordKey, controlRecordType, endTxnMarkerValue } from '#engine/protocol/records/control-records.ts';
 import { checksum } from '#native/checksum.ts';
+import { viewOfFiles } from '../../../../simulation/absences/consumer-view.ts';
 import { builderWith, type SampleRecord, utf8 } from '../../../../support/samples/record-samples.ts';
 import { freshRuns } from '../../../../support/samples/seeds.ts';
 
@@ -26,9 +28,12 @@ const variants: SampleRecord[] = [
 ];
 const batch = (baseOffset: number, ...records: SampleRecord[]) => builderWith(records, { baseOffset }).build(checksum);
 
-function compare(logs: readonly Log[], batchesPerFetch = 2): ReplicaComparison {
+function compare(logs: readonly Log[], batchesPerFetch = 2, results?: ConsumerResults): ReplicaComparison {
   const replicas = [...logs.keys()];
-  const comparison = new ReplicaComparison({ topic: 't', topicId: 'id', partition: 0, leader: 0, replicas, isr: [] });
+  const comparison = new ReplicaComparison(
+    { topic: 't', topicId: 'id', partition: 0, leader: 0, replicas, isr: [] },
+    results,
+  );
   const endOf = (broker: number) => batchNextOffset(logs[broker].batches.at(-1)!, 0);
   const fetch = (replica: number) => {
     const { batches, errorCode = 0, highWatermark = endOf(replica) } = logs[replica];
@@ -40,6 +45,7 @@ function compare(logs: readonly Log[], batchesPerFetch = 2): ReplicaComparison {
     while (comparison.sources.length > 0) comparison.onFetched(fetch);
     comparison.giveUpObstacles();
   }
+  comparison.finishIfDone();
   return comparison;
 }
 
@@ -106,4 +112,92 @@ test('a corrupt or failing replica is reported as unread, and the others are sti
     1: { fromOffset: 1, reason: 'A batch is corrupt; run `millrace scrub`.' },
     2: { fromOffset: 0, reason: 'It responds with KAFKA_STORAGE_ERROR.' },
   });
+});
+
+/** `k=v` is a record, `k` a tombstone, and `commit` or `abort` a marker. A digit and a colon before it name a producer. */
+function keyedBatch(text: string, baseOffset: number): Uint8Array {
+  const [, producer, key, value] = /^(?:(\d):)?(\w+)(?:=(.*))?$/.exec(text)!;
+  const transaction = producer === undefined ? {} : { producerId: BigInt(producer), isTransactional: true };
+  const isControl = key === 'commit' || key === 'abort';
+  const record = isControl
+    ? { ...plain, key: controlRecordKey(controlRecordType[key]), value: endTxnMarkerValue(0) }
+    : { ...plain, key: utf8(key), value: value === undefined ? null : utf8(value) };
+  return builderWith([record], { baseOffset, isControl, ...transaction }).build(checksum);
+}
+
+/** A log with the entries of `history` except for those at the `removed` offsets. */
+function keyedLog(history: readonly string[], ...removed: number[]): Log {
+  const batches = [...history, 'last=1'].map(keyedBatch);
+  return { batches: batches.filter((_, offset) => !removed.includes(offset)) };
+}
+
+function disagreementsOf(...logs: Log[]) {
+  const budget = { left: 100 };
+  const { disagreements } = compare(logs, 2, new ConsumerResults(budget));
+  assert.equal(budget.left, 100);
+  return disagreements;
+}
+
+test('a replica that has missed a tombstone or a marker disagrees', () => {
+  const deleted = ['a=1', 'b=1', 'a'];
+  assert.deepEqual(disagreementsOf(keyedLog(deleted, 0, 2), keyedLog(deleted, 2), keyedLog(deleted)), [
+    { broker: 1, keyCount: 1, firstOffset: 0, openTransactions: [] },
+  ]);
+  const hanging = ['1:a=1', '1:commit', 'a=2'];
+  assert.deepEqual(disagreementsOf(keyedLog(hanging, 0, 1), keyedLog(hanging, 1)), [
+    { broker: 1, keyCount: 0, firstOffset: null, openTransactions: [0] },
+  ]);
+  const joined = ['a=1', '1:a=2', '1:abort', '1:b=1', '1:commit'];
+  assert.deepEqual(disagreementsOf(keyedLog(joined, 2), keyedLog(joined, 1, 2)), [
+    { broker: 0, keyCount: 1, firstOffset: 1, openTransactions: [] },
+  ]);
+});
+
+test('replicas disagree exactly if a consumer gets different values from them', () => {
+  const entry = fc.oneof(
+    fc.tuple(fc.constantFrom('', '1:', '2:'), fc.constantFrom('a', 'b', 'c'), fc.boolean()),
+    fc.tuple(fc.constantFrom('1:', '2:'), fc.constantFrom('commit', 'abort'), fc.constant(false)),
+  );
+  const outcomes = new Set<boolean>();
+  const property = fc.property(
+    fc.array(entry, { minLength: 12 }),
+    fc.array(fc.nat(11), { maxLength: 2 }),
+    (entries, removed) => {
+      const history = entries.map(([producer, key, hasValue], at) => `${producer}${key}${hasValue ? `=${at}` : ''}`);
+      // Compaction removes a key's earlier values before its tombstone, and a transaction's records before its marker.
+      const mayRemove = (offset: number) => entries[offset][2];
+      const ended = [...history, '1:commit', '2:abort'];
+      const logs = [keyedLog(ended), keyedLog(ended, ...removed.filter(mayRemove))];
+      const [a, b] = logs.map(({ batches }) => viewOfFiles({ 'all.log': Buffer.concat(batches) })!.lines);
+      const differ = a.symmetricDifference(b).size > 0;
+      assert.equal(disagreementsOf(...logs).length > 0, differ);
+      outcomes.add(differ);
+    },
+  );
+  fc.assert(property, freshRuns(300));
+  assert.equal(outcomes.size, 2);
+});
+
+test('records that do not fit in the budget are counted, and no replica is blamed for them', () => {
+  const history = ['a=1', 'b=1', 'c=1', 'a=2', 'b=2', 'c=2'];
+  const logs = [keyedLog(history), keyedLog(history, 0, 1, 2)];
+  const { disagreements, untrackedCount } = compare(logs, 2, new ConsumerResults({ left: 1 }));
+  assert.deepEqual([disagreements, untrackedCount], [[], 2]);
+});
+
+test('a value that was replaced after the comparison began is no disagreement', () => {
+  const history = ['b=1', 'a=1', 'c=1', 'a=2'];
+  const logs = [keyedLog(history), keyedLog(history, 1)];
+  const place = { topic: 't', topicId: 'id', partition: 0, leader: 0, replicas: [0, 1], isr: [] };
+  const comparison = new ReplicaComparison(place, new ConsumerResults({ left: 9 }));
+  comparison.onOffsets(() => ({ startOffset: 0, endOffset: 3 }));
+  while (comparison.sources.length > 0) {
+    const { offset } = comparison;
+    comparison.onFetched((replica) => {
+      const records = logs[replica].batches.find((each) => batchNextOffset(each, 0) > offset)!;
+      return { replica, errorCode: 0, highWatermark: offset === 0 ? 3 : 5, records };
+    });
+  }
+  comparison.finishIfDone();
+  assert.deepEqual([comparison.unmatchedCount, comparison.disagreements], [1, []]);
 });

@@ -23,8 +23,8 @@ import { isOfPartition } from '../losses/stored-records.ts';
 import { dataTopic } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type ActionName, actionNames, actions, type Files, type Means } from './actions.ts';
+import { acceptGap, firstOffsetSetAside, hasRecordsBehindGap } from './gaps.ts';
 import { checkSameMetadata, checkSameRecords, lacksSnapshot } from './same-history.ts';
-import { firstOffsetSetAside } from './unflushed-gaps.ts';
 
 const layouts = {
   'one node': { voters: [1], observers: [], controllersOnly: [] },
@@ -57,6 +57,8 @@ export class OperatorSimulation {
   readonly #startsInDoubt = new Map<CommittedRecords, number>();
   /** The logs of which no replica has a record. They start where their files say. */
   readonly #emptied = new Set<CommittedRecords>();
+  /** The offsets from which no replica has the next records, although some have later ones. */
+  readonly #gaps = new Map<CommittedRecords, number>();
   /** The quorum may go on without committed metadata, so a node that has it may refuse to. */
   #mayLoseMetadata = false;
 
@@ -71,6 +73,10 @@ export class OperatorSimulation {
     const setup = { ...drawLossSetup(world.chance()), ...layout, firstVoters: layout.voters, dynamicVoters: false };
     this.#cluster = new Cluster({ ...setup, dataSegmentBytes: 500 + this.#random.below(500) }, world);
     this.#workload = new LossWorkload(this.#cluster, this.#models);
+    this.#workload.whileWaiting = () => {
+      for (const [model, offset] of this.#gaps)
+        for (const node of this.#cluster.brokers) void acceptGap(model, offset, node);
+    };
     world.losses = this;
   }
 
@@ -292,8 +298,9 @@ export class OperatorSimulation {
     const { brokers, nodes } = this.#cluster;
     for (const model of this.#models) {
       for (const node of nodes) model.afterFault(node, node.disk.durableContents());
-      const { deletedBelow } = model;
+      const { deletedBelow, endOffset } = model;
       model.keepStored(brokers);
+      if (model.endOffset < endOffset && hasRecordsBehindGap(model, brokers)) this.#gaps.set(model, model.endOffset);
       if (model.endOffset === model.deletedBelow) this.#emptied.add(model);
       model.forfeit(firstOffsetSetAside(model, brokers));
       // The oldest records, if no broker has them, may leave a gap above the recovery point too.
@@ -333,8 +340,8 @@ export class OperatorSimulation {
     await workload.untilWritable('partitions become writable');
     if (this.#startsInDoubt.size > 0 || this.#emptied.size > 0) await workload.pass(5_000);
     for (const [model, offset] of this.#startsInDoubt) {
-      const replicas = cluster.brokers.flatMap(({ data }) => data!.live()).filter(({ name }) => name === model.name);
-      if (replicas.every(({ log }) => log.logEndOffset >= model.deletedBelow)) continue;
+      const ends = cluster.brokers.map(({ data }) => data!.columns.runtime.logEndOffset(data!.rowOf(model.topic, 0)));
+      if (Math.min(...ends) >= model.deletedBelow) continue;
       model.deletedBelow = offset;
       this.#emptied.add(model);
     }

@@ -26,6 +26,7 @@ import {
   journalIdFileName,
   leaderEpochFileName,
   offsetFileName,
+  parseOffsetFileName,
   partitionDirectoryName,
   partitionMetadataFileName,
 } from './file-names.ts';
@@ -246,7 +247,8 @@ class LogLoader {
       if (error !== null && error.code !== 'EIO') return done(error);
       // The swap file was durable before it was renamed. If it is not intact and all old segments still exist, they are
       // kept.
-      if (!isWhole && segments.includes(baseOffset)) return removeSwap(state, baseOffset, done);
+      const isSound = isWhole && !this.#mayBeCut(baseOffset, endOffset);
+      if (!isSound && segments.includes(baseOffset)) return removeSwap(state, baseOffset, done);
       const replaced = segments.filter((offset) => offset >= baseOffset && offset < endOffset);
       const kept = segments.filter((offset) => !replaced.includes(offset));
       kept.push(baseOffset);
@@ -254,6 +256,19 @@ class LogLoader {
       segments.splice(0, segments.length, ...kept);
       return completeSwap(state, baseOffset, replaced, done);
     });
+  }
+
+  /**
+   * A swap file that was cut between two batches looks intact. So one that does not end where a segment begins is used
+   * only if a segment within its range is already deleted.
+   */
+  #mayBeCut(baseOffset: number, endOffset: number): boolean {
+    const { segments, leftovers } = this.#files;
+    const isDeletedSource = (name: string): boolean => {
+      const { offset = -1, suffix } = parseOffsetFileName(name) ?? {};
+      return suffix === fileSuffix.log + fileSuffix.deleted && offset > baseOffset && offset < endOffset;
+    };
+    return !segments.includes(endOffset) && !leftovers.some(isDeletedSource);
   }
 
   /** A completed swap can add or remove the transaction index of a segment. */
@@ -425,7 +440,9 @@ function scanSwap(
         return true;
       },
       (error, _endBytes, outcome) =>
-        state.disk.close(file, (closeError) => done(error ?? closeError, endOffset, outcome === 'end')),
+        state.disk.close(file, (closeError) =>
+          done(error ?? closeError, endOffset, outcome === 'end' && sizeBytes > 0),
+        ),
     );
   });
 }

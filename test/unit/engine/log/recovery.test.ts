@@ -4,7 +4,7 @@ import { logLimits } from '#engine/base/limits.ts';
 import { completed, promised } from '#engine/base/promised.ts';
 import { LoadedIndexes } from '#engine/log/loaded-indexes.ts';
 import { encodeText } from '#engine/log/text-lines.ts';
-import { batchBaseOffset } from '#engine/protocol/records/batch-view.ts';
+import { batchBaseOffset, batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { oldBatch } from '../../../support/samples/old-batches.ts';
 import {
@@ -342,6 +342,15 @@ test('an incomplete swap file replaces nothing while the old segments exist', as
   const { log, disk } = await opened(fixture, { ...files, [`${second}.swap`]: torn }, true, 30);
   assert.equal(log.logEndOffset, 30);
   assert.deepEqual(disk.contents(), files);
+});
+
+test('a swap file that was emptied, or cut between two batches, replaces nothing either', async () => {
+  const { fixture, files } = await filledLog();
+  const [, second] = logNames(files);
+  for (const sizeBytes of [0, batchSizeBytes(files[second], 0)]) {
+    const cut = { [`${second}.swap`]: files[second].subarray(0, sizeBytes) };
+    assert.deepEqual((await opened(fixture, { ...files, ...cut }, true, 30)).disk.contents(), files);
+  }
 });
 
 test("another topic's directory is refused", async () => {

@@ -13,14 +13,13 @@ export function drawAbsenceSetup(random: SeededRandom): Setup {
     firstVoters: [1],
     controllersOnly: [1],
     observers: [2, 3, 4, 5],
-    dataSegmentBytes: 400 + random.below(1_000),
+    dataSegmentBytes: 300 + random.below(500),
     properties: new Map([
       ...setup.properties,
       ['replica.lag.time.max.ms', '2000'],
       ['replica.fetch.max.bytes', String(100 + random.below(500))],
       ['replica.fetch.backoff.ms', '100'],
       ['replication.quota.window.num', '2'],
-      ['follower.replication.throttled.rate', String(random.oneIn(4) ? 1e9 : 3_000 + random.below(2_000))],
       ['log.cleaner.backoff.ms', '300'],
       ['producer.id.expiration.ms', random.oneIn(4) ? '86400000' : '500'],
       ['producer.id.expiration.check.interval.ms', '500'],
@@ -41,4 +40,11 @@ export function absenceTopic({ dataSegmentBytes }: Setup, allowsUnclean: boolean
     'unclean.leader.election.enable': allowsUnclean,
   }).map(([name, value]) => ({ name, value: String(value) }));
   return { name: compactedTopic, numPartitions: 1, replicationFactor: 3, assignments: [], configs };
+}
+
+/** The IncrementalAlterConfigs request that limits how fast replicas outside the ISR copy. */
+export function throttleRequest(random: SeededRandom): object {
+  const value = String(random.oneIn(4) ? 1e9 : 900 + random.below(400));
+  const configs = [{ name: 'follower.replication.throttled.rate', configOperation: 0, value }];
+  return { resources: [{ resourceType: 4, resourceName: '', configs }], validateOnly: false };
 }

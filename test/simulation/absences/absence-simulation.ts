@@ -11,7 +11,7 @@ import { compactedTopic } from '../losses/loss-setup.ts';
 import { AdminClient } from '../workload/admin-client.ts';
 import { topicOf } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
-import { absenceTopic, deleteRetentionMs, drawAbsenceSetup } from './absence-setup.ts';
+import { absenceTopic, deleteRetentionMs, drawAbsenceSetup, throttleRequest } from './absence-setup.ts';
 import { viewOfFiles } from './consumer-view.ts';
 import { KeyedWriter } from './keyed-writer.ts';
 import { OldCopies, oldCopyPaths } from './old-copies.ts';
@@ -59,6 +59,7 @@ export class AbsenceSimulation {
     await this.#until('the cluster starts', () => cluster.nodes.every(({ hasJoined }) => hasJoined));
     const topics = [absenceTopic(cluster.setup, this.#allowsUnclean)];
     this.#admin.ask(cluster.leader!.id, apiKey.CreateTopics, 7, { topics, timeoutMs, validateOnly: false }, () => {});
+    this.#admin.ask(cluster.leader!.id, apiKey.IncrementalAlterConfigs, 1, throttleRequest(this.#random), () => {});
     await this.#until('records are written', () => this.#writer.acknowledged > 100);
     for (let left = 2 + this.#random.below(2); left > 0; left--) {
       const allowedCopies = await this.#episode();
@@ -205,7 +206,9 @@ export class AbsenceSimulation {
           `${what} within ${boundMs} ms`,
           `leader ${state?.leader}, ISR ${state?.isr} of ${state?.replicas}`,
         );
-      this.#writer.act(state?.leader ?? -1, this.#isWriting);
+      // A throttled replica must be able to catch up.
+      const isCopying = state?.replicas.some((id) => !state.isr.includes(id) && this.#cluster.node(id).hasJoined);
+      this.#writer.act(state?.leader ?? -1, this.#isWriting && (!isCopying || this.#random.oneIn(4)));
       await scheduler.run(scheduler.nowMs + stepMs, () => this.#cluster.look());
       this.#oldCopies.look(state?.replicas ?? []);
     }

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import { futureDirectoryName } from '#engine/log/file-names.ts';
-import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
-import { viewOfFiles } from './consumer-view.ts';
+import { viewOfFiles } from '../../../../simulation/absences/consumer-view.ts';
+import { clusterTopic } from '../../../../support/worlds/replica-cluster.ts';
 import { directory, History, missedTombstone, retentionMs } from './history.ts';
 
 test('a replica that has missed a tombstone is replicated again, and then deletes its old copy', async () => {

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { UsageError } from '../test/usage-error.ts';
+import type { ChangedLines } from './changed-lines.ts';
 import type { Mutation } from './sites.ts';
 
 export type Sample = ReadonlyMap<string, readonly Mutation[]>;
@@ -12,9 +13,19 @@ export function draw(all: Sample, seed: number, count: number): Sample {
   const sample = [...all].map(([name, mutations], at): [string, Mutation[]] => {
     const share = Math.ceil((count - at) / all.size);
     if (share > mutations.length) throw new UsageError(`${name} has ${mutations.length} mutations, not ${share}.`);
-    const ranked = mutations.map((mutation) => ({ mutation, rank: hash('sha256', `${seed} ${mutation.id}`) }));
-    ranked.sort((a, b) => (a.rank < b.rank ? -1 : 1));
-    return [name, ranked.slice(0, share).map(({ mutation }) => mutation)];
+    return [name, ranked(mutations, seed).slice(0, share)];
   });
   return new Map(sample);
+}
+
+/** Draws at most `maxCount` of the mutations in changed lines, whatever their subsystems. */
+export function drawChanged(all: Sample, changed: ChangedLines, seed: number, maxCount: number): Sample {
+  const candidates = [...all.values()].flat().filter(({ path, line }) => changed.get(path)?.(line) === true);
+  const drawn = new Set(ranked(candidates, seed).slice(0, maxCount));
+  return new Map([...all].map(([name, mutations]) => [name, mutations.filter((mutation) => drawn.has(mutation))]));
+}
+
+function ranked(mutations: readonly Mutation[], seed: number): Mutation[] {
+  const ranks = mutations.map((mutation) => ({ mutation, rank: hash('sha256', `${seed} ${mutation.id}`) }));
+  return ranks.sort((a, b) => (a.rank < b.rank ? -1 : 1)).map(({ mutation }) => mutation);
 }

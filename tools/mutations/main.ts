@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { readSource, repositoryRoot } from '../source-files.ts';
 import { reportUsageErrors, UsageError } from '../test/usage-error.ts';
+import { changedLinesSince } from './changed-lines.ts';
 import { Coverage } from './coverage.ts';
-import { draw, type Sample } from './draw.ts';
+import { draw, drawChanged, type Sample } from './draw.ts';
 import { lockCache } from './lock.ts';
 import { describeMutation, describeResult, type Result, summary } from './report.ts';
 import { readProject } from './subsystems.ts';
@@ -22,14 +23,23 @@ function wholeNumber(flag: string, text: string | undefined, min: number): numbe
 await reportUsageErrors(async () => {
   const [text, texts] = [{ type: 'string' }, { type: 'string', multiple: true }] as const;
   const { values } = parseArgs({
-    options: { seed: text, count: text, subsystem: texts, tests: texts, only: texts, list: { type: 'boolean' } },
+    options: {
+      seed: text,
+      count: text,
+      since: text,
+      subsystem: texts,
+      tests: texts,
+      only: texts,
+      list: { type: 'boolean' },
+    },
   });
-  const { only, subsystem: names } = values;
-  if (only !== undefined && (values.seed ?? values.count ?? names) !== undefined) {
-    throw new UsageError('--only excludes --seed, --count and --subsystem.');
+  const { only, since, subsystem: names } = values;
+  if (only !== undefined && (values.seed ?? values.count ?? since ?? names) !== undefined) {
+    throw new UsageError('--only excludes --seed, --count, --since and --subsystem.');
   }
-  const seed = only === undefined ? wholeNumber('--seed', values.seed, 0) : 0;
+  const seed = only === undefined ? wholeNumber('--seed', values.seed ?? '1', 0) : 0;
   const count = only === undefined ? wholeNumber('--count', values.count, 1) : 0;
+  const changed = since === undefined ? undefined : changedLinesSince(since, 'engine');
   const project = readProject(repositoryRoot, values.tests);
   const stranger = names?.find((name) => !project.subsystems.has(name));
   if (stranger !== undefined) {
@@ -49,9 +59,12 @@ await reportUsageErrors(async () => {
   const reasons = JSON.parse(readSource(equivalentsPath)) as Readonly<Record<string, string>>;
   const sample =
     only === undefined
-      ? [...draw(all, seed, count)].filter(([name]) => names?.includes(name) ?? true)
+      ? [...(changed ? drawChanged(all, changed, seed, count) : draw(all, seed, count))].filter(
+          ([name]) => names?.includes(name) ?? true,
+        )
       : [...all].map(([name, mutations]) => [name, mutations.filter(({ id }) => only.includes(id))] as const);
   const chosen = sample.flatMap(([subsystem, mutations]) => mutations.map((mutation) => ({ subsystem, mutation })));
+  if (chosen.length === 0 && changed) throw new UsageError(`No line that has changed since ${since} has a mutation.`);
   if (chosen.length === 0) throw new UsageError(`A sample of ${count} has no share for ${names?.join(' or ')}.`);
   if (values.list) {
     for (const { mutation } of chosen) print(`${mutation.id} ${describeMutation(mutation)}`);

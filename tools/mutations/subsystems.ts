@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import { UsageError } from '../test/usage-error.ts';
 
-/** The sources of each subsystem. */
+/** The sources of each subsystem. The rest of the engine is one more. */
 const patterns: Readonly<Record<string, string>> = {
   raft: 'engine/{raft,quorum}/**/*.ts',
   controller: 'engine/controller/**/*.ts',
@@ -28,6 +28,11 @@ export function readProject(root: string, filters: readonly string[] = ['']): Pr
     return paths;
   };
   const subsystems = new Map(Object.entries(patterns).map(([name, pattern]) => [name, find(pattern)]));
+  const named = new Set([...subsystems.values()].flat());
+  subsystems.set(
+    'other',
+    find('engine/**/*.ts').filter((path) => !named.has(path) && !path.includes('/generated/')),
+  );
   const all = find('test/unit/engine/**/*.test.ts');
   const idle = filters.find((filter) => !all.some((file) => file.includes(filter)));
   if (idle !== undefined) throw new UsageError(`No unit test of the engine has ${idle} in its path.`);

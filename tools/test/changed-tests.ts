@@ -1,4 +1,4 @@
-/** Finds the end-to-end tests of what has changed since a commit. */
+/** Finds the tests of what has changed since a commit. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { git, importsOf, readSource, repositoryRoot } from '../source-files.ts';
@@ -40,9 +40,28 @@ export function changedTests(files: readonly string[], changed: readonly string[
   return { edited, related: [...direct, ...nearby] };
 }
 
+/**
+ * The files that load a changed file, directly or not, or whose own modules name one. Types are not loaded, so an import
+ * of nothing else does not count.
+ */
+export function affectedTests(files: readonly string[], changed: readonly string[]): string[] {
+  // The generated codecs are not tracked, and follow from the schemas.
+  const hasNewCodecs = changed.some((path) => path.endsWith('.schema'));
+  const isChanged = (path: string) => changed.includes(path) || (hasNewCodecs && path.includes('/generated/'));
+  return files.filter((file) => {
+    const loaded = new Set([file]);
+    for (const path of loaded) for (const target of moduleAt(path)?.valueImports ?? []) loaded.add(target);
+    const sources = [...testModulesOf(file).values()];
+    return (
+      loaded.values().some(isChanged) || changed.some((path) => sources.some((source) => source.includes(`'${path}'`)))
+    );
+  });
+}
+
 interface Module {
   readonly source: string;
   readonly imports: readonly string[];
+  readonly valueImports: readonly string[];
 }
 
 /** Hundreds of test files import the same helpers. */
@@ -52,7 +71,9 @@ const knownModules = new Map<string, Module>();
 function moduleAt(path: string): Module | undefined {
   if (!knownModules.has(path) && existsSync(join(repositoryRoot, path))) {
     const source = readSource(path);
-    knownModules.set(path, { source, imports: importsOf(path, source).flatMap(({ target }) => target ?? []) });
+    const targetsOf = (text: string) => importsOf(path, text).flatMap(({ target }) => target ?? []);
+    const valueImports = targetsOf(source.replaceAll(/^(?:import|export) type \{[^}]*\} from .*$/gm, ''));
+    knownModules.set(path, { source, imports: targetsOf(source), valueImports });
   }
   return knownModules.get(path);
 }

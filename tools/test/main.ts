@@ -1,7 +1,7 @@
 /** The test runner. docs/internals/testing.md describes its commands and flags. */
 import { availableParallelism, devNull, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { changedPaths, changedTests } from './changed-tests.ts';
+import { affectedTests, changedPaths, changedTests } from './changed-tests.ts';
 import { costOf, deadlineMsOf, readFileCosts, writeFileCosts } from './file-costs.ts';
 import { type TestRuntime, testRuntime } from './node-release.ts';
 import { type Options, readOptions } from './options.ts';
@@ -42,6 +42,7 @@ function select({ choice, filters, node, flags }: Options, rotation: Rotation): 
     if (unmatched.length > 0) throw new UsageError(`No file of tests matches: ${unmatched.join(' ')}`);
     return all.filter((file) => filters.some((filter) => file.includes(filter)));
   }
+  if (choice === 'affected') return affectedTests(all.filter(isUnitTest), changedPaths('HEAD'));
   if (choice === 'rotation' && node !== undefined) return repeatedFiles(rotation, all);
   const { counter, base } = rotation;
   const endToEnd = all.filter((file) => !isUnitTest(file));

@@ -6,7 +6,7 @@ import { UsageError } from './usage-error.ts';
 
 export interface Options {
   /** The files to run. */
-  readonly choice: 'default' | 'quick' | 'filters' | 'changed' | 'rotation' | 'all';
+  readonly choice: 'default' | 'quick' | 'filters' | 'changed' | 'affected' | 'rotation' | 'all';
   readonly filters: readonly string[];
   /** The factor for the numbers of seeds and rounds. */
   readonly scale: number;
@@ -20,19 +20,20 @@ const longScale = 10;
 
 export function readOptions(): Options {
   const flag = { type: 'boolean', default: false } as const;
-  const selectors = { rotation: flag, changed: flag, all: flag, long: flag };
+  const selectors = { rotation: flag, changed: flag, affected: flag, all: flag, long: flag };
   const modifiers = { rest: flag, resume: flag, 'keep-going': flag, list: flag, isolate: flag, record: flag };
   const { positionals: filters, values } = parseArgs({
     allowPositionals: true,
     options: { ...selectors, ...modifiers, node: { type: 'string' } },
   });
-  const { rotation, changed, all, long, node, ...flags } = values;
+  const { rotation, changed, affected, all, long, node, ...flags } = values;
   const choices: Options['choice'][] = [];
   if (filters.includes('quick')) choices.push('quick');
   if (filters.some((filter) => filter !== 'quick')) choices.push('filters');
   // Filters narrow the whole suite, but any other pair of choices is a mistake.
   if ((all || long) && filters.length === 0) choices.push('all');
   if (changed) choices.push('changed');
+  if (affected) choices.push('affected');
   if (rotation) choices.push('rotation');
   if (choices.length > 1) throw new UsageError(`These choices of files exclude each other: ${choices.join(', ')}`);
   const [choice = flags.rest ? 'all' : 'default'] = choices;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { draw } from '#tools/mutations/draw.ts';
+import { draw, drawChanged } from '#tools/mutations/draw.ts';
 import { instrument } from '#tools/mutations/instrument.ts';
 import { Probes } from '#tools/mutations/probes.ts';
 import { findMutations, mutatedSource } from '#tools/mutations/sites.ts';
@@ -83,4 +83,10 @@ test('a seed fixes a sample with equal shares, which a larger sample contains', 
   assert.notDeepEqual(draw(all, 2, 9), sample);
   assert.deepEqual(draw(all, 1, 20).get('b')!.slice(0, 4), sample.get('b'));
   assert.throws(() => draw(all, 1, 42), /a has 20 mutations, not 21/);
+  const [{ path, line }] = mutations;
+  const ofLine = mutations.filter((each) => each.line === line);
+  const changed = (maxCount: number) =>
+    [...drawChanged(all, new Map([[path, (at) => at === line]]), 1, maxCount).values()].flat();
+  assert.deepEqual([changed(1000), changed(1).length], [ofLine, 1]);
+  assert.deepEqual([...drawChanged(all, new Map(), 1, 9).values()].flat(), []);
 });

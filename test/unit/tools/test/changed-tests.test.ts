@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { changedPaths, changedTests } from '#tools/test/changed-tests.ts';
+import { affectedTests, changedPaths, changedTests } from '#tools/test/changed-tests.ts';
 import { isUnitTest } from '#tools/test/rotation.ts';
 import { allTestFiles } from '#tools/test/selection.ts';
 
@@ -12,6 +12,20 @@ test('a file counts as edited if it changes, or a module that declares some of i
   assert.deepEqual(testsOf('test/crash/limits.test.ts'), { edited: ['test/crash/limits.test.ts'], related: [] });
   assert.deepEqual(testsOf('test/cli/beside-apache/share-requests.ts').edited, ['test/cli/beside-apache.test.ts']);
   assert.deepEqual(testsOf('test/crash/deleted.test.ts'), { edited: [], related: [] });
+});
+
+test('an edit affects the unit tests that load the file, but not those that only use its types', () => {
+  const [holds, cleaning] = ['replica/compaction/purge-holds', 'log/compaction/cleaning-model'].map(
+    (name) => `test/unit/engine/${name}.test.ts`,
+  );
+  const affectedBy = (...changed: string[]) => affectedTests([holds, cleaning], changed);
+  assert.deepEqual(affectedBy(), []);
+  assert.deepEqual(affectedBy(holds), [holds]);
+  assert.deepEqual(affectedBy('engine/replica/compaction/purge-holds.ts'), [holds]);
+  assert.deepEqual(affectedBy('engine/log/compaction/batch-filter.ts'), [cleaning]);
+  assert.deepEqual(affectedBy('engine/replica/partition.ts'), []);
+  const elections = 'test/unit/engine/replica/compaction/elections.test.ts';
+  assert.deepEqual(affectedTests([holds, elections], ['engine/protocol/schemas/api/01-fetch.schema']), [elections]);
 });
 
 test('a change concerns the tests that import it or name it, and those in the folder of its feature', () => {

@@ -103,9 +103,8 @@ export class AbsenceSimulation {
     }
     const isLeader = interruption === 'the leader restarts during a copy';
     await this.#restart(isLeader ? this.#cluster.node(this.#state!.leader) : victim);
-    // Another leader may have compacted an open transaction of the copy, and then cannot prove that it has the marker.
-    this.#oldCopies.toleratesMarkers = true;
-    return 0;
+    // The next leader may have compacted further than the first one had when the copy began.
+    return Number(isLeader);
   }
 
   /** The other brokers return in time for the comparison of the logs, or long after it. */
@@ -115,6 +114,7 @@ export class AbsenceSimulation {
     for (const node of others) node.kill();
     victim.start();
     await this.#until('a replica is elected', () => this.#state?.leader === victim.id);
+    this.#writer.repeatMarkers();
     for (const node of others) {
       await this.#pass(this.#random.below(this.#random.oneIn(2) ? 300 : 6_000));
       node.start();

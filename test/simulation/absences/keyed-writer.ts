@@ -41,6 +41,9 @@ export class KeyedWriter {
   readonly #producers: Producer[];
   /** Without them, a replica can miss only markers. */
   readonly #hasTombstones: boolean;
+  /** The producers that have ended their last transaction, and those whose markers must be written again. */
+  readonly #retired: Producer[] = [];
+  #inDoubt: Producer[] = [];
   #pending: Attempt | null = null;
   #isSending = false;
   #count = 0;
@@ -72,8 +75,14 @@ export class KeyedWriter {
     });
   }
 
+  /** An unclean election may have taken markers, and an open transaction would stop all compaction. */
+  repeatMarkers(): void {
+    this.#inDoubt = this.#retired.map((producer) => ({ ...producer }));
+  }
+
   #draw(): Attempt {
     const random = this.#random;
+    if (this.#inDoubt.length > 0) return this.#end(this.#inDoubt.pop()!);
     if (this.#producers.length === 0 || random.oneIn(2)) return this.#produce(null);
     const producer = pick(random, this.#producers);
     return producer.sequence > 0 && random.oneIn(3) ? this.#end(producer) : this.#produce(producer);
@@ -137,9 +146,13 @@ export class KeyedWriter {
         if (response?.markers[0]?.topics[0]?.partitions[0]?.errorCode !== 0) return done(true);
         this.expected.end(producer.id, transactionResult);
         producer.sequence = 0;
+        if (!this.#producers.includes(producer)) return done(false);
         // A missed marker leaves a transaction open for good if its producer is gone, or else joins it to the next one.
-        if (this.#random.oneIn(2)) producer.id += this.#producers.length;
-        else producer.epoch++;
+        if (this.#random.oneIn(2)) producer.epoch++;
+        else {
+          this.#retired.push({ ...producer });
+          producer.id += this.#producers.length;
+        }
         return done(false);
       });
   }

@@ -19,8 +19,6 @@ interface OldCopy {
 
 /** Checks that replicas are replicated again only when they must be, and keep their old copies for long enough. */
 export class OldCopies {
-  /** Until the next `checkCount`. */
-  toleratesMarkers = false;
   readonly #cluster: Cluster;
   readonly #partition: string;
   readonly #existing = new Set<OldCopy>();
@@ -44,15 +42,12 @@ export class OldCopies {
   }
 
   checkCount(allowed: number): void {
-    const count = this.#recent.length;
-    const tolerated = this.toleratesMarkers && this.#recent.some(({ reason }) => reason.includes('marker'));
-    if (count > allowed + Number(tolerated))
+    if (this.#recent.length > allowed)
       throw new InvariantViolated(
         'only a replica that has missed a purge is replicated again',
         JSON.stringify(this.#recent),
       );
     this.#recent = [];
-    this.toleratesMarkers = false;
   }
 
   look(replicas: readonly number[]): void {

@@ -79,6 +79,24 @@ test('a copy continues after its broker and its leader have restarted', async ()
   assert.deepEqual([history.reasons.length, history.strays(3)], [1, []]);
 });
 
+test('the leader and the other follower hold purges back at the position of a copy, until it is in sync', async () => {
+  const history = await missedTombstone();
+  const [leader, follower] = [await history.world.replica(1), await history.world.replica(2)];
+  await history.copyUpTo(3, 5);
+  await history.world.write(['-kept0']);
+  await history.cluster.until(() => follower.log.logEndOffset === leader.log.logEndOffset, 'a record is replicated');
+  const { logEndOffset } = (await history.world.replica(3)).log;
+  for (const { replication } of [leader, follower])
+    assert.ok(
+      replication.retainedOffset > 0 && replication.retainedOffset <= logEndOffset,
+      `${replication.retainedOffset}`,
+    );
+  await history.join(3);
+  await history.world.write(['last']);
+  await history.inSync();
+  for (const { replication } of [leader, follower]) assert.equal(replication.retainedOffset, Number.POSITIVE_INFINITY);
+});
+
 test('a partial copy that misses a purge starts over, and both old copies are deleted', async () => {
   const history = await missedTombstone();
   await history.copyUpTo(3, 5);

@@ -98,6 +98,8 @@ async function repairSegment(
       await repair.run();
     } catch (error) {
       if (!(error instanceof LogError || error instanceof DiskError || error instanceof CleaningError)) throw error;
+      // The repair also reads other segments, and would fail for ever on damage there that no reader has found.
+      if (error instanceof LogError && error.reason === 'corrupt') partition.readFailures.suspect(-1);
       if (log.isCurrent(segment)) return postpone(error.message);
       continue;
     }

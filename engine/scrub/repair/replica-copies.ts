@@ -98,7 +98,14 @@ export class ReplicaCopies {
   /** The verified batches of one response, from the one with `offset` on. */
   async from(node: NodeId, offset: number): Promise<Uint8Array[]> {
     const response = this.unavailable.has(node) ? null : await this.context.fetch(node, offset);
-    if (response?.errorCode === 0) return this.verified(node, offset, response);
+    if (response?.errorCode === 0) {
+      const batches = this.verified(node, offset, response);
+      // Without a local epoch, a copy is trusted only once both replicas are in sync. Until then it must not count as lost.
+      const isUnverifiable = response.records.length > 0 && this.partition.log.epochForOffset(offset) < 0;
+      if (batches.length === 0 && isUnverifiable && offset >= this.committedOn(node, response.highWatermark))
+        this.unavailable.add(node);
+      return batches;
+    }
     const code = response?.errorCode;
     if (code !== errorCode.CORRUPT_MESSAGE && code !== errorCode.OFFSET_OUT_OF_RANGE) this.unavailable.add(node);
     return [];
@@ -143,10 +150,16 @@ export class ReplicaCopies {
     return found;
   }
 
+  /** The offset below which both replicas are known to have the committed records. */
+  private committedOn(node: NodeId, highWatermark: number): number {
+    const { log, host } = this.partition;
+    const areInSync = this.isr.includes(node) && this.isr.includes(host.replication.nodeId);
+    return areInSync ? Math.min(highWatermark, log.highWatermark) : 0;
+  }
+
   private verified(node: NodeId, offset: number, { records, highWatermark }: FetchedCopy): Uint8Array[] {
     const { log, host, logConfig, mirror } = this.partition;
-    const areInSync = this.isr.includes(node) && this.isr.includes(host.replication.nodeId);
-    const committedOffset = areInSync ? Math.min(highWatermark, log.highWatermark) : 0;
+    const committedOffset = this.committedOn(node, highWatermark);
     const mayHaveGaps = logConfig.cleanupCompact || log.cleanedOffset > 0 || mirror !== undefined;
     const batches: Uint8Array[] = [];
     const header = new StoredHeader();

@@ -187,3 +187,41 @@ for (const name of ['log.cleaned', 'timeindex.cleaned', 'log.swap', 'index.swap'
     assert.deepEqual(world.files(1, /\.(swap|cleaned)$/), []);
   });
 }
+
+test('a repair that meets unknown damage in another segment has that repaired first', async () => {
+  const world = await clusterWithRecords();
+  const [[first], [second]] = world.files(1);
+  // The copy then lacks some offsets of the segment, so the repair checks the transactions of the whole log.
+  (await world.replica(1)).deleteRecordsBefore(6, 1000, () => {});
+  await world.cluster.run(1000);
+  for (const offset of world.committed.keys()) if (offset < 6) world.committed.delete(offset);
+  await world.restartWith(1, (files) => {
+    files[first] = new Uint8Array(0);
+    files[second].fill(0xa5);
+  });
+  await world.cluster.run(10_000);
+  assert.deepEqual(await world.consume(1), world.committed);
+});
+
+test('a replica that has lost its first segment and its epochs does not take the records for lost', async () => {
+  const world = await clusterWithRecords();
+  const { cluster } = world;
+  const [[first]] = world.files(2);
+  cluster.fence(2);
+  await cluster.run(20);
+  // The replica stays out of the ISR, where only leader epochs identify a copy.
+  cluster.controller.unfence = () => {};
+  await world.restartWith(2, (files) => {
+    delete files[first];
+    delete files[`${clusterTopic}-0/leader-epoch-checkpoint`];
+  });
+  await world.scrub(2);
+  assert.equal((await world.replica(2)).log.logStartOffset, 0);
+  Reflect.deleteProperty(cluster.controller, 'unfence');
+  cluster.controller.unfence(2);
+  cluster.publish();
+  await cluster.until(() => cluster.state(0).isr.length === 2, 'the replica is in sync');
+  await cluster.run(100);
+  await world.scrub(2);
+  assert.deepEqual(await world.consume(2), world.committed);
+});

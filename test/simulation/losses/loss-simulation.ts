@@ -103,7 +103,7 @@ export class LossSimulation {
     if (!isStopping) return;
     const present = this.#shuffled(nodes.filter((node) => node !== absent));
     const isSelfSufficient = this.#forfeit(present, proofs) && behind === undefined;
-    if (absent !== undefined) this.#forfeitStrays(present, proofs);
+    this.#forfeitStrays(present, proofs);
     for (const node of present) {
       node.start();
       if (random.oneIn(2)) await workload.pass(random.below(recoveryTimeoutMs / 6), true);
@@ -111,24 +111,31 @@ export class LossSimulation {
     if (absent === undefined) return;
     if (isSelfSufficient) await this.#untilWritableWithout(absent, ending);
     else await workload.pass(absentMs, true);
-    this.#world.onLogged = undefined;
     absent.start();
   }
 
   /**
    * A damaged replica whose metadata still shows two replicas in sync moves its log to a stray log. The leader does not
-   * use the end of a stray log, so while the absent node is away, readers get only what the other node has or knows of.
+   * use the end of a stray log, so readers get only what the other nodes have, and the present ones know of.
    */
   #forfeitStrays(present: readonly SimulatedNode[], proofs: Proofs): void {
     const ends = this.#models.map((model, at) => {
       const reach = (node: SimulatedNode) => Math.max(model.intactUpTo(node), proofs.get(node)![at]!);
-      return { model, endOffset: model.endOffset, reaches: new Map(present.map((node) => [node.id, reach(node)])) };
+      const intact = new Map(this.#cluster.nodes.map((node) => [node.id, model.intactUpTo(node)]));
+      return {
+        model,
+        intact,
+        endOffset: model.endOffset,
+        reaches: new Map(present.map((node) => [node.id, reach(node)])),
+      };
     });
     this.#world.onLogged = (nodeId, message, fields) => {
       const found = ends.find(({ model }) => 'partition' in fields && fields.partition === model.name);
       if (found === undefined || !message.startsWith('a damaged replica is being re-replicated')) return;
       found.reaches.delete(nodeId);
-      const end = Math.max(0, ...found.reaches.values());
+      found.intact.delete(nodeId);
+      const inReach = this.#cluster.nodes.every(({ isUp }) => isUp) ? found.intact : found.reaches;
+      const end = Math.min(Math.max(0, ...inReach.values()), Math.max(0, ...found.intact.values()));
       if (end >= found.endOffset) return;
       this.#world.trace.note(`${found.model.name} may lose its records from ${end} on`);
       found.model.forfeit(end);
@@ -138,6 +145,7 @@ export class LossSimulation {
   async #recover(): Promise<void> {
     const { nodes } = this.#cluster;
     await this.#workload.untilWritable('partitions become writable');
+    this.#world.onLogged = undefined;
     await this.#operator.scrub(this.#shuffled(nodes));
     const flaws = nodes.flatMap((node) => this.#models.flatMap((model) => model.flawOf(node) ?? []));
     if (flaws.length > 0) throw new InvariantViolated('all replicas are whole after a scrub', flaws.join('; '));

@@ -10,9 +10,11 @@ Read them with kafka-dump-log.sh --print-data-log, and choose a copy that is in 
 other copies, and move the partition's directory on each to a place outside log.dirs. Start them again, so that
 they replicate the chosen copy. Keep the moved directories until you have recovered their records.`;
 
-const disagreementAdvice = `Such a replica has missed tombstones or transaction markers that the others have compacted away. Stop its broker
-while the others are in sync, and move the partition's directory to a place outside log.dirs. Start the broker
-again, so that it replicates the partition, and delete the moved directory once it is in sync.`;
+const disagreementAdvice = `Usually the named replica has missed tombstones or transaction markers while it was down, and is wrong. After an
+unclean election or a loss of files, the others may instead have lost those values. Read the offsets with
+kafka-dump-log.sh --print-data-log, and choose a copy that is in sync. Stop all brokers with other copies, and move
+the partition's directory on each to a place outside log.dirs. Start them again, so that they replicate the chosen
+copy. Keep the moved directories until you are sure of your choice.`;
 
 export function reportComparisons(
   comparisons: readonly ReplicaComparison[],
@@ -85,11 +87,11 @@ function printDisagreements(result: ReturnType<typeof resultOf>, context: Contex
     const subject = `The replica of ${partitionName(result)} on broker ${broker}`;
     if (keyCount > 0)
       context.say(
-        `${subject} has values for ${countText(keyCount, 'key')} that another replica has deleted or aborted, from offset ${firstOffset} on.`,
+        `${subject} has values for ${countText(keyCount, 'key')} that another replica lacks, from offset ${firstOffset} on.`,
       );
     if (openTransactions.length > 0)
       context.say(
-        `${subject} has ${countText(openTransactions.length, 'open transaction')} that another replica has ended, from offset ${Math.min(...openTransactions)} on.`,
+        `${subject} has ${countText(openTransactions.length, 'open transaction')} that another replica lacks, from offset ${Math.min(...openTransactions)} on.`,
       );
   }
 }

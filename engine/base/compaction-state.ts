@@ -20,6 +20,8 @@ export interface CompactionState {
   readonly compactedOffset: number;
   /** The leader epoch of the last of those records, or `truncatedEpoch`. */
   readonly compactedEpoch: LeaderEpoch;
+  /** A log that ends below this offset may have values that this one has lost; see `withoutHistoryFrom`. */
+  readonly lossOffset: number;
 }
 
 /** What a replica sends with its records. */
@@ -29,7 +31,7 @@ export interface SourceCompaction extends CompactionState {
 }
 
 /** What one cleaning has relied on, and what it has purged so far. */
-export type CleaningEffect = Omit<CompactionState, 'generation'>;
+export type CleaningEffect = Omit<CompactionState, 'generation' | 'lossOffset'>;
 
 /** The records that compaction has relied on were truncated. */
 export const truncatedEpoch = -2;
@@ -41,12 +43,14 @@ export const neverCompacted: CompactionState = {
   cleanOffset: 0,
   compactedOffset: 0,
   compactedEpoch: -1,
+  lossOffset: 0,
 };
 
-const fields = Object.keys(neverCompacted) as (keyof CompactionState)[];
+/** The checkpoint file has them in this order. */
+export const compactionFields = Object.keys(neverCompacted) as (keyof CompactionState)[];
 
 export function isSameCompaction(a: CompactionState, b: CompactionState): boolean {
-  return fields.every((field) => a[field] === b[field]);
+  return compactionFields.every((field) => a[field] === b[field]);
 }
 
 export function isConsistentCompaction(state: CompactionState): boolean {
@@ -70,6 +74,7 @@ export function afterCleaning(state: CompactionState, effect: CleaningEffect): C
     purgedMarkerOffset: Math.max(state.purgedMarkerOffset, effect.purgedMarkerOffset),
     cleanOffset: Math.max(state.cleanOffset, effect.cleanOffset),
     ...furthest(state, effect),
+    lossOffset: state.lossOffset,
   });
 }
 
@@ -93,6 +98,7 @@ export function afterCopying(
     purgedMarkerOffset,
     cleanOffset: Math.min(own.cleanOffset, Math.max(source.cleanOffset, endOffset)),
     ...furthest(own, source.compactedOffset > endOffset ? source : own),
+    lossOffset: source.lossOffset > endOffset ? source.lossOffset : own.lossOffset,
   });
 }
 
@@ -108,6 +114,7 @@ export function withoutHistoryFrom(state: CompactionState, offset: number, epoch
     cleanOffset: offset + 1,
     compactedOffset: offset + 1,
     compactedEpoch: epoch,
+    lossOffset: offset + 1,
   };
 }
 

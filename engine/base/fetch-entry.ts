@@ -58,10 +58,11 @@ export const fetchEntry = {
   cleanOffset: 40,
   compactedOffset: 42,
   compactedEpoch: 44,
-  retainedOffset: 45,
+  lossOffset: 45,
+  retainedOffset: 47,
 } as const;
 
-export const fetchEntryWords = 47;
+export const fetchEntryWords = 49;
 
 export function putCompaction(words: Int32Array, at: number, compaction: SourceCompaction): void {
   words[at + fetchEntry.hasCompaction] = 1;
@@ -71,6 +72,7 @@ export function putCompaction(words: Int32Array, at: number, compaction: SourceC
   putWide(words, at + fetchEntry.cleanOffset, compaction.cleanOffset);
   putWide(words, at + fetchEntry.compactedOffset, compaction.compactedOffset);
   words[at + fetchEntry.compactedEpoch] = compaction.compactedEpoch;
+  putWide(words, at + fetchEntry.lossOffset, compaction.lossOffset);
   putWide(words, at + fetchEntry.retainedOffset, compaction.retainedOffset);
 }
 
@@ -83,6 +85,7 @@ export function getCompaction(words: Int32Array, at: number): SourceCompaction |
     cleanOffset: getWide(words, at + fetchEntry.cleanOffset),
     compactedOffset: getWide(words, at + fetchEntry.compactedOffset),
     compactedEpoch: words[at + fetchEntry.compactedEpoch],
+    lossOffset: getWide(words, at + fetchEntry.lossOffset),
     retainedOffset: getWide(words, at + fetchEntry.retainedOffset),
   };
 }

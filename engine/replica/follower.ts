@@ -376,7 +376,8 @@ export class FollowedPartition implements FollowedLog {
 
   /** Empties the log, so that it is replicated again. A member of the ISR could be elected, so it waits until it has left. */
   setAside(reason: string, done: (outcome: ReplicationOutcome) => void): void {
-    if (this.leader?.mustHaveCommitted === true) done('later');
+    // An operator may truncate the leader of a mirrored partition, whose followers would then all have to leave the ISR.
+    if (this.leader?.mustHaveCommitted === true && this.partition.mirror === undefined) done('later');
     else this.change(null, (finished) => setLogAside(this.partition, reason, finished), done);
   }
 

@@ -145,6 +145,7 @@ export interface ReplicaHost {
   readonly tier?: ReplicaTier | undefined;
   /** Absent if the shard cannot reach other brokers. */
   readonly uncleanRecovery?: UncleanRecovery | undefined;
+  runningShards(): number;
   settingsOf(topicRow: TopicRow): TopicSettings;
   /** The partition has staged batches: `submit` must be called before the turn ends. */
   needsSubmit(submittable: { submit(): void }): void;

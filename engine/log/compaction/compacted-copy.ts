@@ -73,6 +73,7 @@ export class CompactedCopy {
         id: randomDirectoryId(environment.random),
         endOffset,
         lastEpoch: epochs.epochForOffset(endOffset - 1),
+        sizeBytes: state.segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
       };
       const oldCopies = [...compaction.oldCopies, old];
       storeCompactionCheckpoint(
@@ -108,7 +109,10 @@ export class CompactedCopy {
   supersedes({ endOffset, lastEpoch }: OldCopy): boolean {
     const { epochs, logStartOffset, logEndOffset } = this.#state;
     const end = epochs.endOffsetFor(lastEpoch, logEndOffset);
-    return endOffset <= logStartOffset || (end.epoch === lastEpoch && end.endOffset >= endOffset);
+    const { compactedOffset, lossOffset } = this.state;
+    // Without the records that replaced them, the old copy's values are the latest that remain.
+    const isComplete = logEndOffset >= compactedOffset && lossOffset <= endOffset;
+    return endOffset <= logStartOffset || (isComplete && end.epoch === lastEpoch && end.endOffset >= endOffset);
   }
 
   /** Deletes `deleted`, and leaves `kept` to the operator. */

@@ -2,6 +2,7 @@
 import type { Checksum } from '../../base/codec.ts';
 import {
   type CompactionState,
+  compactionFields,
   isConsistentCompaction,
   isSameCompaction,
   neverCompacted,
@@ -21,6 +22,7 @@ export interface OldCopy {
   readonly id: string;
   readonly endOffset: number;
   readonly lastEpoch: number;
+  readonly sizeBytes: number;
 }
 
 export interface CompactionCheckpoint {
@@ -36,13 +38,11 @@ const maxFileBytes = 1 << 20;
 
 /** The lines are the version, the state, the old copies, and the CRC-32C of those lines. */
 export function formatCompactionCheckpoint(checkpoint: CompactionCheckpoint, checksum: Checksum): Uint8Array {
-  const { generation, purgedTombstoneOffset, purgedMarkerOffset, cleanOffset, compactedOffset, compactedEpoch } =
-    checkpoint.state;
-  const offsets = [purgedTombstoneOffset, purgedMarkerOffset, cleanOffset, compactedOffset];
+  const { state, isSettingAside, oldCopies } = checkpoint;
   const lines = [
     '0',
-    [generation, ...offsets, compactedEpoch, Number(checkpoint.isSettingAside)].join(' '),
-    ...checkpoint.oldCopies.map(({ id, endOffset, lastEpoch }) => `${id} ${endOffset} ${lastEpoch}`),
+    [...compactionFields.map((field) => state[field]), Number(isSettingAside)].join(' '),
+    ...oldCopies.map(({ id, endOffset, lastEpoch, sizeBytes }) => `${id} ${endOffset} ${lastEpoch} ${sizeBytes}`),
   ];
   return encodeText(`${lines.join('\n')}\n${sumOf(lines, checksum)}\n`);
 }
@@ -52,17 +52,16 @@ export function parseCompactionCheckpoint(bytes: Uint8Array, checksum: Checksum)
   const lines = splitAsciiLines(bytes) ?? [];
   if (lines.pop() !== sumOf(lines, checksum) || lines[0] !== '0') return null;
   const numbers = integersOf((lines[1] ?? '').split(' '));
-  if (numbers?.length !== 7) return null;
-  const [generation, purgedTombstoneOffset, purgedMarkerOffset, cleanOffset, compactedOffset, compactedEpoch] = numbers;
-  const state = { generation, purgedTombstoneOffset, purgedMarkerOffset, cleanOffset, compactedOffset, compactedEpoch };
+  if (numbers?.length !== compactionFields.length + 1) return null;
+  const state = { ...neverCompacted, ...Object.fromEntries(compactionFields.map((field, at) => [field, numbers[at]])) };
   const oldCopies: OldCopy[] = [];
   for (const line of lines.slice(2)) {
     const [id, ...words] = line.split(' ');
     const end = integersOf(words);
-    if (!/^[0-9a-f]{32}$/.test(id) || end?.length !== 2) return null;
-    oldCopies.push({ id, endOffset: end[0], lastEpoch: end[1] });
+    if (!/^[0-9a-f]{32}$/.test(id) || end?.length !== 3) return null;
+    oldCopies.push({ id, endOffset: end[0], lastEpoch: end[1], sizeBytes: end[2] });
   }
-  const isSettingAside = numbers[6] === 1;
+  const isSettingAside = numbers.at(-1) === 1;
   const isValid = isConsistentCompaction(state) && (!isSettingAside || oldCopies.length > 0);
   return isValid ? { state, oldCopies, isSettingAside } : null;
 }

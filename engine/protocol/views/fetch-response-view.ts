@@ -142,6 +142,7 @@ function readCompaction(reader: Reader): SourceCompaction {
     cleanOffset: reader.int64Clamped(),
     compactedOffset: reader.int64Clamped(),
     compactedEpoch: reader.int32(),
+    lossOffset: reader.int64Clamped(),
     retainedOffset: reader.int64Clamped(),
   };
 }

@@ -228,13 +228,14 @@ export class FetchResponseWriter {
 }
 
 function writeCompaction(writer: Writer, compaction: SourceCompaction): void {
-  beginSmallTag(writer, compactionTag, 49);
+  beginSmallTag(writer, compactionTag, 57);
   writer.int32(compaction.generation);
   writer.int64Number(compaction.purgedTombstoneOffset);
   writer.int64Number(compaction.purgedMarkerOffset);
   writer.int64Number(compaction.cleanOffset);
   writer.int64Number(compaction.compactedOffset);
   writer.int32(compaction.compactedEpoch);
+  writer.int64Number(compaction.lossOffset);
   writer.int64Number(compaction.retainedOffset);
   writer.uvarint(0);
 }

@@ -11,7 +11,9 @@ export function evaluateCompaction(words: Int32Array, at: number, partition: Par
   const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
   if (replicaId >= 0 && leadership?.isr.includes(replicaId) === false)
     replication.purgeHolds.fetched(replicaId, fetchOffset);
-  const { retainedOffset } = replication;
+  const retainedOffset = Number.isFinite(replication.retainedOffset)
+    ? replication.purgeHolds.reportedOffset
+    : Number.POSITIVE_INFINITY;
   const isHeld = Number.isFinite(retainedOffset);
   if (isHeld || fetchOffset < log.compactedOffset || (replicaId === readerId.comparer && log.compactedOffset > 0))
     putCompaction(words, at, { ...log.forCopies().sourceState, retainedOffset: isHeld ? retainedOffset : -1 });

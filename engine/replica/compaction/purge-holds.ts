@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/brands.ts';
+import type { CleaningJobs } from '../../log/compaction/cleaning-request.ts';
 import type { Partition } from '../partition.ts';
 
 /** Under a replication throttle, a copy may wait for minutes behind those of other partitions. */
@@ -39,12 +40,17 @@ export class PurgeHolds {
 
   /** Nothing may be purged from this offset on. Infinity without a hold. */
   get retainedOffset(): number {
-    const { leadership, logConfig, host } = this.partition;
-    const { nowMs } = this;
-    const aliveMs = Math.max(maxStallMs, logConfig.deleteRetentionMs);
-    if (this.ofLeader !== null && (leadership?.isFullyReplicated || nowMs - this.ofLeader.sinceMs > aliveMs))
+    const { ofLeader, partition } = this;
+    if (ofLeader !== null && (partition.leadership?.isFullyReplicated || this.nowMs - ofLeader.sinceMs > this.aliveMs))
       this.ofLeader = null;
-    let lowest = this.ofLeader?.offset ?? Number.POSITIVE_INFINITY;
+    return Math.min(this.ofLeader?.offset ?? Number.POSITIVE_INFINITY, this.reportedOffset);
+  }
+
+  /** What a leader tells its followers. If it passed an inherited hold on, elections could renew that one for ever. */
+  get reportedOffset(): number {
+    const { leadership, logConfig, host } = this.partition;
+    const { nowMs, aliveMs } = this;
+    let lowest = Number.POSITIVE_INFINITY;
     for (const [id, { offset, sinceMs }] of this.followers) {
       const isCopying = leadership === null || (leadership.stateOf(id) !== undefined && !leadership.isr.includes(id));
       const limitMs = host.replication.brokers.isAlive(id) ? aliveMs : logConfig.deleteRetentionMs;
@@ -54,7 +60,26 @@ export class PurgeHolds {
     return lowest;
   }
 
+  private get aliveMs(): number {
+    return Math.max(maxStallMs, this.partition.logConfig.deleteRetentionMs);
+  }
+
   private get nowMs(): number {
     return this.partition.host.clock.monotonicMs();
   }
+}
+
+/** Stops a cleaning at its next purge if a copy has begun since, which would otherwise have to start over. */
+export function heedingHolds(jobs: CleaningJobs, { replication }: Partition): CleaningJobs {
+  return {
+    clean: (root, request, replace, done) => {
+      const heeding: typeof replace = (cleaned, respond) => {
+        const hasPurges = cleaned.purgedTombstoneOffset > 0 || cleaned.purgedMarkerOffset > 0;
+        const isNewHold = replication.retainedOffset < (request.retainedOffset ?? Number.POSITIVE_INFINITY);
+        if (hasPurges && isNewHold) respond('stop');
+        else replace(cleaned, respond);
+      };
+      return jobs.clean(root, request, heeding, done);
+    },
+  };
 }

@@ -11,16 +11,22 @@ import { batchLayout } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { batchBaseOffset } from '../../protocol/records/batch-view.ts';
 import { hasBatchHeader } from '../../protocol/records/old-batches.ts';
-import { checkSpace } from '../damaged-logs.ts';
 import type { FollowedPartition, ReplicationOutcome } from '../follower.ts';
 import { retriableErrors } from '../recovery/fork-check.ts';
 import type { PeerLogs, PeerRecords } from '../recovery/peer-logs.ts';
+import { type CopySpace, reserveCopy, trackCopy } from './copy-space.ts';
 
 /** Why a replica must be replicated again. */
 const disagreements = {
   tombstones: 'its source has removed tombstones that it lacks',
   markers: 'its source may have removed the marker of one of its open transactions',
   history: 'it was compacted because of records that the partition has given up',
+} as const;
+
+const spaceMessages = {
+  busy: 'a replica of a compacted topic waits until other replicas have been replicated again, because their copies do not fit on the disk together',
+  lacking:
+    'a replica of a compacted topic stays out of the ISR until a second copy fits on its disk; free some space, or reassign the replica',
 } as const;
 
 type Disagreement = keyof typeof disagreements;
@@ -35,7 +41,7 @@ export class SourceCheck {
   private readonly follower: FollowedPartition;
   /** The source and its generation when it last had the markers of all open transactions. */
   private confirmed = '';
-  private hasReportedSpace = false;
+  private reportedSpace: CopySpace | undefined;
 
   constructor(follower: FollowedPartition) {
     this.follower = follower;
@@ -66,6 +72,7 @@ export class SourceCheck {
    */
   async beforeFetching(peers: PeerLogs, leader: NodeId): Promise<SourceOutcome> {
     const { follower } = this;
+    trackCopy(follower.partition);
     if (!follower.partition.log.mayBeCompacted || follower.endOffset === follower.logStartOffset) return 'ok';
     const found = await peers.probe(leader, follower, follower.endOffset, follower.lastEpoch);
     if (!follower.isCurrent) return 'gone';
@@ -85,11 +92,13 @@ export class SourceCheck {
    */
   async compareHistory(peers: PeerLogs, node: NodeId): Promise<SourceOutcome> {
     const { follower } = this;
-    const { compactedOffset, compactedEpoch } = follower.partition.log.forCopies().state;
+    const { compactedOffset, compactedEpoch, lossOffset } = follower.partition.log.forCopies().state;
     if (follower.endOffset === follower.logStartOffset || follower.endOffset >= compactedOffset) return 'ok';
     const found = await peers.probe(node, follower, compactedOffset, compactedEpoch);
     if (mustRetry(peers, node, found)) return 'later';
-    return found.diverging === null ? 'ok' : this.replicateAgain('history');
+    // The offset of a loss lies beyond the end of every log until the next record is written.
+    const hasSameLoss = lossOffset === compactedOffset && found.compaction?.lossOffset === lossOffset;
+    return found.diverging === null || hasSameLoss ? 'ok' : this.replicateAgain('history');
   }
 
   private compareOffsets(source: CompactionState): Disagreement | null {
@@ -125,21 +134,19 @@ export class SourceCheck {
 
   private async replicateAgain(disagreement: Disagreement): Promise<SourceOutcome> {
     const { follower } = this;
-    const { host, disk, log, name } = follower.partition;
+    const { partition } = follower;
+    const { host, disk, log, name } = partition;
     const reason = disagreements[disagreement];
     if (!follower.isCurrent) return 'gone';
-    const neededBytes = log.sizeBytes;
-    if (!(await new Promise((done) => checkSpace(host, disk!, neededBytes, done)))) {
-      if (!this.hasReportedSpace) {
-        host.logger.error(
-          { partition: name, reason, directory: disk!.root, neededBytes },
-          'a replica of a compacted topic stays out of the ISR until a second copy fits on its disk; free some space, or reassign the replica',
-        );
-      }
-      this.hasReportedSpace = true;
+    const space = await reserveCopy(partition);
+    if (space !== 'reserved') {
+      const fields = { partition: name, reason, directory: disk!.root, neededBytes: log.sizeBytes };
+      if (space !== this.reportedSpace) host.logger[space === 'busy' ? 'info' : 'error'](fields, spaceMessages[space]);
+      this.reportedSpace = space;
       return 'later';
     }
     const outcome = await new Promise<ReplicationOutcome>((done) => follower.setAside(reason, done));
+    trackCopy(partition);
     return outcome === 'ok' ? 'emptied' : outcome;
   }
 }

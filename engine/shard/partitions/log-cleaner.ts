@@ -8,6 +8,7 @@ import type { Slices } from '../../base/slices.ts';
 import type { CleaningJobs, CleaningReport, CleaningSettings } from '../../log/compaction/cleaning-request.ts';
 import type { CleaningPlan } from '../../log/compaction/plan-cleaning.ts';
 import type { CleanerGauge } from '../../metrics/cell-layout.ts';
+import { heedingHolds } from '../../replica/compaction/purge-holds.ts';
 import { visitLogs } from '../../replica/log-visits.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
@@ -284,7 +285,7 @@ export class LogCleaner {
     const { clock, jobs } = this.options;
     const startedMs = clock.monotonicMs();
     const { retainedOffset } = partition.replication;
-    partition.log.clean(plan, { ...this.settings(), retainedOffset }, jobs, (report) => {
+    partition.log.clean(plan, { ...this.settings(), retainedOffset }, heedingHolds(jobs, partition), (report) => {
       partition.logChanged('end');
       this.ended(partition, report, Math.round(clock.monotonicMs() - startedMs));
       next();

@@ -18,7 +18,15 @@ function stateOf(
   generation = 1,
   compactedEpoch = 3,
 ): CompactionState {
-  return { generation, purgedTombstoneOffset, purgedMarkerOffset, cleanOffset, compactedOffset, compactedEpoch };
+  return {
+    generation,
+    purgedTombstoneOffset,
+    purgedMarkerOffset,
+    cleanOffset,
+    compactedOffset,
+    compactedEpoch,
+    lossOffset: 0,
+  };
 }
 
 const none = Number.POSITIVE_INFINITY;
@@ -75,7 +83,10 @@ test('a log has missed tombstones if they were purged beyond both its end and it
 
 test('a truncation of the records that compaction has relied on concerns every log that ends there', () => {
   const truncated = withoutHistoryFrom(stateOf([40, 40, 50, 60]), 20, truncatedEpoch);
-  assert.deepEqual(truncated, stateOf([21, 20, 21, 21], 2, truncatedEpoch));
+  assert.deepEqual(truncated, { ...stateOf([21, 20, 21, 21], 2, truncatedEpoch), lossOffset: 21 });
+  const lossOffsetAt = (endOffset: number) =>
+    afterCopying(stateOf([0, 0, 21, 21]), truncated, endOffset, false).lossOffset;
+  assert.deepEqual([20, 21].map(lossOffsetAt), [21, 0]);
   assert.ok(hasMissedTombstones(neverCompacted, 20, truncated));
   assert.deepEqual(
     [20, 21].map((endOffset) => hasTruncatedHistory(truncated, endOffset)),

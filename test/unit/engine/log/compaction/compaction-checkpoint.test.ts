@@ -11,6 +11,7 @@ const oldCopy = fc.record({
   id: fc.stringMatching(/^[0-9a-f]{32}$/),
   endOffset: offset,
   lastEpoch: fc.integer({ min: -1 }),
+  sizeBytes: offset,
 });
 const checkpoints = fc
   .tuple(
@@ -23,7 +24,15 @@ const checkpoints = fc
   .map(([generation, offsets, compactedEpoch, oldCopies, isSettingAside]) => {
     const [purgedTombstoneOffset, cleanOffset, purgedMarkerOffset, compactedOffset] = offsets.toSorted((a, b) => a - b);
     return {
-      state: { generation, purgedTombstoneOffset, purgedMarkerOffset, cleanOffset, compactedOffset, compactedEpoch },
+      state: {
+        generation,
+        purgedTombstoneOffset,
+        purgedMarkerOffset,
+        cleanOffset,
+        compactedOffset,
+        compactedEpoch,
+        lossOffset: purgedTombstoneOffset,
+      },
       oldCopies: oldCopies.map((each) => ({ ...each })),
       isSettingAside: isSettingAside && oldCopies.length > 0,
     };
@@ -37,10 +46,11 @@ test('the file has the documented lines', () => {
     cleanOffset: 4,
     compactedOffset: 5,
     compactedEpoch: 6,
+    lossOffset: 2,
   };
-  const oldCopies = [{ id: 'a'.repeat(32), endOffset: 7, lastEpoch: 8 }];
+  const oldCopies = [{ id: 'a'.repeat(32), endOffset: 7, lastEpoch: 8, sizeBytes: 9 }];
   const text = Buffer.from(formatCompactionCheckpoint({ state, oldCopies, isSettingAside: true }, checksum)).toString();
-  const lines = `0\n1 2 3 4 5 6 1\n${'a'.repeat(32)} 7 8`;
+  const lines = `0\n1 2 3 4 5 6 2 1\n${'a'.repeat(32)} 7 8 9`;
   assert.equal(text, `${lines}\n${checksum.crc32c(Buffer.from(lines))}\n`);
 });
 
@@ -59,18 +69,18 @@ test('a file with a right checksum and wrong contents is refused', () => {
   const id = 'a'.repeat(32);
   const parse = (text: string) =>
     parseCompactionCheckpoint(Buffer.from(`${text}\n${checksum.crc32c(Buffer.from(text))}\n`), checksum);
-  assert.notEqual(parse(`0\n1 2 3 4 5 6 0\n${id} 7 8`), null);
+  assert.notEqual(parse(`0\n1 2 3 4 5 6 2 0\n${id} 7 8 9`), null);
   for (const text of [
     '0',
-    '1\n1 2 3 4 5 6 0',
-    '0\n1 2 3 4 5 6',
-    '0\n1 2 3 4 5 x 0',
-    '0\n1 5 3 4 5 6 0',
-    '0\n1 2 6 4 5 6 0',
-    '0\n1 2 3 6 5 6 0',
-    '0\n1 2 3 4 5 6 1',
-    '0\n1 2 3 4 5 6 0\n../x 7 8',
-    `0\n1 2 3 4 5 6 0\n${id} 7`,
+    '1\n1 2 3 4 5 6 2 0',
+    '0\n1 2 3 4 5 6 2',
+    '0\n1 2 3 4 5 x 2 0',
+    '0\n1 5 3 4 5 6 2 0',
+    '0\n1 2 6 4 5 6 2 0',
+    '0\n1 2 3 6 5 6 2 0',
+    '0\n1 2 3 4 5 6 2 1',
+    '0\n1 2 3 4 5 6 2 0\n../x 7 8 9',
+    `0\n1 2 3 4 5 6 2 0\n${id} 7 8`,
   ])
     assert.equal(parse(text), null, text);
 });

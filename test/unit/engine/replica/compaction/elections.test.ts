@@ -37,16 +37,31 @@ test('a replica that was compacted because of records that an unclean election g
 });
 
 /** Node 2 has `replaced=0`. Node 3 has begun a new copy from node 1, which has compacted that record away. */
-async function partialCopy(): Promise<History> {
+async function partialCopy(copiedOffset = 5): Promise<History> {
   const history = await History.start();
   await history.world.write(['replaced']);
   await history.world.write(['deleted']);
   for (let count = 0; count < 20; count++) await history.world.write([`kept${count}`]);
   for (const id of [2, 3]) await history.leave(id);
-  await history.world.write(['replaced', '-deleted']);
+  await history.world.write(['-deleted']);
+  for (let count = 0; count < 20; count++) await history.world.write([`later${count}`]);
+  await history.world.write(['replaced']);
   await history.purge(1);
-  await history.copyUpTo(3, 5);
+  await history.copyUpTo(3, copiedOffset);
   return history;
+}
+
+async function electPartialCopy(history: History): Promise<void> {
+  await history.leave(1);
+  history.cluster.controller.electRecovering(3);
+  history.cluster.publish();
+  const elected = await history.world.replica(3);
+  await history.cluster.run(100);
+  // It waits for the absent replicas, because it has set records aside.
+  assert.equal(elected.role, 'follower');
+  await history.cluster.run(2500, 10);
+  elected.host.uncleanRecovery!.endWaits();
+  await history.cluster.until(() => elected.role === 'leader', 'the partial copy leads');
 }
 
 test('a partial copy starts over if the leader lacks the records that replaced its missing ones', async () => {
@@ -63,21 +78,31 @@ test('a partial copy starts over if the leader lacks the records that replaced i
 
 test('the others agree with a partial copy that was elected, and its old copy is kept with a warning', async () => {
   const history = await partialCopy();
-  await history.leave(1);
-  history.cluster.controller.electRecovering(3);
-  history.cluster.publish();
-  const elected = await history.world.replica(3);
-  await history.cluster.run(100);
-  // It waits for an operator, because its old copy had more records.
-  assert.equal(elected.role, 'follower');
-  await history.cluster.run(2500, 10);
-  elected.host.uncleanRecovery!.endWaits();
-  await history.cluster.until(() => elected.role === 'leader', 'the partial copy leads');
+  await electPartialCopy(history);
   await history.cluster.restart(2);
   await history.join(2);
   assert.ok(!history.view(2).includes('replaced=0'));
   history.assertAgree(3, 2);
-  assert.deepEqual([history.logged('without records of the old copy').length, history.strays(3).length], [1, 1]);
+  const kept = [
+    history.logged('without records of the old copy').length,
+    history.strays(2).length,
+    history.strays(3).length,
+  ];
+  assert.deepEqual(kept, [2, 2, 1]);
+});
+
+test('a partial copy that is elected beyond the end of its old copy keeps that too, and restarts copy nothing', async () => {
+  const history = await partialCopy(25);
+  await electPartialCopy(history);
+  await history.cluster.restart(2);
+  await history.join(2);
+  assert.ok(!history.view(3).some((line) => line.startsWith('replaced')));
+  history.assertAgree(3, 2);
+  assert.deepEqual([history.strays(2).length, history.strays(3).length, history.reasons.length], [1, 1, 2]);
+  await history.leave(2);
+  await history.cluster.restart(2);
+  await history.join(2);
+  assert.equal(history.reasons.length, 2);
 });
 
 test("a new copy knows where each epoch began, and makes a former leader truncate what it didn't commit", async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { maxStallMs, PurgeHolds } from '#engine/replica/compaction/purge-holds.ts';
+import type { CleaningJobs, CleaningRequest, CompactedSegment } from '#engine/log/compaction/cleaning-request.ts';
+import { heedingHolds, maxStallMs, PurgeHolds } from '#engine/replica/compaction/purge-holds.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 
 const none = Number.POSITIVE_INFINITY;
@@ -69,4 +70,39 @@ test("a leader's hold replaces the replica's own, and ends when it is withdrawn,
   holds.leaderResponded(10);
   leadership.isFullyReplicated = true;
   assert.equal(holds.retainedOffset, none);
+});
+
+test('an inherited hold is not passed on, so elections do not renew it', () => {
+  const { holds } = leaderOf(1000);
+  holds.leaderResponded(10);
+  assert.deepEqual([holds.retainedOffset, holds.reportedOffset], [10, none]);
+  holds.fetched(3, 20);
+  assert.deepEqual([holds.retainedOffset, holds.reportedOffset], [10, 20]);
+});
+
+test('a running cleaning stops at a purge if a copy has begun since it started', () => {
+  const verdictOf = (
+    heldAtStart: number,
+    heldNow: number,
+    purgedTombstoneOffset: number,
+    purgedMarkerOffset: number,
+  ) => {
+    let verdict = '';
+    const jobs: CleaningJobs = {
+      clean(_root, _request, replace) {
+        replace({ purgedTombstoneOffset, purgedMarkerOffset } as CompactedSegment, (given) => (verdict = given));
+        return { stop() {} };
+      },
+    };
+    const heeding = heedingHolds(jobs, { replication: { retainedOffset: heldNow } } as Partition);
+    heeding.clean(
+      '/',
+      { retainedOffset: heldAtStart } as CleaningRequest,
+      (_cleaned, respond) => respond('replaced'),
+      () => {},
+    );
+    return verdict;
+  };
+  assert.deepEqual([verdictOf(none, 5, 9, 0), verdictOf(20, 5, 0, 9)], ['stop', 'stop']);
+  assert.deepEqual([verdictOf(none, 5, 0, 0), verdictOf(20, 20, 9, 9)], ['replaced', 'replaced']);
 });

@@ -283,7 +283,7 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'a new coordinator does not complete prepared transactions',
     file: 'engine/transactions/machine.ts',
-    from: 'for (const entry of this.open) if (entry.pending === null && isEnding(entry.transaction)) this.end(entry);',
+    from: 'for (const entry of this.open) if (entry.pending === null && isEnding(entry.transaction)) this.end(entry, true);',
     to: '',
     seeds: 400,
     withTransactions: true,

@@ -100,7 +100,6 @@ export class ColumnPublisher {
   write(changes: ImageChanges): WrittenRows {
     const shards = this.#emptyRows();
     const topicConfigs: TopicRow[] = [];
-    // Removals come first, so that a lookup finds a new topic and not its predecessor of the same name.
     for (const { topic } of changes.removedTopics.values()) this.#remove(topic, changes.imageOffset, shards);
     this.create(changes.createdTopics.values(), shards);
     for (const [id, indexes] of changes.changedPartitions) this.#change(id, indexes, changes.imageOffset, shards);

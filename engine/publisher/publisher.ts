@@ -7,6 +7,7 @@ import type { MetadataImage } from '../metadata/image/metadata-image.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { ColumnPublisher } from './publisher-columns.ts';
 import { additionalPartitionDeltas, type DeltaParts, fullDeltas, incrementalDeltas } from './publisher-deltas.ts';
+import { ReusedNames, splitAtReusedNames } from './reused-names.ts';
 import { WholeImage } from './whole-image.ts';
 
 export interface PublisherOptions {
@@ -35,16 +36,19 @@ type Job =
 /**
  * Passes the committed image to the shards: first the rows in the shared columns, then a delta to each shard. New
  * segments of the columns are sent and acknowledged before a row in them is written. Memory that the image freed is
- * used again only when every shard has acknowledged the image that freed it.
+ * used again only when every shard has acknowledged the image that freed it, and so is the name of a deleted topic.
  */
 export class Publisher {
   readonly #options: PublisherOptions;
   readonly #columns: ColumnPublisher;
   readonly #durableTopics = new DurableTopics();
+  readonly #reusedNames = new ReusedNames();
   /** Null until `start`. */
   #jobs: Job[] | null = null;
   /** Set while the next change is blocked, or the next part of the image is deferred to a later turn. */
   #isHeld = false;
+  /** Set while the next change waits for the shards to remove a topic whose name it reuses. */
+  #awaitsRemoval = false;
   #isPaused = false;
   #whenPaused: (() => void) | undefined;
   #segmentsNumber = 0;
@@ -104,6 +108,9 @@ export class Publisher {
       this.#options.published(all);
     }
     this.#notifyIfPaused();
+    if (!this.#awaitsRemoval) return;
+    this.#awaitsRemoval = false;
+    this.#pump();
   }
 
   /** Publishes nothing until `resume`. Calls `paused` when all shards have applied what was published before. */
@@ -142,8 +149,8 @@ export class Publisher {
 
   #pump(): void {
     while (this.#jobs !== null && this.#jobs.length > 0 && this.#segmentsAwaited.size === 0 && !this.#isHeld) {
-      if (this.#isPaused) return;
-      const job = this.#jobs[0];
+      if (this.#isPaused || this.#awaitsRemoval) return;
+      const job = this.#nextJob(this.#jobs);
       if (job.kind === 'changes' && !this.#mayPublish(job.changes)) return;
       // Computed again after every wait: the image may have changed, and the current one is written.
       const needs =
@@ -154,6 +161,12 @@ export class Publisher {
       else this.#yieldTurn();
       for (const [shard, delta] of deltas.entries()) this.#send(shard, delta);
     }
+  }
+
+  #nextJob(jobs: Job[]): Job {
+    const steps = jobs[0].kind === 'changes' ? splitAtReusedNames(jobs[0].changes, this.#sentOffset) : null;
+    if (steps !== null) jobs.splice(0, 1, ...steps.map((changes): Job => ({ kind: 'changes', changes })));
+    return jobs[0];
   }
 
   /** Lets other work of the thread run first. */
@@ -168,6 +181,9 @@ export class Publisher {
   }
 
   #mayPublish(changes: ImageChanges): boolean {
+    this.#reusedNames.applied(this.#publishedOffset);
+    this.#awaitsRemoval = this.#reusedNames.mustWait(changes);
+    if (this.#awaitsRemoval) return false;
     const resume = (): void => {
       this.#isHeld = false;
       this.#pump();
@@ -191,6 +207,7 @@ export class Publisher {
   #publishChanges(changes: ImageChanges): ShardDelta[] {
     const written = this.#columns.write(changes);
     this.#sentOffset = changes.imageOffset;
+    this.#reusedNames.sent(changes);
     const { committed } = this.#options.image;
     const durabilityChanged = this.#durableTopics.update(committed, changes.changedConfigs.values());
     return incrementalDeltas(this.#parts(durabilityChanged), written, changes);

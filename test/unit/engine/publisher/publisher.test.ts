@@ -241,18 +241,53 @@ describe('publisher', () => {
     const old = topicByName(shard.shared, 't');
     const oldGeneration = shard.shared.topics.generationOf(old?.row ?? -1);
     fixture.remove('t');
-    fixture.create('t', 2);
-    const next = topicByName(shard.shared, 't');
-    assert.notEqual(next?.id, old?.id);
+    fixture.create('u', 1);
     // No shard has acknowledged the removal: the old row is not used again.
-    assert.notEqual(next?.row, old?.row);
+    assert.notEqual(topicByName(shard.shared, 'u')!.row, old?.row);
+    fixture.create('t', 2);
     fixture.settle();
     fixture.check();
-    fixture.create('u', 1);
+    const reused = topicByName(shard.shared, 't')!;
+    assert.notEqual(reused.id, old?.id);
+    assert.equal(reused.row, old?.row);
+    assert.notEqual(shard.shared.topics.generationOf(reused.row), oldGeneration);
+  });
+
+  for (const isOneCommit of [false, true]) {
+    it(`hides a recreated topic until every shard has removed its predecessor, one commit: ${isOneCommit}`, () => {
+      const fixture = new Fixture();
+      fixture.publisher.start();
+      fixture.create('t', 2);
+      fixture.settle();
+      const { shared } = fixture.shards[0];
+      const topicId = 'sXcVcXGbR0qSF1xVrQm1vA';
+      const request = { topics: [{ name: 't', topicId: zeroUuid }], topicNames: [] };
+      const removal = deleteTopics(fixture.decisions.context(6), request as never).records;
+      const creation = [topicRecord('t', topicId), partitionRecord(topicId, 0, [1], [1], [zeroUuid], 2)];
+      const removedAt = fixture.decisions.records.length;
+      for (const records of isOneCommit ? [[...removal, ...creation]] : [removal, creation]) fixture.apply(records);
+      fixture.configure(2, 't', 'retention.ms', '77');
+      while (fixture.step(0));
+      assert.equal(topicByName(shared, 't'), null);
+      fixture.step(1);
+      assert.equal(fixture.publisher.publishedOffset, removedAt);
+      assert.equal(topicByName(shared, 't')?.id, topicId);
+      fixture.settle();
+      fixture.check();
+    });
+  }
+
+  it('publishes a recreated topic if a shard dies before it has removed the predecessor', () => {
+    const fixture = new Fixture();
+    fixture.publisher.start();
+    fixture.create('t', 4);
     fixture.settle();
-    const reused = topicByName(shard.shared, 'u');
-    assert.equal(reused?.row, old?.row);
-    assert.notEqual(shard.shared.topics.generationOf(reused?.row ?? -1), oldGeneration);
+    fixture.remove('t');
+    fixture.create('t', 4);
+    fixture.shards[0] = new FakeShard(new SharedMetadata(fixture.writer.describe()));
+    fixture.publisher.shardRestarted(0);
+    fixture.settle();
+    fixture.check();
   });
 
   it('stores config overrides in the row, and reports which topics changed', () => {

@@ -30,6 +30,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ ...data, withShares: true }, [firstStreamsSeed], 'share group invariants hold beside a streams group'],
   [{ ...data, withShares: true }, [7], 'the checkers allow an expired delivery that a network partition held back'],
   [{ ...data, withHandoffs: true }, [910_040, 910_058], 'the removal of a deleted log spares a new topic of its name'],
+  [{ ...data, withHandoffs: true }, [910_160, 910_280], 'the last read gets through a long log of small segments'],
   [{ withOperators: true }, [87], 'a broker notices a rolled-back leader whose log ends where its own sample begins'],
   [{ withOperators: true }, [369], 'a starting voter gives up a reused epoch under its second leader'],
   [{ withOperators: true }, [377, 883], 'the model allows what a restored leader or an unflushed gap loses'],

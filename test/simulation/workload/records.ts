@@ -53,6 +53,7 @@ export class Records {
   readonly #partitions: PartitionModel[] = [];
   readonly #leaders: PartitionLeaders;
   #next = 0;
+  #isRereading = false;
   acknowledged = 0;
   /** Whether a partition is currently being kept idle. */
   isLeftAlone: (index: number) => boolean = () => false;
@@ -175,6 +176,8 @@ export class Records {
       model.lastError = fetched?.errorCode ?? null;
       if (fetched === null || fetched.errorCode !== 0) this.#leaders.forget(index);
       else this.#take(index, model, fetched);
+      // A response has at most one segment, so one fetch for each `act` would not finish a log of small segments in time.
+      if (this.#isRereading && model.nextRead > nextRead) this.#read(index, model);
     });
   }
 
@@ -200,6 +203,7 @@ export class Records {
 
   /** Reads everything once more, from the start. */
   rereadAll(): void {
+    this.#isRereading = true;
     for (const model of this.#partitions) model.nextRead = model.deletedBelow;
     for (const model of this.#partitions) model.read.clear();
   }

@@ -61,7 +61,9 @@ export function compareSample(
   const match = matchOf(sample, response);
   // The first leader of a reused epoch wrote the sample, even if the second one's snapshot hides the difference.
   search.record(match === 'unknown' && sample.epoch === core.reusedEpoch ? 'forked' : match);
-  if (match === 'absent') insertEndOfEpoch(core, search, sample, response.diverging);
+  // Within an epoch that is not shared, the search goes on with the first batch.
+  if (match === 'absent' || (sample.isFirstOfEpoch && search.unsharedEpoch === sample.epoch))
+    insertEndOfEpoch(core, search, sample, response.diverging);
   const mayGoOn = response.diverging === null || mayDiscardAfter(core, sharedEnd(core, response.diverging));
   if (!mayGoOn || (search.next === undefined && !discardUnshared(core, search))) role.comparison = undefined;
   else if (search.next === undefined) core.reusedEpoch = undefined;
@@ -80,14 +82,17 @@ function correctEpochBefore(
   return true;
 }
 
-/** The leader has ended the epoch before the sample. It is likelier to have that end than the epoch's first batch. */
+/**
+ * The leader lacks the sample, so the last batch that the logs can share is compared next. The leader's snapshot may
+ * have replaced the first batch of that epoch, and the replica would then continue a log of another history.
+ */
 function insertEndOfEpoch(
   { log }: RaftCore,
   search: ForkSearch<ComparedSample>,
-  absent: ComparedSample,
+  unshared: ComparedSample,
   diverging: OffsetAndEpoch | null,
 ): void {
-  const sample = log.sampleBefore(Math.min(absent.before.offset, diverging?.offset ?? absent.before.offset));
+  const sample = log.sampleBefore(Math.min(unshared.before.offset, diverging?.offset ?? unshared.before.offset));
   if (sample !== undefined && sample.before.offset > (search.next?.before.offset ?? -1)) search.insert(sample);
 }
 

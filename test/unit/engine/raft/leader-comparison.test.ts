@@ -408,3 +408,25 @@ test('a snapshot may have the timestamp of the following batch, as those of Apac
   write('later', 1);
   assert.deepEqual([broker.obstacle, contentOf(broker)], [null, contentOf(controller)]);
 });
+
+test("a fork is found at the end of an earlier epoch if the leader's snapshot hides its first batch", () => {
+  const { cluster, write, mount } = withVolumes(1, [1]);
+  const [controller, broker] = [cluster.node(1), cluster.node(4)];
+  const restart = () => mount(controller, { log: controller.log, state: controller.state });
+  mount(controller);
+  write('real', 3);
+  const { offset } = broker.log.end();
+  restart();
+  cluster.advance(10_000);
+  broker.crash();
+  const before = contentOf(broker);
+  // The second history is still in the first epoch where the broker's log begins the next one.
+  mount(controller);
+  write('unmounted', 6);
+  restart();
+  cluster.advance(10_000);
+  controller.log.takeSnapshot(offset - 1);
+  startWithCheckpoint(broker, offset);
+  write('later', 2);
+  assert.deepEqual([broker.obstacle?.kind, contentOf(broker)], ['leader-lacks-records', before]);
+});

@@ -47,6 +47,7 @@ const segmentFields = [
   'offsetOfMaxTimestamp',
   'timeCheck',
   'knownEndOffset',
+  'mayBeDeleted',
   'wasGapReported',
   'firstTimestampMs',
   'writtenMs',

@@ -21,6 +21,8 @@ export interface SegmentEvidence {
   /** A power failure may have lost segments beyond this offset, and kept their indexes. */
   readonly durableOffset: number;
   readonly cleanShutdown: boolean;
+  /** The leader epochs are lost, and other replicas may know where the log starts. */
+  readonly isStartInDoubt: boolean;
 }
 
 /** Runs while the log is being opened, after its end has been found. */
@@ -36,15 +38,25 @@ export function findMissingSegments(state: LogState, evidence: SegmentEvidence, 
     [
       (next) => eachInOrder(evidence.orphans.toReversed(), check, next),
       (next) => {
-        // Tiering may have been disabled while the log was closed.
-        const mayStartInTier = state.config.isTiered || state.config.deletesTierOnDisable;
-        const isLate = recordedStart(state) < (state.segments[0]?.baseOffset ?? 0) && !mayStartInTier;
-        if (isLate && !mayHaveDeletedFirst(state, evidence)) addMissing(state, recordedStart(state), evidence);
+        checkStart(state, evidence);
         reportEmpty(state, next);
       },
     ],
     done,
   );
+}
+
+/**
+ * Finds first segments that have left no index. Without the leader epochs, only a checkpoint is left, which may be old
+ * or lost. The other replicas are asked then too, because followers would otherwise delete the only copies.
+ */
+function checkStart(state: LogState, evidence: SegmentEvidence): void {
+  // Tiering may have been disabled while the log was closed.
+  if (state.config.isTiered || state.config.deletesTierOnDisable) return;
+  const startOffset = evidence.isStartInDoubt ? state.logStartOffset : recordedStart(state);
+  if (startOffset >= (state.segments[0]?.baseOffset ?? 0) || mayHaveDeletedFirst(state, evidence)) return;
+  addMissing(state, startOffset, evidence);
+  state.segments[0].mayBeDeleted = evidence.isStartInDoubt;
 }
 
 /** The first leader epoch begins at the log start offset, and its file may be more recent than the checkpoint. */
@@ -98,7 +110,8 @@ function reportEmpty(state: LogState, done: Finished): void {
     (segment, next) =>
       loadIndexes(state, segment, (loadError) => {
         const error = missingRecords(state, segment, 0) ?? loadError;
-        if (error !== null) state.reportDamage(segment.baseOffset, error);
+        if (segment.mayBeDeleted) state.suspect(segment.baseOffset);
+        else if (error !== null) state.reportDamage(segment.baseOffset, error);
         next(null);
       }),
     done,

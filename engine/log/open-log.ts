@@ -371,13 +371,14 @@ class LogLoader {
 
   #findMissingSegments(done: Finished): void {
     const state = this.#state;
-    const { cleanShutdown, recoveryPoint, highWatermark, hasNoGaps } = this.#options;
+    const { cleanShutdown, recoveryPoint, highWatermark, hasNoGaps, replicaCount = 0 } = this.#options;
     const { names, segments } = this.#files;
     const orphans = this.#files.orphans.filter((offset) => !segments.includes(offset));
     const durableOffset = cleanShutdown ? Number.POSITIVE_INFINITY : Math.max(recoveryPoint, highWatermark);
+    const isStartInDoubt = this.#epochsAreLost && replicaCount > 1;
     // Nothing repairs such a log in place.
     if (hasNoGaps === true) eachInOrder(orphans, (offset, next) => removeIndexes(state, offset, next), done);
-    else findMissingSegments(state, { names, orphans, durableOffset, cleanShutdown }, done);
+    else findMissingSegments(state, { names, orphans, durableOffset, cleanShutdown, isStartInDoubt }, done);
   }
 
   #reconcileOffsets(done: Finished) {

@@ -50,6 +50,8 @@ export class Segment {
   timeCheck: 'unchecked' | 'confirmed' | 'failed' = 'confirmed';
   /** The sealed segment once had records up to this offset, as its indexes show; 0 if unknown. */
   knownEndOffset = 0;
+  /** The first segment is missing, and without the leader epochs only other replicas can tell whether it was deleted. */
+  mayBeDeleted = false;
   /** A reader has met a gap after the last batch, and has asked for it to be checked. */
   wasGapReported = false;
   /** Max timestamp of the segment's first batch, from which segment.ms counts; -1 while unknown. */

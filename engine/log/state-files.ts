@@ -76,7 +76,8 @@ function writeSnapshot(state: LogState, disk: Disk, snapshot: PendingSnapshot, d
 }
 
 export function writeEpochs(state: LogState, done: Finished, disk = state.disk): void {
-  if (!state.epochs.isDirty) {
+  // Rebuilt epochs begin after such a segment, so the next start would take their file for proof of its deletion.
+  if (!state.epochs.isDirty || state.segments[0]?.mayBeDeleted === true) {
     done(null);
     return;
   }

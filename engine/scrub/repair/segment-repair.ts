@@ -195,9 +195,11 @@ export class SegmentRepair {
     const { log, host, logConfig } = partition;
     if (this.segment.sizeBytes > 0 || missing[0]?.firstOffset !== log.logStartOffset) return false;
     const fields = { partition: partition.name, logStartOffset: missing[0].nextOffset };
-    host.logger.warn(fields, 'no replica has the first records of a log, so its start offset is raised');
+    const level = this.segment.mayBeDeleted ? 'info' : 'warn';
+    host.logger[level](fields, 'no replica has the first records of a log, so its start offset is raised');
     // In these topics, old records are still the current state of their keys.
-    if (logConfig.cleanupCompact || isInternal) host.abandoned(partition.identity, missing[0], 'no replica has them');
+    if (level === 'warn' && (logConfig.cleanupCompact || isInternal))
+      host.abandoned(partition.identity, missing[0], 'no replica has them');
     log.deleteRecordsBefore(missing[0].nextOffset);
     partition.logChanged('start');
     this.hasChanged = true;

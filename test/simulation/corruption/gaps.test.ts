@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { isAbandoned } from '#engine/protocol/scrub-report.ts';
+import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
 import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
 
@@ -88,6 +89,55 @@ test('a missing first segment is found although compaction has just replaced it'
   });
   await world.scrub(1);
   assert.deepEqual(await world.consume(1), intact);
+});
+
+const epochsPath = 'orders-0/leader-epoch-checkpoint';
+
+for (const isCompacted of [false, true]) {
+  test(`the first segment of a ${isCompacted ? 'compacted' : 'plain'} log is repaired if it vanishes with the leader epochs`, async () => {
+    const world = await clusterWithRecords({ isCompacted });
+    const { cluster } = world;
+    const intact = world.files(2);
+    cluster.kill(2);
+    await world.restartWith(1, (files) => {
+      damages['removed with its indexes']!(files, intact[0]![0], world);
+      delete files[epochsPath];
+    });
+    const { log } = await world.replica(1);
+    await cluster.finish(completed((done) => log.flush(done)));
+    await world.restartWith(1, () => {});
+    assert.equal((await world.replica(1)).log.logStartOffset, 0);
+    await cluster.restart(2);
+    assert.match((await world.scrub(1)).join(), /^0-\d+ repaired/);
+    assert.deepEqual(await world.consume(1), world.committed);
+    assert.deepEqual(world.files(2), intact);
+    await world.write(['late']);
+    await world.replicated();
+    assert.equal(world.files(1, /leader-epoch-checkpoint$/).length, 1);
+  });
+}
+
+test('retention causes no warning if the leader epochs and the checkpoint of the log start offset are lost', async (t) => {
+  const world = await clusterWithRecords({ retentionMs: 60_000 });
+  const { cluster } = world;
+  for (const id of [1, 2]) {
+    const { log } = await world.replica(id);
+    await cluster.finish(completed((done) => log.applyRetention(cluster.clock.wallMs() + 70_000, done)));
+  }
+  const startOffset = (await world.replica(1)).log.logEndOffset;
+  await world.write(['late']);
+  await world.replicated();
+  const spies = (['warn', 'error'] as const).map((level) => t.mock.method(MemoryLogger.prototype, level));
+  await world.restartWith(1, (files) => {
+    for (const path of Object.keys(files)) if (/^log-start-|\.deleted$|leader-epoch-/.test(path)) delete files[path];
+  });
+  const { log } = await world.replica(1);
+  await cluster.until(() => log.logStartOffset === startOffset, 'the log start offset is raised');
+  assert.deepEqual(await world.scrub(1), []);
+  const messages = spies.flatMap(({ mock }) => mock.calls.map(({ arguments: [, message] }) => message));
+  assert.deepEqual(messages, []);
+  await cluster.finish(completed((done) => log.applyRetention(cluster.clock.wallMs(), done)));
+  assert.equal(world.files(1, /leader-epoch-checkpoint$/).length, 1);
 });
 
 test('a gap in a compacted log is damage only if another replica has a current record there', async () => {

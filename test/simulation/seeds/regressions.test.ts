@@ -56,6 +56,8 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   ],
   [{ withOperators: true }, [1_122_102], 'the model allows the only copy of records to lie behind an unflushed gap'],
   [{ withOperators: true }, [1_122_170, 1_122_171], 'the model allows a log without records to start at any segment'],
+  [{ withOperators: true }, [920_231], 'a fork is found at the end of the epoch before an unshared one'],
+  [{ withOperators: true }, [920_854], 'followers keep the first segments that their leader has lost with its epochs'],
   [{ withOperators: true }, [21_951], 'a restored follower serves no consumer before it is in sync'],
   [{ ...data, withDamage: true }, [15], 'the checkers allow the tail of a log to outlast a truncation of its file'],
   [{ ...data, withDamage: true }, [902_055], 'the checkers compare the tail of a log with its removed file'],

@@ -312,7 +312,9 @@ export function findEnd(state: LogState, highWatermark: number, done: LogDone<bo
     let endOffset = segment.baseOffset;
     // The last batch ends after this offset, according to its predecessor or the index.
     let minEndOffset = last < 0 ? endOffset : indexes.offsets.offsetAt(last);
-    const visit: BatchVisitor = (bytes, at) => {
+    let lastBytes = fromBytes;
+    const visit: BatchVisitor = (bytes, at, _length, positionBytes) => {
+      lastBytes = positionBytes;
       minEndOffset = Math.max(minEndOffset, endOffset);
       endOffset = batchLastOffset(bytes, at) + 1;
       if (batchMaxTimestamp(bytes, at) > segment.maxTimestampMs) {
@@ -332,10 +334,21 @@ export function findEnd(state: LogState, highWatermark: number, done: LogDone<bo
         state.logEndOffset = isClosedThere ? Math.min(endOffset, highWatermark) : endOffset;
         segment.bytesSinceIndexEntry = endBytes - fromBytes;
         if (segment.sizeBytes === 0) return done(null, true);
-        return loadFirstTimestamp(state, segment, (readError) => done(readError, true));
+        return loadFirstTimestamp(state, segment, (readError) => {
+          const isConfirmed = [highWatermark, state.snapshotOffsets.at(-1)].includes(state.logEndOffset);
+          if (readError !== null || isConfirmed) done(readError, true);
+          else verifyLastBatch(state, lastBytes, done);
+        });
       },
     );
   });
+}
+
+/** A corrupt header could end the log inside its last batch, where it could neither replicate nor be repaired. */
+function verifyLastBatch(state: LogState, fromBytes: number, done: LogDone<boolean>): void {
+  const request = scanRequest(state.activeSegment!, fromBytes, logLimits.scanChunkBytes, state.environment.checksum);
+  const visit: BatchVisitor = () => true;
+  scanBatches(state.disk, request, visit, (error, _endBytes, outcome) => done(error, outcome === 'end'));
 }
 
 /** Rebuilds the epochs from the headers of all batches, because their file is lost. */

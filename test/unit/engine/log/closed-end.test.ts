@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
+import { batchLayout } from '#engine/protocol/batch-layout.ts';
 import { appendTo, logFixture, openTestLog, type TestBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
@@ -32,4 +33,14 @@ test('a producer snapshot shows that a closed log has lost a whole batch', async
 
 test('an intact closed log expects no more records', async () => {
   assert.deepEqual(await reopen(idempotent, (bytes) => bytes), [2, undefined]);
+});
+
+test('a corrupt header does not end a closed log inside or beyond its last batch', async () => {
+  const deltaAt = batchLayout.lastOffsetDelta + 3;
+  const damages = [
+    (bytes: Uint8Array, at: number) => bytes.fill(0, at + batchLayout.magic),
+    (bytes: Uint8Array, at: number) => bytes.with(at + deltaAt, 0),
+    (bytes: Uint8Array, at: number) => bytes.with(at + deltaAt, 6),
+  ];
+  for (const damage of damages) assert.deepEqual(await reopen({ count: 3 }, damage), [1, 4]);
 });

@@ -120,6 +120,9 @@ export class ForkCheck {
     const offset = local.partition.log.logEndOffset - 1;
     const header = await this.readLocal(offset, 'header');
     if (header === null) return undefined;
+    // A corrupt `leader-epoch-checkpoint` may name an epoch that has not begun, and the leader would reject every fetch.
+    const epoch = local.partition.log.epochForOffset(offset);
+    if (epoch > local.leaderEpoch && epoch !== batchIdentity(header, 0).epoch) return undefined;
     const theirs = await peers.identityAt(node, local, offset, batchSizeBytes(header, 0));
     if (typeof theirs !== 'number')
       return compareBatches(batchIdentity(header, 0), theirs) === 'same' ? { kind: 'none' } : undefined;

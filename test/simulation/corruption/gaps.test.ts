@@ -286,3 +286,15 @@ for (const name of ['removed', 'emptied', 'removed with its indexes']) {
     });
   }
 }
+
+test('a follower rejoins the ISR if its leader epochs name one that has not begun', async () => {
+  const world = await clusterWithRecords();
+  const { cluster } = world;
+  await world.restartWith(2, (files) => {
+    files[epochsPath] = Buffer.from('0\n2\n0 0\n9 16\n');
+    cluster.fence(2);
+  });
+  await cluster.until(() => cluster.state(0).isr.length === 2, 'the replica is in sync');
+  await world.replicated();
+  assert.deepEqual(await world.consume(2), world.committed);
+});

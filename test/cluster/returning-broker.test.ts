@@ -107,7 +107,7 @@ test('the comparison finds replicas that disagree after an older release has com
   await inSync();
   const found = await millrace.run(compare, 1);
   for (const log of logs) assert.match(found, new RegExp(`${log} on broker 2 has values for 1 key`));
-  assert.match(found, /2 partitions whose replicas disagree.*move the partition's directory/s);
+  assert.match(found, /2 partitions whose replicas disagree.*move\sthe partition's directory/s);
   assert.match(await millrace.run(`${compare} --format json`, 1), /"state": "inconsistent"/);
   await second.running.stop();
   const outside = tempDirFor(t);

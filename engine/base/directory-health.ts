@@ -30,6 +30,8 @@ const word = {
 } as const;
 /** The header has its own cache line, and so do each thread's cells. */
 const strideWords = 16;
+/** The last of a thread's cells. `OperationWatch` uses the first ones, and clears all when the thread starts. */
+const owedPagesCell = strideWords - 1;
 const pageBytes = 4096;
 const maxPages = 2 ** 30;
 /** A first segment with its directory, indexes, snapshot and checkpoints. */
@@ -74,6 +76,18 @@ export class DirectoryHealth {
   /** The memory of a thread's `OperationWatch`. */
   cellsOf(thread: number): Int32Array {
     return this.words.subarray(strideWords * (1 + thread), strideWords * (2 + thread));
+  }
+
+  /** Publishes how much a shard's replicas that are being replicated again have yet to write. */
+  setOwedBytes(shard: number, bytes: number): void {
+    if (shard < this.threadCount) Atomics.store(this.cellsOf(shard), owedPagesCell, pagesOf(bytes));
+  }
+
+  owedBytesExcept(shard: number): number {
+    let pages = 0;
+    for (let thread = 0; thread < this.threadCount; thread++)
+      if (thread !== shard) pages += Atomics.load(this.cellsOf(thread), owedPagesCell);
+    return pages * pageBytes;
   }
 
   get condition(): number {

@@ -1,4 +1,4 @@
-import type { NodeId, PartitionRow, TopicId, TopicRow } from '../base/brands.ts';
+import type { NodeId, PartitionRow, ThreadIndex, TopicId, TopicRow } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Checksum, Compression } from '../base/codec.ts';
 import type { VolumeSpace } from '../base/disk.ts';
@@ -145,7 +145,7 @@ export interface ReplicaHost {
   readonly tier?: ReplicaTier | undefined;
   /** Absent if the shard cannot reach other brokers. */
   readonly uncleanRecovery?: UncleanRecovery | undefined;
-  runningShards(): number;
+  readonly shard: ThreadIndex;
   settingsOf(topicRow: TopicRow): TopicSettings;
   /** The partition has staged batches: `submit` must be called before the turn ends. */
   needsSubmit(submittable: { submit(): void }): void;

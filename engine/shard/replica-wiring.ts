@@ -90,7 +90,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
         return parts.tier();
       },
       uncleanRecovery,
-      runningShards: () => metadata.placement.runningShards,
+      shard: self,
       settingsOf: (row) => config.topicSettings(row),
       needsSubmit: parts.needsSubmit,
       needsTicks: parts.needsTicks,

@@ -1,46 +1,80 @@
 /**
  * A broker that returns may have to copy many logs again. If each fitted by itself and all began at once, they could fill
- * the disk before any old copy is deleted, so they take turns.
+ * the disk before any old copy is deleted, so they take turns, also across shards.
  */
 import type { Disk } from '../../base/disk.ts';
 import { checkSpace } from '../damaged-logs.ts';
+import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
 
 /** `busy`: it may fit once the running copies have deleted their old ones. */
 export type CopySpace = 'reserved' | 'busy' | 'lacking';
 
-/** The partitions of this shard that have an old copy, and those that have reserved these bytes for a new one. */
-const copies = new WeakMap<Disk, Map<Partition, number>>();
+/** How often other shards learn that a copy has advanced or ended. */
+const publishIntervalMs = 1000;
 
-function copiesOn(disk: Disk): Map<Partition, number> {
-  const known = copies.get(disk) ?? new Map<Partition, number>();
-  copies.set(disk, known);
-  return known;
+/** The new copies of one shard in one log directory. */
+class RunningCopies {
+  /** The bytes that each partition has reserved, or 0 once its old copy shows what it needs. */
+  readonly reserved = new Map<Partition, number>();
+  private readonly disk: Disk;
+  private readonly host: ReplicaHost;
+  private isScheduled = false;
+
+  constructor(disk: Disk, host: ReplicaHost) {
+    this.disk = disk;
+    this.host = host;
+  }
+
+  /** Tells the other shards how much these copies have yet to write, and returns that. */
+  publish(): number {
+    let owedBytes = 0;
+    for (const [partition, reservedBytes] of this.reserved) {
+      const old = partition.isOnline ? partition.log.oldCopies.at(-1) : undefined;
+      if (reservedBytes === 0 && old === undefined) this.reserved.delete(partition);
+      // A copy that has outgrown its old one still counts as running.
+      else owedBytes += reservedBytes || Math.max(1, old!.sizeBytes - partition.log.sizeBytes);
+    }
+    this.disk.health?.setOwedBytes(this.host.shard, owedBytes);
+    if (owedBytes > 0 && !this.isScheduled) {
+      this.isScheduled = true;
+      this.host.clock.schedule(publishIntervalMs, () => {
+        this.isScheduled = false;
+        this.publish();
+      });
+    }
+    return owedBytes;
+  }
 }
 
-/** Ends a reservation. From now on, the partition's old copy shows what it still needs, also after a restart. */
+const copies = new WeakMap<Disk, WeakMap<ReplicaHost, RunningCopies>>();
+
+function copiesOf({ disk, host }: Partition): RunningCopies {
+  const ofDisk = copies.get(disk!) ?? new WeakMap<ReplicaHost, RunningCopies>();
+  const running = ofDisk.get(host) ?? new RunningCopies(disk!, host);
+  copies.set(disk!, ofDisk.set(host, running));
+  return running;
+}
+
+/** From now on, the partition's old copy shows what it still needs. That ends a reservation, and lasts through restarts. */
 export function trackCopy(partition: Partition): void {
-  if (partition.log.oldCopies.length > 0) copiesOn(partition.disk!).set(partition, 0);
-  else copies.get(partition.disk!)?.delete(partition);
+  const running = copiesOf(partition);
+  running.reserved.set(partition, 0);
+  running.publish();
 }
 
 /** After `reserved`, call `trackCopy` once the log has been set aside, or has not. */
 export async function reserveCopy(partition: Partition): Promise<CopySpace> {
   const { host, log } = partition;
   const disk = partition.disk!;
-  const running = copiesOn(disk);
-  let owedBytes = 0;
-  running.delete(partition);
-  for (const [other, reservedBytes] of running) {
-    const old = other.isOnline ? other.log.oldCopies.at(-1) : undefined;
-    if (reservedBytes === 0 && old === undefined) running.delete(other);
-    else owedBytes += reservedBytes || Math.max(0, old!.sizeBytes - other.log.sizeBytes);
-  }
-  const isAlone = running.size === 0;
-  // Other shards copy to the same disk, so one with several copies uses only its share.
-  const neededBytes = (log.sizeBytes + owedBytes) * (isAlone ? 1 : host.runningShards());
-  running.set(partition, Math.max(1, log.sizeBytes));
+  const running = copiesOf(partition);
+  const ownBytes = Math.max(1, log.sizeBytes);
+  running.reserved.set(partition, ownBytes);
+  // The reservation is published first, so that of two shards at least one sees the other.
+  const neededBytes = running.publish() + (disk.health?.owedBytesExcept(host.shard) ?? 0);
   if (await new Promise((done) => checkSpace(host, disk, neededBytes, done))) return 'reserved';
-  trackCopy(partition);
-  return isAlone ? 'lacking' : 'busy';
+  // A partition that waits writes nothing. If it counted, two that must start over could wait for each other.
+  running.reserved.delete(partition);
+  running.publish();
+  return neededBytes > ownBytes ? 'busy' : 'lacking';
 }

@@ -72,7 +72,7 @@ export class SourceCheck {
    */
   async beforeFetching(peers: PeerLogs, leader: NodeId): Promise<SourceOutcome> {
     const { follower } = this;
-    trackCopy(follower.partition);
+    if (follower.partition.log.oldCopies.length > 0) trackCopy(follower.partition);
     if (!follower.partition.log.mayBeCompacted || follower.endOffset === follower.logStartOffset) return 'ok';
     const found = await peers.probe(leader, follower, follower.endOffset, follower.lastEpoch);
     if (!follower.isCurrent) return 'gone';

@@ -126,7 +126,7 @@ export class SmallNode {
         recordWalk: plainRecordWalk,
         compression: environment.compression,
         jobs: { checkBatch: () => assert.fail('nothing is compressed here') },
-        runningShards: () => 1,
+        shard: 0,
         settingsOf: () => settings,
         replication: lonelyReplication,
         needsSubmit: (submittable) => this.#unsubmitted.add(submittable),

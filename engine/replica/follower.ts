@@ -118,6 +118,7 @@ export class FollowedPartition implements FollowedLog {
   /** The replica that this one copies from has reported its unclean epochs. */
   knowsUncleanEpochs = false;
   private hasEnded = false;
+  private hasCaughtUp = false;
   private reportedCorruptOffset = -1;
   private waiter: FetchWaiter | undefined;
   private check: SourceCheck | undefined;
@@ -283,6 +284,11 @@ export class FollowedPartition implements FollowedLog {
       const isBack = expectedEnd !== null && (isAtEnd || logEndOffset >= expectedEnd.offset);
       // An old copy is deleted only in the ISR.
       if (oldCopies.length > 0 ? this.leader.mustHaveCommitted : isBack) confirmEnd(partition);
+      // The admission to the ISR may precede the leader's first response, or a restart of this shard.
+      if (!this.hasCaughtUp && this.leader.mustHaveCommitted && (expectedEnd === null || isBack) && this.isCurrent) {
+        this.hasCaughtUp = true;
+        partition.host.uncleanRecovery?.caughtUp(partition, this.leader.id);
+      }
     }
   }
 

@@ -89,8 +89,9 @@ export class LogMove implements MovingLog {
       done('source-lost', 0);
       return;
     }
-    // Closing or removing the partition ends the move, too. An old copy is deleted only from the directory of its log.
-    if (!partition.isOnline || partition.log.oldCopies.length > 0) {
+    // Closing or removing the partition ends the move, too. An old copy, like the stray log of a power failure, is
+    // checked and deleted only from the directory of its log.
+    if (!partition.isOnline || partition.log.oldCopies.length > 0 || partition.log.hasRecoveredStrays) {
       done('unreadable', 0);
       return;
     }

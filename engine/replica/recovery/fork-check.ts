@@ -51,11 +51,16 @@ export const retriableErrors: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
 
+export const peerFailures: ReadonlySet<number> = new Set([
+  errorCode.KAFKA_STORAGE_ERROR,
+  errorCode.UNKNOWN_SERVER_ERROR,
+]);
+
 /**
  * How often a follower tries again after another error of its leader, such as that of a disk, which takes about half a
  * minute. One unreadable batch must not keep it out of the ISR for ever.
  */
-const maxFailedAttempts = 35;
+export const maxFailedAttempts = 35;
 
 export class ForkCheck {
   private readonly peers: PeerLogs;
@@ -82,7 +87,7 @@ export class ForkCheck {
 
   /** Also notes a failure of the peer. */
   private isRetriable(code: number): boolean {
-    if (code === errorCode.KAFKA_STORAGE_ERROR || code === errorCode.UNKNOWN_SERVER_ERROR) this.failure = code;
+    if (peerFailures.has(code)) this.failure = code;
     return retriableErrors.has(code);
   }
 

@@ -2,7 +2,7 @@ import { Backoff } from '../../base/backoff.ts';
 import type { NodeId } from '../../base/brands.ts';
 import { pause } from '../../base/pause.ts';
 import type { FollowedPartition, ReplicationOutcome } from '../follower.ts';
-import { ForkCheck, type ForkFinding } from './fork-check.ts';
+import { ForkCheck, type ForkFinding, maxFailedAttempts } from './fork-check.ts';
 import type { PeerLogs } from './peer-logs.ts';
 import { adoptUncleanEpochs } from './unclean-history.ts';
 
@@ -12,7 +12,9 @@ const maxRetryMs = 1000;
 /** Takes over the leader's unclean epochs. Resolves with false if the follower no longer follows this leader. */
 export async function awaitUncleanEpochs(peers: PeerLogs, leader: NodeId, follower: FollowedPartition) {
   const backoff = new Backoff(firstRetryMs, maxRetryMs);
-  while (follower.isCurrent && !(await adoptUncleanEpochs(peers, leader, follower, 'leader')))
+  let failedAttempts = 0;
+  const mayRetry = () => ++failedAttempts <= maxFailedAttempts;
+  while (follower.isCurrent && !(await adoptUncleanEpochs(peers, leader, follower, 'leader', mayRetry)))
     await pause(follower.partition.host.clock, backoff.nextMs());
   return follower.isCurrent;
 }

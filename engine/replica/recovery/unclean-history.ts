@@ -7,7 +7,7 @@ import type { StrayReason } from '../../log/stray-log.ts';
 import { noUncleanEpochs, type UncleanEpochs } from '../../log/unclean-epochs.ts';
 import type { FollowedPartition } from '../follower.ts';
 import type { Partition } from '../partition.ts';
-import { retriableErrors } from './fork-check.ts';
+import { peerFailures, retriableErrors } from './fork-check.ts';
 import type { PeerLogs, PeerRole } from './peer-logs.ts';
 
 /** Resolves when the epochs are durable. If the disk fails, they last only while the log is open. */
@@ -26,11 +26,22 @@ export function raiseUncleanEpochs(partition: Partition, leaderEpoch: number, ra
   });
 }
 
-/** Takes over the unclean epochs of the replica that the follower will copy from. False means that it must try again. */
-export async function adoptUncleanEpochs(peers: PeerLogs, node: NodeId, follower: FollowedPartition, role: PeerRole) {
+/**
+ * Takes over the unclean epochs of the replica that the follower will copy from. False means that it must try again.
+ * `mayRetry` is called after each failure of the peer, such as that of its disk.
+ */
+export async function adoptUncleanEpochs(
+  peers: PeerLogs,
+  node: NodeId,
+  follower: FollowedPartition,
+  role: PeerRole,
+  mayRetry = () => true,
+) {
   const { partition, leaderEpoch } = follower;
   const { code, offset, uncleanEpochs } = await peers.latestOf(node, follower, role);
   if (!follower.isCurrent || retriableErrors.has(code)) return false;
+  // An assumed unclean epoch is permanent and spreads to the other replicas, so a passing failure must not cause one.
+  if (peerFailures.has(code) && mayRetry()) return false;
   // Apache Kafka and older releases do not tell, so any of their epochs may be unclean. Empty logs stay without files.
   const assumed = offset === 0 && follower.endOffset === 0 ? noUncleanEpochs : { unclean: leaderEpoch };
   await raiseUncleanEpochs(partition, leaderEpoch, uncleanEpochs ?? assumed);
@@ -58,13 +69,12 @@ export function reasonToKeep(
   const hasKeptRunning = recovery?.hasKeptRunning(brokerEpoch) === true;
   // A leader that was restored together with the controllers does not know that it lacks records.
   const mayBeRestored = log.latestEpoch >= leaderEpoch || recovery?.mayFollowRestored(hasKeptRunning) === true;
-  if (!knowsUncleanEpochs || mayBeRestored) {
-    // The direct successor of the last leader has every committed record, unless it has restarted too.
-    return hasKeptRunning && leaderEpoch <= log.latestEpoch + 1 ? null : 'mayBeCommitted';
-  }
+  // The direct successor of the last leader has every committed record, unless it has restarted too.
+  const isIntactSuccessor = hasKeptRunning && leaderEpoch <= log.latestEpoch + 1;
+  if (!knowsUncleanEpochs || mayBeRestored) return isIntactSuccessor ? null : 'mayBeCommitted';
+  // Replicas without any files note no epoch, even if they have lost those files or one of them is elected uncleanly.
+  if (offset === 0 && !isIntactSuccessor) return 'mayBeCommitted';
   const epoch = log.epochForOffset(offset);
   if (epoch < 0 || log.uncleanEpochs.unclean > epoch) return 'mayBeCommitted';
-  // Replicas without any files elect a leader and join it without noting anything.
-  const mayHaveNoFiles = offset === 0 && log.expectedEnd !== null && !hasKeptRunning;
-  return mayHaveNoFiles || log.uncleanEpochs.unverified > epoch ? 'unverified' : null;
+  return log.uncleanEpochs.unverified > epoch ? 'unverified' : null;
 }

@@ -177,15 +177,11 @@ export class UncleanRecovery {
     return false;
   }
 
-  private compares(partition: Partition, { leaderEpoch, replicas, isr, isRecovering }: Assignment): boolean {
+  private compares(partition: Partition, { leaderEpoch, replicas, isRecovering }: Assignment): boolean {
     const { log, host } = partition;
     const noteUncompared = () =>
       raiseUncleanEpochs(partition, leaderEpoch, { [this.kindOfDoubt(partition, isRecovering === true)]: leaderEpoch });
     const isInDoubt = log.expectedEnd !== null || (isRecovering === true && log.latestEpoch < leaderEpoch);
-    // A replica without files may have lost them, and ends its recovery without being opened (../sleep).
-    const mayHaveLostFiles = this.areDirectoriesOutdated && log.logEndOffset === 0 && leaderEpoch > 0;
-    if (!isInDoubt && mayHaveLostFiles && isr.length < replicas.length && !this.comparedEpochs.has(partition))
-      void noteUncompared();
     if (!isInDoubt || !partition.isOnline || this.comparedEpochs.get(partition) === leaderEpoch) return false;
     const timeoutMs = this.options.timeoutMs();
     if (replicas.length === 1 || (timeoutMs === 0 && log.expectedEnd?.loss !== 'evident')) {

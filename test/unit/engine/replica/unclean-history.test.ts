@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { uncleanEpochFileName } from '#engine/log/file-names.ts';
+import { recoveredStraysFileName, uncleanEpochFileName } from '#engine/log/file-names.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { PeerLogs } from '#engine/replica/recovery/peer-logs.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
@@ -11,14 +12,18 @@ const epochFile = `${clusterTopic}-0/${uncleanEpochFileName}`;
 const nothing = { strayCount: 0, claimCount: 0 };
 const warning = { strayCount: 1, claimCount: 1 };
 
-/** All nodes are killed while only the leader, node 1, has the last batch. Node 2 then leads, as it is told by `elect`. */
-async function clusterWithoutLeader(elect = (_cluster: ReplicaCluster): void => {}) {
+function startCluster(directories = 1): Promise<ReplicaCluster> {
   const properties = new Map([
     ['millrace.unclean.recovery.timeout.ms', '2000'],
     ['replica.fetch.wait.max.ms', '20'],
     ['replica.fetch.backoff.ms', '50'],
   ]);
-  const cluster = await ReplicaCluster.start({ partitions: 1, properties });
+  return ReplicaCluster.start({ partitions: 1, properties, directories });
+}
+
+/** All nodes are killed while only the leader, node 1, has the last batch. Node 2 then leads, as it is told by `elect`. */
+async function clusterWithoutLeader(elect = (_cluster: ReplicaCluster): void => {}) {
+  const cluster = await startCluster();
   for (let i = 0; i < committedCount; i++) await cluster.produceAndWait(1, 0, testBatch());
   await cluster.run(100);
   for (const id of [2, 3]) cluster.kill(id);
@@ -67,9 +72,13 @@ async function handOverToThird(cluster: ReplicaCluster, whileDown = async (): Pr
   await write(cluster, 3);
 }
 
-async function returnOfFormerLeader(cluster: ReplicaCluster) {
+async function returnOfFormerLeader(cluster: ReplicaCluster, lastOffset = committedCount) {
   await rejoin(cluster, 1);
-  assert.equal(replica(cluster, 1).log.epochForOffset(committedCount) > 0, true, 'its last batch is replaced');
+  assert.equal(replica(cluster, 1).log.epochForOffset(lastOffset) > 0, true, 'its last batch is replaced');
+  return straysOfFormerLeader(cluster);
+}
+
+function straysOfFormerLeader(cluster: ReplicaCluster) {
   const paths = Object.keys(cluster.disks.get(1)!.contents());
   return {
     strayCount: paths.filter((path) => /-stray\/\d+\.log$/.test(path)).length,
@@ -124,4 +133,83 @@ test('a batch is kept without a claim if a killed leader has not waited for its 
     elected.controller.unfence(2);
   });
   assert.deepEqual(await returnOfFormerLeader(cluster), { strayCount: 1, claimCount: 0 });
+});
+
+test('the first records of a partition are set aside after an unclean election among replicas without files', async () => {
+  const cluster = await startCluster();
+  for (const id of [2, 3]) {
+    cluster.kill(id);
+    cluster.fence(id);
+  }
+  await write(cluster, 1);
+  cluster.kill(1);
+  cluster.fence(1);
+  for (const id of [2, 3]) await cluster.restart(id);
+  electUncleanly(cluster);
+  cluster.publish();
+  await cluster.until(() => cluster.state(0).isr.includes(3), 'the empty replica is in sync');
+  await cluster.run(20);
+  await write(cluster, 2);
+  assert.equal(epochFile in cluster.disks.get(2)!.contents(), false, 'the election has left no trace');
+  assert.deepEqual(await returnOfFormerLeader(cluster, 0), warning);
+});
+
+test('a clean election of an empty replica is not unclean because its node once had outdated directories', async () => {
+  const cluster = await startCluster();
+  replica(cluster, 2).host.uncleanRecovery!.started({ metadataOffset: 0, isOutdated: true });
+  cluster.kill(1);
+  cluster.fence(1);
+  await cluster.run(20);
+  assert.equal((await cluster.fetchAndWait(2, 0, 0, '')).errorCode, 0);
+  assert.deepEqual(Object.keys(cluster.disks.get(2)!.contents()), []);
+});
+
+for (const [failureCount, expected, outcome] of [
+  [3, nothing, 'asks again'],
+  [Number.POSITIVE_INFINITY, warning, 'joins in the end, and assumes an unclean election'],
+] as const) {
+  test(`a follower whose leader reports a storage error instead of its unclean epochs ${outcome}`, async (t) => {
+    const cluster = await clusterWithoutLeader();
+    const { latestOf } = PeerLogs.prototype;
+    let left = failureCount;
+    const failing: typeof latestOf = async function (this: PeerLogs, node, log, role) {
+      return left-- > 0 ? { code: errorCode.KAFKA_STORAGE_ERROR, offset: -1 } : latestOf.call(this, node, log, role);
+    };
+    t.mock.method(PeerLogs.prototype, 'latestOf', failing);
+    await cluster.restart(1);
+    for (let seconds = 0; seconds < 60 && !cluster.state(0).isr.includes(1); seconds++) await cluster.run(1000, 10);
+    assert.equal(cluster.state(0).isr.includes(1), true);
+    assert.deepEqual(straysOfFormerLeader(cluster), expected);
+    assert.equal(epochFile in cluster.disks.get(1)!.contents(), expected === warning);
+  });
+}
+
+/** The shards of node 2 restart in the ISR, while its log lists a stray log that still awaits its verdict. */
+async function restartWithRecoveredStray(cluster: ReplicaCluster, before = (): void => {}) {
+  await write(cluster, 1);
+  const directory = cluster.directoryNames[replica(cluster, 2).logDirectory];
+  const path = `${directory}/${clusterTopic}-0/${recoveredStraysFileName}`;
+  const list = Buffer.from(`0\n${'a'.repeat(32)}\n`);
+  await completed((done) => cluster.disks.get(2)!.replaceFile(path, list, done));
+  before();
+  await cluster.restartShards(2);
+  return () => cluster.logger.lines.some(({ message }) => message.startsWith('a stray log is deleted'));
+}
+
+test('the stray log of a power failure is checked if its replica is in the ISR before it hears from the leader', async () => {
+  const cluster = await startCluster(2);
+  await cluster.until(await restartWithRecoveredStray(cluster), 'the stray log is checked', 2000);
+});
+
+test('a log is moved only after the stray log of a power failure is checked', async () => {
+  const cluster = await startCluster(2);
+  const isChecked = await restartWithRecoveredStray(cluster, () => cluster.kill(1));
+  await cluster.run(20);
+  const source = replica(cluster, 2).logDirectory;
+  assert.equal(await cluster.moveLog(2, clusterTopic, 0, 1 - source), 0);
+  await cluster.run(1000);
+  assert.deepEqual([replica(cluster, 2).logDirectory, isChecked()], [source, false]);
+  cluster.fence(1);
+  await cluster.until(() => replica(cluster, 2).logDirectory !== source, 'the log has moved');
+  assert.equal(isChecked(), true);
 });

@@ -25,6 +25,8 @@ import { type Segment, segmentIndexFor } from './segment.ts';
 
 /** The search goes backwards in ranges of offsets. The first has this length, and each further one twice the last. */
 const firstRangeLength = 16;
+/** A range is read from its far end, so the one that reaches the limit is useless. It has at most this share of it. */
+const maxRangeShare = 1 / 32;
 
 /**
  * Adds a producer's earlier batches to its state, back to the sequence number of the retry at `at`, for which
@@ -37,6 +39,15 @@ export function recallBatches(state: LogState, bytes: Uint8Array, at: number, do
     else new BatchSearch(state, bytes, at, gap).run(respond);
   };
   retryIfSegmentGone(state, search, done);
+}
+
+/** The first offset of a range of at most `length` offsets. Its size is unknown until a scan has loaded the index. */
+function startOfRange({ baseOffset, indexes }: Segment, upTo: number, length: number): number {
+  if (indexes === null) return Math.max(upTo - firstRangeLength, baseOffset);
+  const minPosition = indexes.offsets.positionFor(upTo - 1) - logLimits.retrySearchBytes * maxRangeShare;
+  let count = Math.min(length, upTo - baseOffset);
+  while (count > 1 && indexes.offsets.positionFor(upTo - count) < minPosition) count = Math.ceil(count / 2);
+  return upTo - count;
 }
 
 class BatchSearch {
@@ -74,7 +85,7 @@ class BatchSearch {
         return done(new LogError('gone', `${state.directory} was closed or truncated`), false);
       const segment: Segment | undefined = state.segments[segmentIndexFor(state.segments, upTo - 1)];
       if (segment === undefined || upTo <= restoredEnd) return finish();
-      const from = Math.max(upTo - length, segment.baseOffset, restoredEnd);
+      const from = Math.max(startOfRange(segment, upTo, length), restoredEnd);
       return this.#scan(segment, from, upTo, (error, batches) => {
         if (error !== null) return done(error, false);
         if (this.#isAtLimit || !this.#take(batches)) return finish();

@@ -22,8 +22,12 @@ export function restoreProducers(state: LogState, trustedOffset: number, done: F
   loadSnapshot(state, trustedOffset, (error) => {
     if (error !== null) return done(error);
     const config = state.config;
-    state.producers.removeExpired(state.environment.clock.wallMs(), config.producerIdExpirationMs);
-    return replay(state, done);
+    const expiredCount = state.producers.removeExpired(state.environment.clock.wallMs(), config.producerIdExpirationMs);
+    return replay(state, (replayError) => {
+      // A producer that had expired according to the snapshot may have returned in the replay, without its last batches.
+      if (expiredCount > 0) state.producers.entries().markIncomplete();
+      done(replayError);
+    });
   });
 }
 

@@ -221,6 +221,7 @@ export class ProducerState {
 
   /** Replaces the current producers with a snapshot's. Snapshots have no last-seen times, so all count as just seen. */
   load(table: ProducerTable, endOffset: number): void {
+    table.markIncomplete();
     this.#install(table, endOffset, () => 0);
   }
 

@@ -26,7 +26,7 @@ import { nextCapacity, ProducerRows, rowBytes } from './producer-rows.ts';
 const batch = { lastSequence: 0, offsetDelta: 4, lastOffset: 8, timestampMs: 16, bytes: 24 } as const;
 const newestBatch = 48;
 
-/** The int32 fields of a row. `history` is a position in the histories, or -1. */
+/** The int32 fields of a row. `history` is a position in the histories, or a value of `noHistory`. */
 export const intField = {
   epoch: 8,
   coordinatorEpoch: 12,
@@ -45,7 +45,9 @@ export const floatField = {
 /** A history is a ring of the four batches before the newest, followed by two int32 fields. */
 const ringLength = 4;
 const ringBytes = ringLength * batch.bytes;
-/** `oldest` is a position in the ring, whose unused entries come first. `isComplete` is set by a search of the log. */
+/** Whether a producer without a history may have earlier batches in the log. */
+const noHistory = { complete: -1, incomplete: -2 } as const;
+/** `oldest` is a position in the ring, whose unused entries come first. `isComplete` is 0 if the log may have more. */
 const historyField = { oldest: ringBytes, isComplete: ringBytes + 4 } as const;
 const historyBytes = ringBytes + 8;
 
@@ -140,7 +142,7 @@ export class ProducerTable extends ProducerRows {
     const row = this.addRow(bytes, at);
     this.setInt(row, intField.epoch, noEpoch);
     this.setInt(row, intField.coordinatorEpoch, -1);
-    this.setInt(row, intField.history, -1);
+    this.setInt(row, intField.history, noHistory.complete);
     this.setFloat(row, floatField.lastTimestampMs, -1);
     this.setFloat(row, floatField.currentTxnFirstOffset, noOffset);
     this.forgetBatches(row);
@@ -186,10 +188,23 @@ export class ProducerTable extends ProducerRows {
     return batchIfDeltaIs(this.rows, row + newestBatch, offsetDelta);
   }
 
-  /** Null if five batches are remembered, or none, or if the log is known to have no earlier ones. */
+  /**
+   * Notes that the log may have earlier batches of all current producers, in their current epochs. Other producers have
+   * no gap, or a client could start a search with each new producer ID.
+   */
+  markIncomplete(): void {
+    for (let row = 0; row < this.size * rowBytes; row += rowBytes) {
+      if (this.float(row, floatField.lastOffset) < 0) continue;
+      const history = this.int(row, intField.history);
+      if (history < 0) this.setInt(row, intField.history, noHistory.incomplete);
+      else setIntAt(this.histories, history + historyField.isComplete, 0);
+    }
+  }
+
+  /** Null if five batches are remembered, or if a search of the log can find no earlier ones. */
   gapOf(row: number): HistoryGap | null {
-    if (this.float(row, floatField.lastOffset) < 0) return null;
     const history = this.int(row, intField.history);
+    if (history === noHistory.complete) return null;
     if (history < 0) return { oldest: batchIn(this.rows, row + newestBatch), missingCount: ringLength };
     if (intAt(this.histories, history + historyField.isComplete) !== 0) return null;
     let missingCount = 0;
@@ -276,7 +291,7 @@ export class ProducerTable extends ProducerRows {
     }
     this.historiesEnd += historyBytes;
     this.setInt(row, intField.history, history);
-    this.clearHistory(history);
+    this.clearHistory(history, known === noHistory.complete);
     return history;
   }
 
@@ -285,11 +300,12 @@ export class ProducerTable extends ProducerRows {
     this.setInt(row, newestBatch + batch.offsetDelta, 0);
     this.setFloat(row, floatField.lastOffset, noOffset);
     const history = this.int(row, intField.history);
-    if (history >= 0) this.clearHistory(history);
+    if (history >= 0) this.clearHistory(history, true);
+    else this.setInt(row, intField.history, noHistory.complete);
   }
 
-  private clearHistory(history: number): void {
-    setIntAt(this.histories, history + historyField.isComplete, 0);
+  private clearHistory(history: number, isComplete: boolean): void {
+    setIntAt(this.histories, history + historyField.isComplete, isComplete ? 1 : 0);
     for (let at = 0; at < ringBytes; at += batch.bytes) {
       setFloatAt(this.histories, history + at + batch.lastOffset, noOffset);
     }

@@ -3,8 +3,9 @@ import { compressionCodec } from '../base/codec.ts';
 import { Fifo } from '../base/fifo.ts';
 import { batchLimits } from '../base/limits.ts';
 import type { ProduceDetail } from '../base/produce-entry.ts';
+import { repeat } from '../base/repeat.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
-import { readProducerKey } from '../log/producer-key.ts';
+import { type ProducerKey, readProducerKey } from '../log/producer-key.ts';
 import type { ProducerVerdict } from '../log/producer-state.ts';
 import { assignOffsets } from '../log/validation/assign-offsets.ts';
 import { applyCompleted, type CompletedBatch } from '../log/validation/complete-batch.ts';
@@ -65,8 +66,8 @@ let compressionCost = 0;
 
 /**
  * A partition's pending appends, in arrival order. While the first batch is being decompressed, recompressed or
- * schema-validated in the background, or the log is searched for its original, the rest wait. Other partitions are
- * unaffected.
+ * schema-validated in the background, the rest wait. Other partitions are unaffected. While the log is searched for
+ * the original of a retried batch, only the later batches of that producer wait.
  */
 export class AppendQueue {
   private readonly target: AppendTarget;
@@ -75,6 +76,9 @@ export class AppendQueue {
   readonly refusedProducers: RejectedProducers;
   private schemaWait: SchemaWait | undefined;
   private isOffloaded = false;
+  /** By producer, a retry that needs a search of the log, followed by that producer's later batches. */
+  private readonly searches = new Map<ProducerKey, Append[]>();
+  private isSearching = false;
   /** The compression ratio of the last compressed batch, used to predict which batches are too large for the shard. */
   private inflationRatio = 1;
   /** The batches of this turn, until they are submitted. */
@@ -92,7 +96,7 @@ export class AppendQueue {
 
   /** Whether no batch is offloaded, queued or staged. */
   get isIdle(): boolean {
-    return !this.isOffloaded && this.waiting.length === 0 && this.staged === undefined;
+    return !this.isOffloaded && this.searches.size === 0 && this.waiting.length === 0 && this.staged === undefined;
   }
 
   push(append: Append): void {
@@ -121,6 +125,11 @@ export class AppendQueue {
   }
 
   private process(append: Append): void {
+    const earlier = this.searches.size === 0 ? undefined : this.searches.get(producerOf(append));
+    if (earlier !== undefined) {
+      earlier.push(append);
+      return;
+    }
     const refused = append.verificationError || this.target.appendError(append);
     if (refused !== 0) {
       this.rejectWithCode(append, refused, this.target.appendErrorDetail?.(refused));
@@ -238,7 +247,7 @@ export class AppendQueue {
     const verdict = log.checkProducer(bytes, from, append.origin, append.transactionVersion);
     if (verdict !== 'ok') {
       const mayBeRetry = verdict === 'out-of-order-sequence-number' && log.producers.gapFor(bytes, from) !== null;
-      if (mayBeRetry) this.searchOriginal(append);
+      if (mayBeRetry) this.awaitSearch(append);
       else this.respondTo(append, verdict);
       return;
     }
@@ -275,14 +284,33 @@ export class AppendQueue {
     else append.fail(verdictCode[verdict]);
   }
 
-  /** Checks a batch again after its producer's earlier batches were read from the log. */
-  private searchOriginal(append: Append): void {
+  /** Searches run one at a time, so that a partition reads no more at once however many producers retry. */
+  private awaitSearch(retry: Append): void {
+    this.searches.set(producerOf(retry), [retry]);
+    if (this.isSearching) return;
+    this.isSearching = true;
+    repeat((again) => {
+      const next = this.searches.entries().next().value;
+      this.isSearching = next !== undefined;
+      if (next === undefined) return;
+      const [producerId, appends] = next;
+      this.searchOriginal(appends[0], () => {
+        this.searches.delete(producerId);
+        // The producer's batches that waited for the search arrived before any of its batches in the queue.
+        while (this.waiting.length > 0) appends.push(this.waiting.shift()!);
+        for (const append of appends.slice(1)) this.waiting.push(append);
+        this.processWaiting();
+        again();
+      });
+    });
+  }
+
+  /** Checks a batch again after its producer's earlier batches were read from the log, and responds to it. */
+  private searchOriginal(append: Append, done: () => void): void {
     const { target, host } = this;
     const { bytes, from } = append;
     const fields = { partition: target.validation.topicPartition };
-    this.isOffloaded = true;
-    target.log.recallBatches(bytes, from, (error, isAtLimit) => {
-      this.isOffloaded = false;
+    const searched = (error: Error | null, isAtLimit: boolean): void => {
       const refused = target.appendError(append);
       if (refused !== 0) this.rejectWithCode(append, refused, target.appendErrorDetail?.(refused));
       else if (error !== null) {
@@ -299,8 +327,11 @@ export class AppendQueue {
           this.rejectWithCode(append, errorCode.NOT_ENOUGH_REPLICAS);
         else this.respondTo(append, verdict);
       }
-      this.processWaiting();
-    });
+      done();
+    };
+    // The log may have been closed during an earlier search.
+    if (target.appendError(append) !== 0) searched(null, false);
+    else target.log.recallBatches(bytes, from, searched);
   }
 
   /**
@@ -364,6 +395,11 @@ export class AppendQueue {
 
 function isAffordable(cost: number): boolean {
   return cost <= batchLimits.inlineCompressionCost && compressionCost < batchLimits.compressionCostPerTurn;
+}
+
+/** -1 if the batch has no producer, or is too short to name one. */
+function producerOf({ bytes, from, length }: Append): ProducerKey {
+  return length < batchHeaderBytes ? -1 : readProducerKey(bytes, from + batchLayout.producerId);
 }
 
 function isMarker({ origin, bytes, from }: Append): boolean {

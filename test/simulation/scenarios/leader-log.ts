@@ -1,8 +1,6 @@
-import { readProducerKey } from '#engine/log/producer-key.ts';
 import { type AppendOrigin, ProducerState, type ProducerVerdict } from '#engine/log/producer-state.ts';
 import type { ReadLocation, ReadResult } from '#engine/log/reader.ts';
 import { type AbortedTransaction, TransactionIndex } from '#engine/log/transaction-index.ts';
-import { batchLayout } from '#engine/protocol/batch-layout.ts';
 import { batchBaseOffset, batchNextOffset } from '#engine/protocol/records/batch-view.ts';
 
 const maxProducers = 1_000;
@@ -35,9 +33,7 @@ export class LeaderLog {
   }
 
   /** This log has no snapshots, so its producers lack no batch that a search could find. */
-  recallBatches(bytes: Uint8Array, at: number, done: (error: null, isAtLimit: boolean) => void): void {
-    const producerId = readProducerKey(bytes, at + batchLayout.producerId);
-    this.producers.entries().addEarlierBatches(producerId, this.producers.gapFor(bytes, at)!, [], true);
+  recallBatches(_bytes: Uint8Array, _at: number, done: (error: null, isAtLimit: boolean) => void): void {
     done(null, false);
   }
 

@@ -92,3 +92,39 @@ test('a search adds nothing to the state of a log that was truncated meanwhile',
   await Promise.all([searching, truncating]);
   assert.equal(await retry(log, batchOf(0)), 'ok');
 });
+
+test('a log is not searched for a producer or an epoch that began after the snapshot', async (t) => {
+  const { log, disk } = await reopenedAfter([batchOf(0), batchOf(1)]);
+  const stranger = (baseSequence: number) => ({ ...batchOf(baseSequence), producerId: 8n });
+  const reads = t.mock.method(disk, 'read').mock;
+  for (const sequence of [1000, 1001]) {
+    await appendTo(log, stranger(sequence));
+    assert.equal(await retry(log, stranger(5)), outOfOrder);
+  }
+  await appendTo(log, batchOf(0, 1));
+  assert.equal(await retry(log, batchOf(2 ** 31 - 1, 1)), outOfOrder);
+  assert.equal(reads.callCount(), 0);
+});
+
+test('a retried batch is found if its producer has expired according to the snapshot, but wrote again', async () => {
+  const [disk, fixture, config] = [new SimulatedDisk(), logFixture(), { producerIdExpirationMs: 1000 }];
+  const nowMs = fixture.clock.wallMs();
+  const first = await openTestLog(disk, fixture, { config });
+  await appendTo(first, { ...batchOf(0), timestampMs: nowMs - 900 });
+  await completed((done) => first.flush(done));
+  await completed((done) => first.close(done));
+  const second = await openTestLog(disk, fixture, { config });
+  await appendTo(second, { ...batchOf(1), timestampMs: nowMs });
+  const log = await openTestLog(disk.copy(), fixture, { config: { producerIdExpirationMs: 500 }, recoveryPoint: 1 });
+  assert.equal(await retry(log, batchOf(0)), 0);
+});
+
+test('the search for a retried batch reaches nearly as far as its limit', async (t) => {
+  const limitBytes = 200_000;
+  t.mock.property(logLimits as { retrySearchBytes: number }, 'retrySearchBytes', limitBytes);
+  const other = { valueBytes: 100 };
+  const others = (bytes: number) => Array.from({ length: bytes / testBatch(other).length }, () => other);
+  const batches = [...others(limitBytes), batchOf(0), ...others(0.9 * limitBytes), batchOf(1)];
+  const { log } = await reopenedAfter(batches, { indexIntervalBytes: 200 });
+  assert.equal(await retry(log, batchOf(0)), others(limitBytes).length);
+});

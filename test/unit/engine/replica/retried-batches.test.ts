@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PartitionLog } from '#engine/log/partition-log.ts';
 import { slotState } from '#engine/metadata/columns/shard-placement.ts';
 import { errorCode, isRetriable } from '#engine/protocol/errors.ts';
+import { Append } from '#engine/replica/append.ts';
 import type { ReleasedReplicas } from '#engine/replica/replica-handoff.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { freshSeedsOrMinutes } from '../../../support/samples/seeds.ts';
+import { appendSink } from '../../../support/worlds/append-sink.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, type Produced, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
@@ -14,6 +17,8 @@ interface ModelBatch {
   readonly count: number;
   readonly offset: number;
 }
+
+type Search = Parameters<PartitionLog['recallBatches']>;
 
 const segmentBytes = 1000;
 
@@ -173,6 +178,38 @@ for (const [name, event] of Object.entries(events)) {
     await history.write(1);
   });
 }
+
+test("only a producer's own batches wait for its search, and a partition runs one search at a time", async (t) => {
+  const history = await History.start();
+  for (const producer of [1, 2, 1, 2]) await history.write(producer);
+  await history.sleep();
+  await history.write(3);
+  const { recallBatches } = PartitionLog.prototype;
+  const searches: (() => void)[] = [];
+  t.mock.method(PartitionLog.prototype, 'recallBatches', function (this: PartitionLog, ...call: Search) {
+    searches.push(() => recallBatches.apply(this, call));
+  });
+  const { cluster } = history;
+  const partition = cluster.nodes.get(cluster.state(0).leader)!.partition(clusterTopic, 0);
+  const appends = new Map<string, Append>();
+  const responses: string[] = [];
+  for (const name of ['1:0', '1:2', '2:0', '3:1', '1:3']) {
+    const [producer, baseSequence] = name.split(':').map(Number);
+    const timestampMs = cluster.clock.wallMs();
+    const bytes = testBatch({ producerId: BigInt(producer), producerEpoch: 0, baseSequence, timestampMs });
+    const sink = appendSink((_tag, code) => responses.push(`${name} ${code} ${appends.get(name)!.baseOffset}`));
+    appends.set(name, new Append(bytes, 0, bytes.length, 1, sink, 0));
+    partition.append(appends.get(name)!);
+  }
+  await cluster.run(20);
+  assert.deepEqual([responses.splice(0), searches.length], [['3:1 0 5'], 1]);
+  searches[0]();
+  await cluster.until(() => responses.length === 3, 'the first search has ended');
+  assert.deepEqual(responses.splice(0), ['1:0 0 0', '1:2 0 6', '1:3 0 7']);
+  searches[1]();
+  await cluster.until(() => responses.length === 1, 'the second search has ended');
+  assert.deepEqual(responses, ['2:0 0 1']);
+});
 
 test('retries get the responses of the reference model in random histories', async () => {
   for (const seed of freshSeedsOrMinutes(6)) {

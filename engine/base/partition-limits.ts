@@ -60,7 +60,7 @@ export const refusedProducerLimits = {
   perPartition: 1000,
   /** Much longer than clients wait before they send a batch again. */
   rememberedMs: 60_000,
-  /** By this time after the restart of a shard, clients have learned which batches were lost with its predecessor. */
+  /** This long after a restarted shard begins to serve, clients know which batches were lost with its predecessor. */
   afterRestartMs: 5000,
 } as const;
 

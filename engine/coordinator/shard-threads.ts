@@ -48,8 +48,8 @@ export interface ShardThreadsOptions extends ShardSetup, Pick<HandoffsOptions, '
   readonly placement: ShardPlacement;
   readonly metadata: () => MetadataDescription;
   readonly clusterId: () => string;
-  /** The ids of the log directories, as far as they are known. */
   readonly lastStop: () => LastStop;
+  /** The ids of the log directories, as far as they are known. */
   readonly directoryIds: () => readonly (DirectoryId | undefined)[];
   /** Passes on a shard's responses to the publisher. */
   segmentsAdded(shard: number, number: number): void;
@@ -223,6 +223,7 @@ export class ShardThreads {
         nodeId: config.nodeId,
         shards,
         isRestarted: failures.deathCountOf(shard) > 0,
+        lastStop: this.isListening ? this.options.lastStop() : undefined,
         memory: this.memory.of(shard),
         metadata: metadata(),
         metrics: failures.metrics[shard]!,

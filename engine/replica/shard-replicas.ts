@@ -83,6 +83,8 @@ export class ShardReplicas implements PartitionSource {
   private isClosing = false;
   /** The logs of rows below this one were found and checked. `start` will reach the others. */
   private startedRows = 0;
+  /** Set by `start`, because other shards fail the requests that were lost with a predecessor only then. */
+  private lostBatchesUntilMs = Number.POSITIVE_INFINITY;
 
   constructor(options: ShardReplicasOptions) {
     this.options = options;
@@ -197,8 +199,7 @@ export class ShardReplicas implements PartitionSource {
     // later.
     const partition = this.findReplica(row, topicGeneration);
     const { restartedAtMs, host } = this.options;
-    if (restartedAtMs !== undefined)
-      append.mayFollowLostBatch = host.sharedMs() < restartedAtMs + refusedProducerLimits.afterRestartMs;
+    if (restartedAtMs !== undefined) append.mayFollowLostBatch = host.sharedMs() < this.lostBatchesUntilMs;
     if (typeof partition === 'number') append.fail(partition);
     else partition.append(append);
   }
@@ -217,6 +218,7 @@ export class ShardReplicas implements PartitionSource {
   *start(directoryIds: readonly (DirectoryId | undefined)[] = []): Generator<void> {
     if (this.startedRows > 0) return;
     this.choice.ids = directoryIds;
+    this.lostBatchesUntilMs = this.options.host.sharedMs() + refusedProducerLimits.afterRestartMs;
     const { partitions } = this.options.metadata;
     // Rows may be added meanwhile.
     for (let row = 0; row < partitions.rowCount && !this.isClosing; row++) {

@@ -58,6 +58,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       isInIsr: ({ identity }) => metadata.partitions.isInSync(identity.row, start.nodeId),
       fatal: environment.fatal,
     });
+  if (start.lastStop !== undefined) uncleanRecovery?.started(start.lastStop);
   const replicas: ShardReplicas = new ShardReplicas({
     nodeId: start.nodeId,
     shard: self,

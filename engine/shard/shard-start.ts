@@ -23,6 +23,7 @@ import type { ClientPush } from '../protocol/client-push.ts';
 import type { MirrorThreadCalls } from '../protocol/mirror-report.ts';
 import type { BatchJobs, CheckpointFiles } from '../replica/host.ts';
 import type { LogDirectory } from '../replica/log-directory.ts';
+import type { LastStop } from '../replica/recovery/unclean-recovery.ts';
 import type { OpenLog } from '../security/audit.ts';
 import type { EventLog } from '../security/event-log.ts';
 import type { NodeClientsOptions } from '../security/sasl/node-clients.ts';
@@ -43,6 +44,8 @@ export interface ShardStart {
   readonly shards: number;
   /** The shard replaces one that died. */
   readonly isRestarted?: boolean;
+  /** Set if the node is already serving, because the shard's first image then opens logs before `Shard.recover`. */
+  readonly lastStop?: LastStop | undefined;
   readonly memory: ThreadMemory;
   readonly metadata: MetadataDescription;
   readonly metrics: SharedArrayBuffer;

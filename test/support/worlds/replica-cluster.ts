@@ -11,6 +11,7 @@ import { decodeProduceResponse } from '#engine/protocol/generated/produce-respon
 import { Reader } from '#engine/protocol/reader.ts';
 import { directoryId } from '#engine/protocol/uuid.ts';
 import { Writer } from '#engine/protocol/writer.ts';
+import type { LastStop } from '#engine/replica/recovery/unclean-recovery.ts';
 import { RpcClient } from '#engine/rpc/rpc-client.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { FakeNetwork } from './fake-network.ts';
@@ -172,7 +173,7 @@ export class ReplicaCluster {
     return (this.#diskRandom.below(1000) / 1000) * diskMs * (this.#diskRandom.oneIn(20) ? 20 : 1);
   }
 
-  async startNode(id: number, predecessor?: ReplicaNode): Promise<ReplicaNode> {
+  async startNode(id: number, predecessor?: ReplicaNode, lastStop?: LastStop): Promise<ReplicaNode> {
     const { shards, topicConfigs, properties, brokerConfigs, acls, checksFetches } = this.#options;
     const disk = this.disks.get(id)!;
     const scoped = this.directoryNames.map((name, at) => new ScopedDisk(disk, name, () => this.#loseDirectory(id, at)));
@@ -190,6 +191,7 @@ export class ReplicaCluster {
       acls,
       checksFetches,
       predecessor,
+      lastStop,
       crash: this.lastCrash,
       // Take a snapshot, because the controller keeps making changes while the node starts.
       topics: this.controller.topics.map((topic) => ({ ...topic, partitions: [...topic.partitions] })),
@@ -298,11 +300,11 @@ export class ReplicaCluster {
   }
 
   /** Replaces all shards of a node, as after their crash. The broker keeps its epoch and its view of the metadata. */
-  restartShards(id: number): Promise<ReplicaNode> {
+  restartShards(id: number, lastStop?: LastStop): Promise<ReplicaNode> {
     const predecessor = this.nodes.get(id);
     this.kill(id);
     this.#clients.delete(id);
-    return this.startNode(id, predecessor);
+    return this.startNode(id, predecessor, lastStop);
   }
 
   /** Runs deferred work and wake-ups until nothing is left to do at the current time. */

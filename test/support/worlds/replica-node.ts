@@ -17,6 +17,7 @@ import { alterLogDirectory } from '#engine/replica/alter-log-directory.ts';
 import type { CheckpointFiles } from '#engine/replica/host.ts';
 import type { LogDirectory } from '#engine/replica/log-directory.ts';
 import type { Partition } from '#engine/replica/partition.ts';
+import type { LastStop } from '#engine/replica/recovery/unclean-recovery.ts';
 import { Shard } from '#engine/shard/shard.ts';
 import { ClientLog } from '#engine/threads/client-log.ts';
 import { ProcessMemory } from '#engine/threads/thread-memory.ts';
@@ -49,6 +50,7 @@ export interface ReplicaNodeOptions {
   readonly crash?: LogDirectory['crash'];
   /** The same process before its shards died. Its shared columns are kept. */
   readonly predecessor?: ReplicaNode | undefined;
+  readonly lastStop?: LastStop | undefined;
   readonly cluster: ClusterView;
   readonly defer: (run: () => void) => void;
   readonly failed: (error: unknown) => void;
@@ -152,6 +154,7 @@ export class ReplicaNode {
         nodeId: this.id,
         shards,
         isRestarted: options.predecessor !== undefined,
+        lastStop: options.lastStop,
         memory: memory.of(shard),
         metadata: this.#writer.describe(),
         metrics: Metrics.allocate(),

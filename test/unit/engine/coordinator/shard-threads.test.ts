@@ -18,6 +18,8 @@ interface FakeThread {
   die(error: Error): void;
 }
 
+const lastStop = { metadataOffset: 5, isOutdated: true };
+
 function twoShards() {
   const properties = new Map([...builtInProperties(), ['node.id', '1']]);
   const config = parseBrokerConfig(properties);
@@ -45,7 +47,7 @@ function twoShards() {
     certificates: () => [],
     metadata: () => shared.describe(),
     clusterId: () => 'test',
-    lastStop: () => ({}),
+    lastStop: () => lastStop,
     directoryIds: () => [],
     restarted: () => {},
     deltaApplied: (_shard: number, imageOffset: number) => acknowledged.push(imageOffset),
@@ -90,4 +92,6 @@ test('a restarted shard gets no connections, requests or logs before it has appl
   assert.equal((await passConnection()) === successor, true);
   assert.deepEqual([listening.callCount(), acknowledged], [1, [7]]);
   assert.deepEqual([peer.task.start.isRestarted, successor.task.start.isRestarted], [false, true]);
+  // The image opens the logs of the coordinators, whose comparison depends on the last stop.
+  assert.deepEqual([peer.task.start.lastStop, successor.task.start.lastStop], [undefined, lastStop]);
 });

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { refusedProducerLimits } from '#engine/base/partition-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { Append } from '#engine/replica/append.ts';
+import { Shard } from '#engine/shard/shard.ts';
 import { appendSink } from '../../../support/worlds/append-sink.ts';
 import { testBatch, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster, type ReplicaClusterOptions } from '../../../support/worlds/replica-cluster.ts';
@@ -142,4 +143,22 @@ test("a new producer's batch does not overtake one that was lost with a shard", 
   assert.equal(await write(8n, 40), errorCode.NOT_ENOUGH_REPLICAS);
   await cluster.run(refusedProducerLimits.afterRestartMs, 100);
   assert.equal(await write(8n, 40), 0);
+});
+
+test("a new producer's batch does not overtake a lost one, however long the shard took to apply the image", async (t) => {
+  const cluster = await ReplicaCluster.start({ nodes: 1, partitions: 1 });
+  const recovery = t.mock.method(Shard.prototype, 'recover', () => {}).mock;
+  await cluster.restartShards(1);
+  await cluster.run(refusedProducerLimits.afterRestartMs, 100);
+  recovery.restore();
+  for (const shard of cluster.nodes.get(1)!.shards) shard.recover();
+  const batch = testBatch({ producerId: 7n, producerEpoch: 0, baseSequence: 1 });
+  assert.equal((await cluster.produceAndWait(1, 0, batch))?.errorCode, errorCode.NOT_ENOUGH_REPLICAS);
+});
+
+test('a restarted shard knows that its directories are outdated before it applies the image', async () => {
+  const cluster = await ReplicaCluster.start({ nodes: 1, partitions: 1 });
+  await cluster.restartShards(1, { metadataOffset: 0, isOutdated: true });
+  const waits = cluster.nodes.get(1)!.shards.map(({ replicas }) => replicas.uncleanRecovery!.awaitsAbsentBrokers);
+  assert.deepEqual(waits, [true, true]);
 });

@@ -148,6 +148,16 @@ const mirrors = {
   reports: [{ name: 'east', version: 2, topics: [mirroredTopic], sync }],
 };
 const preparePromotion = { mirror: 'east', fencesProducers: true, quietMs: 2000 };
+const compaction = {
+  generation: 1,
+  purgedTombstoneOffset: 2,
+  purgedMarkerOffset: 3,
+  cleanOffset: 4,
+  compactedOffset: 5,
+  compactedEpoch: 6,
+  lossOffset: 7,
+  retainedOffset: -1,
+};
 const inPartition = (partition: object) => ({ topics: [{ name: 't', partitions: [partition] }] });
 
 export const extensionSamples: readonly (readonly [title: string, name: string, version: number, message: object])[] = [
@@ -279,6 +289,7 @@ export const extensionSamples: readonly (readonly [title: string, name: string, 
   ['promotion', 'DescribeLogDirsResponse', 5, { promotion: { blockers: ['no'], isFatal: false, groupCount: 2 } }],
   ['from-mirror', 'CreatePartitionsRequest', 3, { topics: [{ name: 't', count: 2 }], isFromMirror: true }],
   ['awaits-commit', 'FetchRequest', 17, { topics: [{ partitions: [{ partition: 1, awaitsCommit: true }] }] }],
+  ['compaction', 'FetchResponse', 17, { responses: [{ topicId, partitions: [{ compaction }] }] }],
   ['dropped-write', 'WriteShareGroupStateRequest', 1, { topics: [{ partitions: [dropped] }] }],
   ['dropped-read', 'ReadShareGroupStateResponse', 0, { results: [{ partitions: [dropped] }] }],
   ['dropped-summary', 'ReadShareGroupStateSummaryResponse', 1, { results: [{ partitions: [dropped] }] }],

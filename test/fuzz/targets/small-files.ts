@@ -4,12 +4,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { topicsOfVariables } from '#cli/millrace/container/topic-list.ts';
 import type { NewTopic } from '#client/admin.ts';
+import { neverCompacted, withoutHistoryFrom } from '#engine/base/compaction-state.ts';
 import {
   type CheckpointedOffset,
   formatCleanShutdown,
   parseCleanShutdown,
   parseOffsetCheckpoint,
 } from '#engine/log/checkpoints.ts';
+import { formatCompactionCheckpoint, parseCompactionCheckpoint } from '#engine/log/compaction/compaction-checkpoint.ts';
 import { formatEpochs, parseEpochs } from '#engine/log/epoch-checkpoint.ts';
 import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
@@ -88,6 +90,17 @@ const partitionMetadata: FileKind = {
   make: (random) => formatPartitionMetadata({ version: 0, topicId: pick(random, uuids), hasNoGaps: random.oneIn(2) }),
   read: (bytes) => parsePartitionMetadata(bytes) ?? undefined,
   write: (metadata) => formatPartitionMetadata(metadata),
+};
+
+const compactionCheckpoint: FileKind = {
+  name: 'compaction-checkpoint',
+  make: (random) => {
+    const state = withoutHistoryFrom(neverCompacted, random.below(1000), random.below(9));
+    const old = { id: 'a'.repeat(32), endOffset: random.below(1000), lastEpoch: 0, sizeBytes: random.below(1000) };
+    return formatCompactionCheckpoint({ state, oldCopies: [old], isSettingAside: random.oneIn(2) }, checksum);
+  },
+  read: (bytes) => parseCompactionCheckpoint(bytes, checksum) ?? undefined,
+  write: (checkpoint) => formatCompactionCheckpoint(checkpoint, checksum),
 };
 
 const cleanShutdown: FileKind = {
@@ -211,6 +224,7 @@ const kinds: readonly FileKind[] = [
   offsetCheckpoint,
   epochs,
   partitionMetadata,
+  compactionCheckpoint,
   cleanShutdown,
   producerSnapshot,
   metaProperties,

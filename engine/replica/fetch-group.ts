@@ -10,6 +10,7 @@ import { evaluateEntry, mayRedirect, readBound } from './evaluate-entry.ts';
 import { failEntry, mustReport } from './fetch-entries.ts';
 import type { FetchMemory } from './fetch-memory.ts';
 import type { FetchWatch, SessionWatches } from './fetch-watches.ts';
+import { pausedMaxBytes } from './fetcher-session.ts';
 import { firstBatchBytes } from './first-batch.ts';
 import type { Partition } from './partition.ts';
 import { PartitionReads, type ResponseSender } from './partition-read.ts';
@@ -230,6 +231,7 @@ export class FetchGroup {
       logStartOffset,
       brokerEpoch,
       this.reportedMs,
+      words[at + fetchEntry.maxBytes] === pausedMaxBytes,
     );
     if (refused === 0) watch?.onPositionReported(partition, fetchOffset === partition.log.logEndOffset);
     else failEntry(words, at, refused);

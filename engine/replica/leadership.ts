@@ -209,6 +209,15 @@ export class Leadership {
   }
 
   /**
+   * The follower's disk is full, so it is not about to join the ISR, however close it has come. Waiting for it would stop
+   * all commits for replica.lag.time.max.ms.
+   */
+  paused(id: NodeId): void {
+    const follower = this.stateOf(id);
+    if (follower !== undefined && !this.mayBeInIsr(id)) follower.lastCaughtUpMs = longAgo;
+  }
+
+  /**
    * Called when the leader's own log is truncated, which happens only in a mirror. Followers ahead of it must truncate
    * too.
    */

@@ -176,14 +176,22 @@ export class PartitionReplication {
     partition.waiters.notify();
   }
 
-  /** A follower fetches from `offset` on. Returns 0, or the error code for its response. */
-  followerFetched(id: NodeId, offset: number, logStartOffset: number, brokerEpoch: number, nowMs: number): number {
+  /** A follower fetches from `offset` on. It is paused if its disk is full. Returns 0, or the error code to respond with. */
+  followerFetched(
+    id: NodeId,
+    offset: number,
+    logStartOffset: number,
+    brokerEpoch: number,
+    nowMs: number,
+    isPaused = false,
+  ): number {
     const { followers } = this;
     const { log } = this.partition;
     if (followers?.fetched(id, offset, logStartOffset, brokerEpoch, log.logEndOffset, nowMs) !== true) {
       return errorCode.NOT_LEADER_OR_FOLLOWER;
     }
     if (followers.expansion(id, log.highWatermark) !== null) this.submitAlterPartition();
+    if (isPaused) followers.paused(id);
     this.advanceHighWatermark(null);
     this.waitingDeletions.check();
     if (this.isRedirectPending) {

@@ -41,6 +41,20 @@ test('the high watermark does not wait for a replica that the controller has jus
   assert.equal(made.highWatermark(102, 101, 1, 30), 101, 'it is there after all, and about to join');
 });
 
+test('the high watermark does not wait for a replica outside the ISR whose disk is full', () => {
+  const made = leadership();
+  assert.ok(made.fetched(3, 1, 0, 30, 160, 10));
+  // DeleteRecords lets it skip past the log end offset of its previous fetch, which counts as catching up.
+  assert.ok(made.fetched(3, 161, 161, 30, 165, 20));
+  assert.ok(made.fetched(2, 166, 161, 20, 166, 30));
+  assert.equal(made.highWatermark(166, 165, 1, 30), 165);
+  made.paused(3);
+  assert.equal(made.highWatermark(166, 165, 1, 30), 166);
+  made.paused(2);
+  assert.equal(made.highWatermark(167, 166, 1, 40), 166);
+  assert.equal(made.shrinking(167, 40), null, 'an in-sync replica keeps its lag time');
+});
+
 test("a follower joins the ISR once it reaches both the high watermark and the leader epoch's start offset", () => {
   const made = leadership();
   assert.ok(made.fetched(3, 99, 0, 30, 120, 10));

@@ -6,7 +6,7 @@ import { type Finished, type LogDone, LogError } from '../log/log-error.ts';
 import type { LogEnvironment } from '../log/log-state.ts';
 import { openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
-import type { PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
+import { type EndDoubt, endDoubt, type PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
 import { finishSettingAside } from './compaction/old-copies.ts';
 import type { DamagedLogs } from './damaged-logs.ts';
@@ -75,7 +75,7 @@ export class PartitionLogOpener {
     open(isFirst, (error, log) => {
       if (error === null && !isFirst && !partition.published.isForgotten) {
         // A shard that died before its comparison must not let a log lead that a crash of the broker has shortened.
-        if (!wasClosedCleanly && runtime.isEndInDoubt(row)) log.doubtEnd();
+        if (!wasClosedCleanly && runtime.endDoubt(row) !== endDoubt.none) log.doubtEnd();
         // The checkpoints may still have the offsets of a log that was being set aside, which is no loss.
         const check = (next: Finished) =>
           log.isSettingAside
@@ -107,7 +107,7 @@ export class PartitionLogOpener {
     if (isCurrent) {
       const { logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes } = log;
       const logDirectory = runtime.logDirectory(row);
-      runtime.setEndInDoubt(row, log.expectedEnd !== null);
+      runtime.setEndDoubt(row, doubtOf(log));
       runtime.open(row, { logDirectory, logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes });
     }
     // Checkpoint the lower recovery point, or records that replace the lost ones would not be verified after a crash.
@@ -151,4 +151,9 @@ export class PartitionLogOpener {
     host.logger.warn(fields, 'a log belongs to an earlier topic of this name; it is marked as stray');
     disk.rename(partition.name, stray, done);
   }
+}
+
+function doubtOf({ expectedEnd, logEndOffset }: PartitionLog): EndDoubt {
+  if (expectedEnd === null) return endDoubt.none;
+  return logEndOffset < expectedEnd.flushedOffset ? endDoubt.lacksFlushedRecords : endDoubt.mayLackRecords;
 }

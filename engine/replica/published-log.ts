@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { PartitionRow } from '../base/brands.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
-import type { PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
+import { endDoubt, type PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import type { LogChange } from './partition.ts';
 
 /** Publishes a log's state to all threads through the shared runtime columns. */
@@ -161,7 +161,7 @@ export class PublishedLog {
 
   /** The log was compared with the other replicas. */
   endConfirmed(): void {
-    if (!this.isForgotten) this.runtime.setEndInDoubt(this.row, false);
+    if (!this.isForgotten) this.runtime.setEndDoubt(this.row, endDoubt.none);
   }
 
   /** Publishes when time-based retention must check the log again; 0 (at once) while the log grows. */

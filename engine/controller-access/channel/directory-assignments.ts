@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import { directoryAssignmentLimits as limits } from '../../base/limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import { areOtherReplicasLost, assignedDirectory, isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
-import { unknownSize } from '../../metadata/columns/partition-runtime.ts';
+import { endDoubt, unknownSize } from '../../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { noLeader } from '../../metadata/image/partition-state.ts';
 import { errorName } from '../../protocol/errors.ts';
@@ -142,8 +142,12 @@ export class DirectoryAssignments {
   private successor(row: PartitionRow): DirectoryId | undefined {
     const { metadata, nodeId, directoryIds } = this.options;
     const { partitions, runtime } = metadata;
-    if (!areOtherReplicasLost(partitions, row, nodeId))
-      return runtime.logEndOffset(row) > 0 ? this.directoryToReport(row) : undefined;
+    if (!areOtherReplicasLost(partitions, row, nodeId)) {
+      // The controller may be waiting for this replica, as the last one in sync, while the others have every record. If
+      // it knows that it lacks flushed records, it copies them before it leads, so it may be elected with an empty log.
+      const mayBeElected = runtime.logEndOffset(row) > 0 || runtime.endDoubt(row) === endDoubt.lacksFlushedRecords;
+      return mayBeElected ? this.directoryToReport(row) : undefined;
+    }
     // No other replica has the records, so this replica resumes with whatever data it has.
     return runtime.logDirectory(row) === -1 ? directoryIds.find((id) => id !== undefined) : this.directoryToReport(row);
   }

@@ -79,8 +79,8 @@ export const runtimeColumn = {
   listedEpoch: 28,
   /** The leader epoch of the record at the log start offset. */
   logStartEpoch: 29,
-  /** 1: the log may lack records, and has not been compared with the other replicas since it was opened. */
-  isEndInDoubt: 30,
+  /** An `EndDoubt`, until the log has been compared with the other replicas. */
+  endDoubt: 30,
   /** In every 32nd row, one bit for each of the 32 rows from there that has ever had a log or a future log. */
   logBitmap: 31,
 } as const;

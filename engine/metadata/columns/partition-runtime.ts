@@ -6,6 +6,10 @@ import { ListedOffsets } from './listed-offsets.ts';
 /** The size of a log that was found on disk but has not been opened yet. */
 export const unknownSize = -1;
 
+/** What a replica knows about records that may be missing from the end of its log. */
+export const endDoubt = { none: 0, mayLackRecords: 1, lacksFlushedRecords: 2 } as const;
+export type EndDoubt = (typeof endDoubt)[keyof typeof endDoubt];
+
 /** The future log of a replica that is moving to another log directory (KIP-113). */
 export interface FutureLogState {
   /** -1: there is none. */
@@ -106,8 +110,8 @@ export class PartitionRuntime {
     return this.table.readInt32(row, runtimeColumn.isUnusable) !== 0;
   }
 
-  isEndInDoubt(row: PartitionRow): boolean {
-    return this.table.readInt32(row, runtimeColumn.isEndInDoubt) !== 0;
+  endDoubt(row: PartitionRow): EndDoubt {
+    return this.table.readInt32(row, runtimeColumn.endDoubt) as EndDoubt;
   }
 
   /** Visits the rows from `first` to below `end` that have a log or a future log, or once had one. */
@@ -171,8 +175,8 @@ export class PartitionRuntime {
     this.table.setInt32(row, runtimeColumn.isUnusable, isUnusable ? 1 : 0);
   }
 
-  setEndInDoubt(row: PartitionRow, isInDoubt: boolean): void {
-    this.table.setInt32(row, runtimeColumn.isEndInDoubt, isInDoubt ? 1 : 0);
+  setEndDoubt(row: PartitionRow, doubt: EndDoubt): void {
+    this.table.setInt32(row, runtimeColumn.endDoubt, doubt);
   }
 
   /** Publishes all columns when a log is opened. */

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { directoryAssignmentLimits as limits } from '#engine/base/limits.ts';
 import { DirectoryAssignments } from '#engine/controller-access/channel/directory-assignments.ts';
-import { unknownSize } from '#engine/metadata/columns/partition-runtime.ts';
+import { endDoubt, unknownSize } from '#engine/metadata/columns/partition-runtime.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import {
   type AssignReplicasToDirsRequest,
@@ -193,6 +193,21 @@ test('a replica whose log cannot be opened is reported as lost first, and restor
   runtime.open(last, { ...found, sizeBytes: 0 });
   for (let looks = 0; looks < 3; looks++) await fixture.pass();
   assert.deepEqual(fixture.told(), toldOf(first));
+});
+
+test('a lost replica with an empty log is reported again only if it knows that it lacks flushed records', async () => {
+  const fixture = new Fixture();
+  const state = { ...placed, leader: -1, replicas: [1, 2], directories: [lost, unassigned] };
+  const a = fixture.broker.addTopic('a', { partitions: 3, state });
+  const empty = { logDirectory: 0, logStartOffset: 0, logEndOffset: 0, highWatermark: 0, recoveryPoint: 0 };
+  const { runtime } = fixture.broker.metadata;
+  for (const [index, doubt] of [endDoubt.none, endDoubt.mayLackRecords, endDoubt.lacksFlushedRecords].entries()) {
+    runtime.open(fixture.broker.rowOf('a', index), { ...empty, sizeBytes: 0 });
+    runtime.setEndDoubt(fixture.broker.rowOf('a', index), doubt);
+  }
+  fixture.assignments.start();
+  await fixture.pass();
+  assert.deepEqual(fixture.told(), [{ broker: [1, 40n], directories: [[first, [[a, [2]]]]] }]);
 });
 
 test('nothing is reported to a controller that does not track directories yet', async () => {

@@ -1,9 +1,9 @@
 /** What a replica knows about records that may be missing from the end of its log (docs/decisions/0064). */
 import { inOrder } from './continuation.ts';
 import { expectedEndFileName } from './file-names.ts';
-import type { Finished } from './log-error.ts';
+import { type Finished, isUnusableFile } from './log-error.ts';
 import type { LogState } from './log-state.ts';
-import { makePartitionDirectory } from './partition-metadata.ts';
+import { replaceLogFile } from './partition-metadata.ts';
 import { encodeText, parseInteger, splitAsciiLines } from './text-lines.ts';
 
 export interface ExpectedEnd {
@@ -28,10 +28,11 @@ export function formatExpectedEnd(offset: number, flushedOffset: number): Uint8A
 export function loadExpectedEnd(state: LogState, names: ReadonlySet<string>, done: Finished) {
   if (!names.has(expectedEndFileName)) return done(null);
   return state.disk.readFile(state.path(expectedEndFileName), maxFileBytes, (error, bytes) => {
+    if (error !== null && !isUnusableFile(error)) return done(error);
     const lines = (error === null ? splitAsciiLines(bytes) : null) ?? [];
     const [offset, flushedOffset] = [1, 2].map((at) => parseInteger(lines[at] ?? '', 0, Number.MAX_SAFE_INTEGER) ?? 0);
     state.expectedEnd = { offset, flushedOffset: Math.min(flushedOffset, offset), loss: 'evident' };
-    done(null);
+    return done(null);
   });
 }
 
@@ -43,13 +44,7 @@ export function storeExpectedEnd(state: LogState, atLeast: number, flushedAtLeas
   if (known?.loss === 'evident' && known.offset === offset && known.flushedOffset === flushedOffset) return done(null);
   state.expectedEnd = { offset, flushedOffset, loss: 'evident' };
   const bytes = formatExpectedEnd(offset, flushedOffset);
-  return inOrder(
-    [
-      (next) => (state.isDirectoryMade ? next(null) : makePartitionDirectory(state, next)),
-      (next) => state.disk.replaceFile(state.path(expectedEndFileName), bytes, next),
-    ],
-    done,
-  );
+  return replaceLogFile(state, expectedEndFileName, bytes, done);
 }
 
 /** The replica has everything that the others have. */

@@ -55,7 +55,7 @@ import {
 } from './recovery.ts';
 import { newSegment } from './roll.ts';
 import { segmentIndexFor } from './segment.ts';
-import { loadUncleanEpochs } from './unclean-epochs.ts';
+import { assumeUncleanEpochs, loadUncleanEpochs } from './unclean-epochs.ts';
 
 export interface OpenLogOptions extends RecoveryOptions {
   readonly disk: Disk;
@@ -194,7 +194,7 @@ class LogLoader {
         (next) => this.#findLogEnd(next),
         (next) => this.#findMissingSegments(next),
         (next) => this.#reconcileOffsets(next),
-        (next) => (this.#epochsAreLost ? rebuildEpochs(state, next) : next(null)),
+        (next) => (this.#epochsAreLost ? this.#replaceEpochs(next) : next(null)),
         (next) => this.#trim(next),
         (next) => loadCompactionCheckpoint(state, this.#files.names, next),
         (next) => removeStraySnapshots(state, this.#trustedOffset, next),
@@ -410,6 +410,21 @@ class LogLoader {
     state.epochs.clear();
     beginAt(state, state.logStartOffset);
     return removeDurably(state, all, done);
+  }
+
+  /** After a crash, the file of the epochs is usually missing only because the log was never flushed. */
+  #replaceEpochs(done: Finished): void {
+    const state = this.#state;
+    const { cleanShutdown, replicaCount = 0 } = this.#options;
+    const { names } = this.#files;
+    const isDeleted = cleanShutdown && replicaCount > 1 && !names.has(leaderEpochFileName);
+    inOrder(
+      [
+        (next) => (isDeleted ? assumeUncleanEpochs(state, names, next) : next(null)),
+        (next) => rebuildEpochs(state, next),
+      ],
+      done,
+    );
   }
 
   #trim(done: Finished): void {

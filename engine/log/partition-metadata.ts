@@ -60,6 +60,17 @@ export function makePartitionDirectory(state: LogState, done: Finished): void {
   );
 }
 
+/** Durably replaces a small file in the log's directory, which a log without records may not have yet. */
+export function replaceLogFile(state: LogState, name: string, bytes: Uint8Array, done: Finished): void {
+  inOrder(
+    [
+      (next) => (state.isDirectoryMade ? next(null) : makePartitionDirectory(state, next)),
+      (next) => state.disk.replaceFile(state.path(name), bytes, next),
+    ],
+    done,
+  );
+}
+
 export function writePartitionMetadata(state: LogState, done: Finished): void {
   const { topicId, hasNoGaps } = state;
   const metadata = formatPartitionMetadata({ version: 0, topicId, hasNoGaps });

@@ -5,7 +5,7 @@
  */
 import { inOrder } from './continuation.ts';
 import { recoveredStraysFileName } from './file-names.ts';
-import type { Finished } from './log-error.ts';
+import { type Finished, isUnusableFile } from './log-error.ts';
 import type { LogState } from './log-state.ts';
 import { encodeText, splitAsciiLines } from './text-lines.ts';
 
@@ -24,12 +24,13 @@ export function loadRecoveredStrays(state: LogState, names: ReadonlySet<string>,
   if (!names.has(recoveredStraysFileName)) return done(null);
   const path = state.path(recoveredStraysFileName);
   return state.disk.readFile(path, maxFileBytes, (error, bytes) => {
+    if (error !== null && !isUnusableFile(error)) return done(error);
     const lines = (error === null ? splitAsciiLines(bytes) : null) ?? [];
     const ids = lines.slice(1).filter((line) => /^[0-9a-f]{32}$/.test(line));
     if (ids.length === 0)
       state.environment.logger.warn({ path }, 'a list of stray logs is corrupt, so they are kept without a check');
     state.recoveredStrays = ids.map((id) => ({ id, isOfLastCrash: false }));
-    done(null);
+    return done(null);
   });
 }
 

@@ -2,11 +2,10 @@
  * The last leader epochs that may have begun without committed records (docs/internals/recovery.md). They show a
  * returning replica whether the records that its leader lacks can have been committed.
  */
-import { inOrder } from './continuation.ts';
 import { uncleanEpochFileName } from './file-names.ts';
-import type { Finished } from './log-error.ts';
+import { type Finished, isUnusableFile } from './log-error.ts';
 import type { LogState } from './log-state.ts';
-import { makePartitionDirectory } from './partition-metadata.ts';
+import { replaceLogFile } from './partition-metadata.ts';
 import { encodeText, parseInteger, splitAsciiLines } from './text-lines.ts';
 
 /** In both epochs, the leader had not compared its log with every replica. -1 means that there was no such epoch. */
@@ -26,10 +25,11 @@ const maxEpoch = 2 ** 31 - 1;
 export function loadUncleanEpochs(state: LogState, names: ReadonlySet<string>, done: Finished) {
   if (!names.has(uncleanEpochFileName)) return done(null);
   return state.disk.readFile(state.path(uncleanEpochFileName), maxFileBytes, (error, bytes) => {
+    if (error !== null && !isUnusableFile(error)) return done(error);
     const lines = (error === null ? splitAsciiLines(bytes) : null) ?? [];
     const [unclean, unverified] = [1, 2].map((at) => parseInteger(lines[at] ?? '', -1, maxEpoch) ?? maxEpoch);
     state.uncleanEpochs = { unclean, unverified };
-    done(null);
+    return done(null);
   });
 }
 
@@ -38,11 +38,15 @@ export function storeUncleanEpochs(state: LogState, done: Finished) {
   const { unclean, unverified } = state.uncleanEpochs;
   if (state.isClosed || (unclean < 0 && unverified < 0)) return done(null);
   const bytes = encodeText(`0\n${unclean}\n${unverified}\n`);
-  return inOrder(
-    [
-      (next) => (state.isDirectoryMade ? next(null) : makePartitionDirectory(state, next)),
-      (next) => state.disk.replaceFile(state.path(uncleanEpochFileName), bytes, next),
-    ],
-    done,
-  );
+  return replaceLogFile(state, uncleanEpochFileName, bytes, done);
+}
+
+/**
+ * For a log whose `leader-epoch-checkpoint` has vanished since a clean shutdown. Whoever deleted that file may have
+ * deleted this one too, and a returning replica would then truncate the only copy of committed records.
+ */
+export function assumeUncleanEpochs(state: LogState, names: ReadonlySet<string>, done: Finished) {
+  if (names.has(uncleanEpochFileName) || state.logEndOffset === state.logStartOffset) return done(null);
+  state.uncleanEpochs = { unclean: maxEpoch, unverified: maxEpoch };
+  return storeUncleanEpochs(state, done);
 }

@@ -9,11 +9,10 @@ import {
   truncatedEpoch,
   withoutHistoryFrom,
 } from '../../base/compaction-state.ts';
-import { inOrder } from '../continuation.ts';
 import { compactionFileName } from '../file-names.ts';
 import { type Finished, isUnusableFile } from '../log-error.ts';
 import type { LogState } from '../log-state.ts';
-import { makePartitionDirectory } from '../partition-metadata.ts';
+import { replaceLogFile } from '../partition-metadata.ts';
 import { encodeText, parseInteger, splitAsciiLines } from '../text-lines.ts';
 
 /** A stray log with the records that a replica had before it was replicated again. */
@@ -97,16 +96,10 @@ export function loadCompactionCheckpoint(state: LogState, names: ReadonlySet<str
 /** Runs with `flushes` held. */
 export function storeCompactionCheckpoint(state: LogState, checkpoint: CompactionCheckpoint, done: Finished): void {
   const bytes = formatCompactionCheckpoint(checkpoint, state.environment.checksum);
-  inOrder(
-    [
-      (next) => (state.isDirectoryMade ? next(null) : makePartitionDirectory(state, next)),
-      (next) => state.disk.replaceFile(state.path(compactionFileName), bytes, next),
-    ],
-    (error) => {
-      if (error === null) state.compaction = checkpoint;
-      done(error);
-    },
-  );
+  replaceLogFile(state, compactionFileName, bytes, (error) => {
+    if (error === null) state.compaction = checkpoint;
+    done(error);
+  });
 }
 
 /** Writes the file unless it has this state already. Runs with `flushes` held. */

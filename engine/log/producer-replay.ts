@@ -1,9 +1,11 @@
+import { assert } from '../base/assert.ts';
 import { logLimits } from '../base/limits.ts';
 import { repeat } from '../base/repeat.ts';
 import { batchBaseOffset, batchLastOffset } from '../protocol/records/batch-view.ts';
 import { scanBatches, scanRequest, warnIfBroken } from './batch-scanner.ts';
-import { eachInOrder } from './continuation.ts';
+import { eachInOrder, inOrder } from './continuation.ts';
 import { fileSuffix, offsetFileName } from './file-names.ts';
+import { endOffsetOf, missingRecords } from './gaps.ts';
 import { persistIndexes } from './index-files.ts';
 import { loadIndexes } from './index-loader.ts';
 import { type Finished, isUnusableFile } from './log-error.ts';
@@ -12,6 +14,7 @@ import { decodeProducerSnapshot } from './producer-snapshot.ts';
 import { endsOfRestores, forgetRestored } from './restored-producers.ts';
 import { takeSnapshot } from './roll.ts';
 import { type Segment, segmentIndexFor } from './segment.ts';
+import { writeSnapshots } from './state-files.ts';
 import { TransactionIndex } from './transaction-index.ts';
 
 /**
@@ -29,6 +32,24 @@ export function restoreProducers(state: LogState, trustedOffset: number, done: F
       done(replayError);
     });
   });
+}
+
+/**
+ * Restores the producers of an open log again, after a repair of batches that the last replay skipped. If that fails,
+ * the log keeps the producers that it had. Runs with `writes` and `flushes` held and nothing staged.
+ */
+export function restoreProducersAgain(state: LogState, done: Finished): void {
+  assert(state.stagedEndOffset === state.logEndOffset, 'producers are restored while batches are staged');
+  const known = state.producers.export();
+  state.heldStableOffset = state.lastStableOffset;
+  inOrder(
+    [(next) => writeSnapshots(state, next), (next) => restoreProducers(state, state.logEndOffset, next)],
+    (error) => {
+      if (error !== null) state.producers.import(known);
+      state.heldStableOffset = Number.POSITIVE_INFINITY;
+      done(error);
+    },
+  );
 }
 
 function loadSnapshot(state: LogState, trustedOffset: number, done: Finished): void {
@@ -73,20 +94,27 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
   const found = new TransactionIndex();
   const restoreEnds = endsOfRestores(state);
   const request = scanRequest(segment, segment.indexes?.offsets.positionFor(from) ?? 0, logLimits.scanChunkBytes);
+  const ended = warnIfBroken(state, segment, 'producers', (error) =>
+    error === null ? recordAborted(state, segment, found, done) : done(error),
+  );
+  let nextOffset = Math.max(from, segment.baseOffset);
   scanBatches(
     state.disk,
     request,
     (bytes, at) => {
       if (batchLastOffset(bytes, at) < from) return true;
+      nextOffset = batchLastOffset(bytes, at) + 1;
       if (restoreEnds.includes(batchBaseOffset(bytes, at))) forgetRestored(state);
       const aborted = state.producers.apply(bytes, at);
       state.producers.highWatermarkMoved(state.highWatermark);
       if (aborted !== null && !isIndexed) found.append(aborted);
       return true;
     },
-    warnIfBroken(state, segment, 'producers', (error) =>
-      error === null ? recordAborted(state, segment, found, done) : done(error),
-    ),
+    (error, endBytes, outcome) => {
+      if (outcome !== 'end' || missingRecords(state, segment, nextOffset) !== null)
+        state.producers.skippedEndOffset = endOffsetOf(state, segment);
+      ended(error, endBytes, outcome);
+    },
   );
 }
 

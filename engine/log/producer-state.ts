@@ -58,6 +58,7 @@ export interface ProducersData {
   readonly nowSeconds: number;
   readonly unreplicated: readonly EndedTransaction[];
   readonly mapEndOffset: number;
+  readonly skippedEndOffset: number;
 }
 
 /** The producers of one partition: idempotence, and open transactions (Kafka's producer state, KIP-98). */
@@ -75,6 +76,8 @@ export class ProducerState {
   readonly #unreplicated: EndedTransaction[] = [];
   /** The state covers everything below this offset. */
   mapEndOffset = 0;
+  /** The end of the last segment whose batches the replay could not all read; 0 if it has read every batch. */
+  skippedEndOffset = 0;
   /** Set by `check` when it returns `duplicate`: the response that the original batch got. */
   duplicateBaseOffset = noOffset;
   duplicateLastOffset = noOffset;
@@ -89,6 +92,11 @@ export class ProducerState {
 
   get size(): number {
     return this.#table.size;
+  }
+
+  /** Whether the replay has skipped corrupt or missing batches, so that producers and markers may be unknown. */
+  get hasSkippedBatches(): boolean {
+    return this.skippedEndOffset > 0;
   }
 
   get hasOpenTransaction(): boolean {
@@ -205,6 +213,8 @@ export class ProducerState {
   logStartMoved(logStartOffset: number): void {
     this.highWatermarkMoved(logStartOffset);
     if (this.mapEndOffset < logStartOffset) this.mapEndOffset = logStartOffset;
+    // The skipped batches are deleted, so no repair can add to the state any more.
+    if (this.skippedEndOffset <= logStartOffset) this.skippedEndOffset = 0;
   }
 
   /** Forgets producers without an open transaction whose last batch is `expirationMs` old. Returns how many. */
@@ -232,12 +242,14 @@ export class ProducerState {
       nowSeconds,
       unreplicated: [...this.#unreplicated],
       mapEndOffset: this.mapEndOffset,
+      skippedEndOffset: this.skippedEndOffset,
     };
   }
 
-  import({ table, nowSeconds, unreplicated, mapEndOffset }: ProducersData): void {
+  import({ table, nowSeconds, unreplicated, mapEndOffset, skippedEndOffset }: ProducersData): void {
     this.#install(ProducerTable.import(table), mapEndOffset, (seenSeconds) => nowSeconds - seenSeconds);
     for (const transaction of unreplicated) this.#unreplicated.push(transaction);
+    this.skippedEndOffset = skippedEndOffset;
   }
 
   clear(endOffset: number): void {
@@ -246,6 +258,7 @@ export class ProducerState {
     this.#open.length = 0;
     this.#unreplicated.length = 0;
     this.mapEndOffset = endOffset;
+    this.skippedEndOffset = 0;
   }
 
   #install(table: ProducerTable, endOffset: number, ageOf: (seenSeconds: number) => number): void {

@@ -36,7 +36,9 @@ export function newSegment(state: LogState, baseOffset: number, nowMs: number): 
 /** Captures the producer state, to be written later as the snapshot at `endOffset`. */
 export function takeSnapshot(state: LogState, endOffset: number): void {
   const newest = state.snapshotOffsets.at(-1) ?? -1;
-  if (endOffset <= newest) return;
+  // A snapshot of an incomplete state would keep every later replay from reading the skipped batches once they are
+  // repaired.
+  if (endOffset <= newest || state.producers.hasSkippedBatches) return;
   state.pendingSnapshots.push({ endOffset, producers: state.producers.beginSnapshot() });
   state.snapshotOffsets.push(endOffset);
 }

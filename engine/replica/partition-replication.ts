@@ -82,6 +82,11 @@ export class PartitionReplication {
     return this.markersKnownMs;
   }
 
+  /** Replayed markers have no arrival time, so a transaction that was verified before now may have ended since. */
+  forgetMarkerTimes(): void {
+    this.markersKnownMs = this.partition.host.sharedMs();
+  }
+
   /** As a follower: how many committed records are missing here, according to the leader's last response. */
   get lag(): number {
     return this.lagCount;
@@ -118,7 +123,7 @@ export class PartitionReplication {
     published.unlist();
     const isNew = this.currentRole !== 'leader' || assignment.leaderEpoch > this.epoch;
     const hasFollowed = this.currentRole === 'follower' && this.epoch >= 0;
-    if (hasFollowed) this.markersKnownMs = host.sharedMs();
+    if (hasFollowed) this.forgetMarkerTimes();
     this.currentRole = 'leader';
     this.epoch = assignment.leaderEpoch;
     this.assignment = assignment;

@@ -4,8 +4,9 @@ import { inOrder } from '../continuation.ts';
 import { fileSuffix } from '../file-names.ts';
 import { endOffsetOf, requiredEndOffset } from '../gaps.ts';
 import { revokeJournalEntries } from '../journal/journal-id.ts';
-import { type Finished, LogError } from '../log-error.ts';
+import { closedError, type Finished, LogError } from '../log-error.ts';
 import type { LogState } from '../log-state.ts';
+import { restoreProducersAgain } from '../producer-replay.ts';
 import { rollSegment } from '../roll.ts';
 import { type Segment, segmentIndexFor } from '../segment.ts';
 import type { AbortedTransaction } from '../transaction-index.ts';
@@ -52,6 +53,14 @@ export class LogRepair {
       await completed((done) => this.locks.flush(done));
       await settleStrays(this.state, isUncommitted);
     });
+  }
+
+  /** See `restoreProducersAgain`. The caller keeps appends away. */
+  restoreProducers(): Promise<void> {
+    const { state } = this;
+    const task = (finish: Finished): void =>
+      state.isClosed ? finish(closedError(state.directory)) : restoreProducersAgain(state, finish);
+    return completed((done) => this.locks.exclusively(task, done));
   }
 
   /** Returns up to `maxCount` segments, starting with the one that contains `offset`. */

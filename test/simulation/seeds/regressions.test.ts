@@ -61,6 +61,12 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withOperators: true }, [21_951], 'a restored follower serves no consumer before it is in sync'],
   [{ ...data, withDamage: true }, [15], 'the checkers allow the tail of a log to outlast a truncation of its file'],
   [{ ...data, withDamage: true }, [902_055], 'the checkers compare the tail of a log with its removed file'],
+  [{ ...data, withDamage: true }, [940_270], 'a replica learns the producers of batches that a repair brings back'],
+  [
+    { ...data, withDamage: true },
+    [940_507],
+    'the last replica in sync is elected although it has lost all its records',
+  ],
   [
     { withLosses: true },
     [902_038],

@@ -9,6 +9,7 @@ import { hasDelayMark } from '../protocol/records/delay-marks.ts';
 import { isIntactStoredBatch, StoredHeader } from '../protocol/records/old-batches.ts';
 import { RecordCursor } from '../protocol/records/record-cursor.ts';
 import { walkStored } from '../protocol/records/split-batches.ts';
+import { truncationFailed } from './damaged-logs.ts';
 import type { Partition } from './partition.ts';
 import { quiesce } from './quiesce.ts';
 import { checkpointLogStart } from './restart-log.ts';
@@ -42,7 +43,7 @@ export function truncateLeader(
     };
     truncate((error) => {
       if (error !== null) {
-        partition.replicationFailed(error);
+        truncationFailed(partition, error);
         release();
         return;
       }

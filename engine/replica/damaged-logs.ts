@@ -13,9 +13,9 @@
 
 import { assert } from '../base/assert.ts';
 import type { NodeId, PartitionRow } from '../base/brands.ts';
-import type { Disk } from '../base/disk.ts';
+import { type Disk, DiskError } from '../base/disk.ts';
 import { strayDirectoryName } from '../log/file-names.ts';
-import { type Finished, LogError } from '../log/log-error.ts';
+import { type Finished, isBadSector, LogError } from '../log/log-error.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { areOtherReplicasLost, assignedDirectory } from '../metadata/columns/assigned-directory.ts';
 import { unknownSize } from '../metadata/columns/partition-runtime.ts';
@@ -59,6 +59,21 @@ export function resignDamaged(partition: Partition): void {
   partition.markDamaged();
   partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
   partition.reportLost();
+}
+
+/**
+ * A truncation that has failed halfway leaves a log that is not safe to use. If it has met corrupt bytes, every retry
+ * would fail too, and no repair in place reaches an offline log. So that replica is replicated again.
+ */
+export function truncationFailed(partition: Partition, error: Error): void {
+  partition.host.logger.error({ err: error, partition: partition.name }, 'a log could not be truncated');
+  const isCorrupt = isBadSector(error) || (error instanceof LogError && error.reason === 'corrupt');
+  const isLocal = partition.disk?.isOnline() === true;
+  if (isCorrupt && isLocal) resignDamaged(partition);
+  else {
+    partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
+    if (error instanceof DiskError && isLocal) partition.reportLost();
+  }
 }
 
 /** A file that cannot be removed only causes another comparison after the next restart. */

@@ -11,7 +11,7 @@ import { walkStored } from '../protocol/records/split-batches.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { setLogAside } from './compaction/old-copies.ts';
 import { SourceCheck } from './compaction/source-check.ts';
-import { confirmEnd } from './damaged-logs.ts';
+import { confirmEnd, truncationFailed } from './damaged-logs.ts';
 import { followerLacksSpace, leadingMarkers } from './disk-admission.ts';
 import type { FetchWaiter } from './fetch-waiters.ts';
 import type { Partition } from './partition.ts';
@@ -448,7 +448,7 @@ export class FollowedPartition implements FollowedLog {
     task((error) => {
       partition.host.tier?.forget(partition);
       if (error !== null) {
-        partition.replicationFailed(error);
+        truncationFailed(partition, error);
         ended('failed');
       } else if (offset === null || offset === from) ended('ok');
       else afterTruncation(partition, from, highWatermark, () => ended('ok'));

@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import { type Disk, DiskError } from '../base/disk.ts';
+import type { Disk } from '../base/disk.ts';
 import type { LogConfig } from '../base/log-config.ts';
 import type { ProduceDetail } from '../base/produce-entry.ts';
 import { LogError } from '../log/log-error.ts';
@@ -445,12 +445,6 @@ export class Partition implements AppendTarget {
     this.nextAssignment = null;
     if (next !== null) this.lead(next);
     this.gate.open();
-  }
-
-  replicationFailed(error: Error): void {
-    this.host.logger.error({ err: error, partition: this.name }, 'a log could not be truncated');
-    this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
-    if (error instanceof DiskError && this.disk?.isOnline() === true) this.reportLost();
   }
 
   markDamaged(): void {

@@ -67,6 +67,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
     [940_507],
     'the last replica in sync is elected although it has lost all its records',
   ],
+  [{ ...data, withDamage: true }, [950_110], 'a replica whose truncation meets a corrupt batch is replicated again'],
   [
     { withLosses: true },
     [902_038],

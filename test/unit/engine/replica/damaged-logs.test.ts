@@ -57,6 +57,28 @@ for (const [what, at] of Object.entries(removals)) {
   });
 }
 
+test('a former leader whose truncation meets a corrupt batch is replicated again', async () => {
+  const cluster = await clusterWithRecords(3);
+  cluster.features = [{ name: 'metadata.version', level: 17 }];
+  for (const id of [2, 3]) cluster.kill(id);
+  await cluster.produceAndWait(1, 0, testBatch(), { acks: 1 });
+  const path = segmentsOn(cluster, 1).at(-1)!;
+  const disk = cluster.disks.get(1)!;
+  await completed((done) => disk.write(disk.file(path), 0, [new Uint8Array(61)], done));
+  cluster.controller.fence(1);
+  for (const id of [2, 3]) await cluster.restart(id);
+  cluster.publish();
+  await cluster.until(
+    () => cluster.logger.lines.some(({ message }) => message.endsWith('not be truncated')),
+    'it fails',
+  );
+  cluster.controller.unfence(1);
+  cluster.publish();
+  await cluster.until(() => cluster.state(0).isr.includes(1), 'the replica is in sync again');
+  assert.equal(segmentsOn(cluster, 1).length, recordCount);
+  assert.equal(segmentsOn(cluster, 1, `${directory}.`).length, recordCount + 1, 'no file is deleted');
+});
+
 test('a directory removed while its broker is down is detected as lost after the restart', async () => {
   const cluster = await sleepingCluster(3);
   cluster.kill(1);

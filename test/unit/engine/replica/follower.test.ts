@@ -4,6 +4,7 @@ import { DiskError } from '#engine/base/disk.ts';
 import { completed } from '#engine/base/promised.ts';
 import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
 import { LogError } from '#engine/log/log-error.ts';
+import { truncationFailed } from '#engine/replica/damaged-logs.ts';
 import { FollowedPartition } from '#engine/replica/follower.ts';
 import { checksum } from '#native/checksum.ts';
 import { leaderRecords } from '../../../support/samples/leader-records.ts';
@@ -113,9 +114,9 @@ test('a replica is marked unusable if its log cannot be truncated or opened in a
   const { row } = partition.identity;
   const isUnusable = () => cluster.nodes.get(2)!.shards[0]!.replicas.metadata.runtime.isUnusable(row);
   // This is the error raised when the shard closes.
-  partition.replicationFailed(new LogError('closed', 'the log is closed'));
+  truncationFailed(partition, new LogError('closed', 'the log is closed'));
   assert.equal(isUnusable(), false);
-  partition.replicationFailed(new DiskError('EACCES', 'truncate', partition.name));
+  truncationFailed(partition, new DiskError('EACCES', 'truncate', partition.name));
   assert.equal(isUnusable(), true);
 
   const restartWith = async (isReadable: boolean): Promise<void> => {

@@ -1,6 +1,6 @@
 import type { Bench } from 'tinybench';
-import { defaultLogConfig } from '#engine/log/config.ts';
-import { OffsetIndex } from '#engine/log/offset-index.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
+import { OffsetIndex } from '#engine/log/indexes/offset-index.ts';
 import { assignOffsets } from '#engine/log/validation/assign-offsets.ts';
 import { validateBatch } from '#engine/log/validation/validate-batch.ts';
 import { ValidationResult } from '#engine/log/validation/validation-types.ts';

@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Uuid } from '../base/brands.ts';
 import { errnoOf } from '../io/disk/errors.ts';
-import { cleanShutdownFileName } from '../log/checkpoints.ts';
+import { cleanShutdownFileName } from '../log/files/checkpoints.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { bootstrapFileName } from '../quorum/bootstrap-checkpoint.ts';
 import { KraftStorageError } from '../quorum/kraft-storage.ts';

@@ -2,14 +2,14 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { PartitionRow } from '../base/brands.ts';
 import type { Logger } from '../base/logger.ts';
 import { promised } from '../base/promised.ts';
+import { nullIfBadSector } from '../log/common/log-error.ts';
 import {
   type CheckpointedOffset,
   checkpointFileNames,
   OffsetCheckpoint,
   readOffsetCheckpoint,
-} from '../log/checkpoints.ts';
-import { partitionDirectoryName } from '../log/file-names.ts';
-import { nullIfBadSector } from '../log/log-error.ts';
+} from '../log/files/checkpoints.ts';
+import { partitionDirectoryName } from '../log/files/file-names.ts';
 import type { SegmentMessage, SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';

@@ -9,13 +9,13 @@ import { type DirectoryLock, DirectoryLockError, lockDirectories } from '../io/d
 import { DescriptorCache } from '../io/disk/descriptor-cache.ts';
 import { DirectoryState } from '../io/disk/directory-state.ts';
 import { RealDisk } from '../io/disk/real-disk.ts';
+import { nullIfBadSector } from '../log/common/log-error.ts';
 import {
   cleanShutdownFileName,
   cleanShutdownMaxBytes,
   formatCleanShutdown,
   parseCleanShutdown,
-} from '../log/checkpoints.ts';
-import { nullIfBadSector } from '../log/log-error.ts';
+} from '../log/files/checkpoints.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { plannedShards } from './planned-shards.ts';
 import { epochOfKilledProcess } from './running-marker.ts';

@@ -9,7 +9,7 @@ import {
   parseDirectoryName,
   partitionDirectoryName,
   strayDirectoryName,
-} from '../log/file-names.ts';
+} from '../log/files/file-names.ts';
 import { unknownSize } from '../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { metadataTopicName } from '../quorum/partition-raft-log.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { DiskError } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
 import { promised } from '../base/promised.ts';
-import { isUnusableFile } from '../log/log-error.ts';
+import { isUnusableFile } from '../log/common/log-error.ts';
 import { metaPropertiesFileName } from '../quorum/meta-properties.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';
 

@@ -1,12 +1,12 @@
 import { isDurable } from '../base/log-config.ts';
-import type { OldCopy } from './compaction/compaction-checkpoint.ts';
-import type { EpochStart } from './epoch-checkpoint.ts';
-import type { ExpectedEnd } from './expected-end.ts';
-import type { EpochEndOffset } from './leader-epochs.ts';
-import type { LogFailure } from './log-error.ts';
-import type { LogState } from './log-state.ts';
-import type { ProducerState } from './producer-state.ts';
-import type { UncleanEpochs } from './unclean-epochs.ts';
+import type { LogFailure } from './common/log-error.ts';
+import type { EpochStart } from './epochs/epoch-checkpoint.ts';
+import type { EpochEndOffset } from './epochs/leader-epochs.ts';
+import type { ExpectedEnd } from './evidence/expected-end.ts';
+import type { UncleanEpochs } from './evidence/unclean-epochs.ts';
+import type { ProducerState } from './producers/producer-state.ts';
+import type { OldCopy } from './state/compaction-checkpoint.ts';
+import type { LogState } from './state/log-state.ts';
 
 /**
  * What a power failure can take from a log, as far as its files show.

@@ -3,11 +3,15 @@ import type { DirectoryEntry, Disk, DiskError, Done } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
 import { isDurable, type LogConfig } from '../base/log-config.ts';
 import { batchLastOffset } from '../protocol/records/batch-view.ts';
-import { writeActiveIndexes } from './active-indexes.ts';
-import { scanBatches } from './batch-scanner.ts';
-import { closeFiles } from './close.ts';
-import { loadCompactionCheckpoint } from './compaction/compaction-checkpoint.ts';
-import { eachInOrder, inOrder } from './continuation.ts';
+import { writeActiveIndexes } from './append/active-indexes.ts';
+import { newSegment } from './append/roll.ts';
+import { eachInOrder, inOrder } from './common/continuation.ts';
+import { type Finished, isBadSector, isUnusableFile, type LogDone, LogError } from './common/log-error.ts';
+import { LeaderEpochs } from './epochs/leader-epochs.ts';
+import { loadDurableMarker } from './evidence/durable-marker.ts';
+import { loadExpectedEnd, storeExpectedEnd } from './evidence/expected-end.ts';
+import { loadRecoveredStrays } from './evidence/recovered-strays.ts';
+import { assumeUncleanEpochs, loadUncleanEpochs } from './evidence/unclean-epochs.ts';
 import {
   classifyFiles,
   completeSwap,
@@ -17,9 +21,7 @@ import {
   removeLeftovers,
   removeSwap,
   withoutSwap,
-} from './directory-files.ts';
-import { loadDurableMarker } from './durable-marker.ts';
-import { loadExpectedEnd, storeExpectedEnd } from './expected-end.ts';
+} from './files/directory-files.ts';
 import {
   delayFileName,
   fileSuffix,
@@ -29,22 +31,19 @@ import {
   parseOffsetFileName,
   partitionDirectoryName,
   partitionMetadataFileName,
-} from './file-names.ts';
-import { LeaderEpochs } from './leader-epochs.ts';
-import { type Finished, isBadSector, isUnusableFile, type LogDone, LogError } from './log-error.ts';
-import { type LogEnvironment, LogState } from './log-state.ts';
-import { importLog, type LogData } from './log-transfer.ts';
-import { findMissingSegments } from './missing-segments.ts';
-import { PartitionLog } from './partition-log.ts';
+} from './files/file-names.ts';
 import {
   hasFlippedBit,
   parsePartitionMetadata,
   partitionMetadataMaxBytes,
   writePartitionMetadata,
-} from './partition-metadata.ts';
-import { PreloadedDisk } from './preloaded-disk.ts';
-import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
-import { loadRecoveredStrays } from './recovered-strays.ts';
+} from './files/partition-metadata.ts';
+import { PreloadedDisk } from './files/preloaded-disk.ts';
+import { closeFiles } from './lifecycle/close.ts';
+import { importLog, type LogData } from './lifecycle/log-transfer.ts';
+import { PartitionLog } from './partition-log.ts';
+import { findMissingSegments } from './recovery/missing-segments.ts';
+import { removeStraySnapshots, restoreProducers } from './recovery/producer-replay.ts';
 import {
   findEnd,
   type LogWriter,
@@ -52,10 +51,11 @@ import {
   rebuildEpochs,
   recoverSegments,
   removeDurably,
-} from './recovery.ts';
-import { newSegment } from './roll.ts';
-import { segmentIndexFor } from './segment.ts';
-import { assumeUncleanEpochs, loadUncleanEpochs } from './unclean-epochs.ts';
+} from './recovery/recovery.ts';
+import { scanBatches } from './segments/batch-scanner.ts';
+import { segmentIndexFor } from './segments/segment.ts';
+import { loadCompactionCheckpoint } from './state/compaction-checkpoint.ts';
+import { type LogEnvironment, LogState } from './state/log-state.ts';
 
 export interface OpenLogOptions extends RecoveryOptions {
   readonly disk: Disk;

@@ -8,7 +8,7 @@ import { type Disk, DiskError } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
 import { promised } from '../base/promised.ts';
 import { textHash } from '../base/text-hash.ts';
-import { isUnusableFile } from '../log/log-error.ts';
+import { isUnusableFile } from '../log/common/log-error.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { recordKey } from '../protocol/record-keys.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';

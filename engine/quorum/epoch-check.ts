@@ -1,4 +1,4 @@
-import type { EpochStart } from '../log/epoch-checkpoint.ts';
+import type { EpochStart } from '../log/epochs/epoch-checkpoint.ts';
 import * as view from '../protocol/records/batch-view.ts';
 import { MetadataCorruptError, readControlBatch } from './raft-records.ts';
 

@@ -7,7 +7,7 @@ import { type Disk, DiskError, type DiskFile } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
 import { completed, promised } from '../base/promised.ts';
 import { textHash } from '../base/text-hash.ts';
-import { isBadSector } from '../log/log-error.ts';
+import { isBadSector } from '../log/common/log-error.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { isBehind } from '../raft/loss-states.ts';

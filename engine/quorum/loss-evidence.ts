@@ -3,10 +3,10 @@ import type { Uuid } from '../base/brands.ts';
 import { type Disk, DiskError } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
 import { promised } from '../base/promised.ts';
-import { cleanShutdownFileName } from '../log/checkpoints.ts';
-import { parseEpochs } from '../log/epoch-checkpoint.ts';
-import { fileSuffix, leaderEpochFileName, parseOffsetFileName } from '../log/file-names.ts';
-import { isBadSector } from '../log/log-error.ts';
+import { isBadSector } from '../log/common/log-error.ts';
+import { parseEpochs } from '../log/epochs/epoch-checkpoint.ts';
+import { cleanShutdownFileName } from '../log/files/checkpoints.ts';
+import { fileSuffix, leaderEpochFileName, parseOffsetFileName } from '../log/files/file-names.ts';
 import {
   emptyDisk,
   isBehind,

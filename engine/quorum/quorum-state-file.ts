@@ -4,7 +4,7 @@ import { type Disk, DiskError } from '../base/disk.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import { promised } from '../base/promised.ts';
 import { textHash } from '../base/text-hash.ts';
-import { isUnusableFile } from '../log/log-error.ts';
+import { isUnusableFile } from '../log/common/log-error.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { isUuid } from '../protocol/uuid.ts';

@@ -7,7 +7,7 @@ import type { Checksum } from '../base/codec.ts';
 import type { Disk, DiskFile } from '../base/disk.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import { promised } from '../base/promised.ts';
-import { isBadSector } from '../log/log-error.ts';
+import { isBadSector } from '../log/common/log-error.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import { batchCodec, batchSizeBytes, isIntactBatch } from '../protocol/records/batch-view.ts';
 import type { SnapshotId } from './metadata-log.ts';

@@ -1,4 +1,4 @@
-import type { EpochStart } from '../log/epoch-checkpoint.ts';
+import type { EpochStart } from '../log/epochs/epoch-checkpoint.ts';
 import type { RemoteSegment } from './segment-metadata.ts';
 
 /**

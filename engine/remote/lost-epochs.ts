@@ -1,4 +1,4 @@
-import type { EpochStart } from '../log/epoch-checkpoint.ts';
+import type { EpochStart } from '../log/epochs/epoch-checkpoint.ts';
 import { epochsBetween } from './lineage.ts';
 import type { PartitionCatalog } from './partition-catalog.ts';
 import { segmentState } from './segment-metadata.ts';

@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import type { BoundedLog } from '../base/bounded-log.ts';
 import type { Uuid } from '../base/brands.ts';
 import type { Semaphore } from '../base/semaphore.ts';
-import type { Backlog } from '../log/sealed-segments.ts';
+import type { Backlog } from '../log/retention/sealed-segments.ts';
 import type { Gauges } from './counts.ts';
 import { firstReadableOffset, retainedFrom, tieredThrough, unneededSegments } from './expiry.ts';
 import { lostEpochs } from './lost-epochs.ts';

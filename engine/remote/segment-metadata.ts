@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId, TopicId, Uuid } from '../base/brands.ts';
 import { partitionKey } from '../base/partition-key.ts';
-import type { EpochStart } from '../log/epoch-checkpoint.ts';
+import type { EpochStart } from '../log/epochs/epoch-checkpoint.ts';
 
 /**
  * The states of a segment in tiered storage, by their numbers in `__remote_log_metadata`.

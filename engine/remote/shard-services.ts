@@ -1,6 +1,6 @@
 /** The RPCs between the remote thread and the shards about tiered partitions. */
 import type { LogConfig } from '../base/log-config.ts';
-import type { Backlog, SealedSegment, SegmentBounds } from '../log/sealed-segments.ts';
+import type { Backlog, SealedSegment, SegmentBounds } from '../log/retention/sealed-segments.ts';
 import type { BrokerConfigs } from '../metadata/delta.ts';
 import type { TierStatus } from '../protocol/tier-report.ts';
 import type { Service } from '../threads/link.ts';

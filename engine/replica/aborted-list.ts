@@ -1,5 +1,5 @@
-import { readProducerKey, writeProducerKey } from '../log/producer-key.ts';
-import type { AbortedTransaction } from '../log/transaction-index.ts';
+import type { AbortedTransaction } from '../log/indexes/transaction-index.ts';
+import { readProducerKey, writeProducerKey } from '../log/producers/producer-key.ts';
 import { readInt64, writeInt64 } from '../protocol/records/big-endian.ts';
 import type { AbortedTransactionEntry } from '../protocol/views/fetch-response-writer.ts';
 

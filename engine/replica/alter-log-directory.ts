@@ -1,5 +1,5 @@
 import { isTooLongForFuture } from '../base/directory-names.ts';
-import { partitionDirectoryName } from '../log/file-names.ts';
+import { partitionDirectoryName } from '../log/files/file-names.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Partition } from './partition.ts';
 import type { ShardReplicas } from './shard-replicas.ts';

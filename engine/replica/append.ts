@@ -1,5 +1,5 @@
 import type { ProduceDetail } from '../base/produce-entry.ts';
-import type { AppendOrigin } from '../log/producer-state.ts';
+import type { AppendOrigin } from '../log/producers/producer-state.ts';
 import { emptyBytes } from '../protocol/types.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { type Disk, DiskError, type DiskErrorCode } from '../base/disk.ts';
-import { isBadSector } from '../log/log-error.ts';
+import { isBadSector } from '../log/common/log-error.ts';
 import type { LogMoves } from './log-moves.ts';
 import type { Partition } from './partition.ts';
 

@@ -2,7 +2,7 @@
 
 import type { Checksum } from '../base/codec.ts';
 import { limits } from '../base/limits.ts';
-import type { Finished } from '../log/log-error.ts';
+import type { Finished } from '../log/common/log-error.ts';
 import { isContradicted } from '../protocol/records/batch-neighbours.ts';
 import * as view from '../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../protocol/records/delay-marks.ts';

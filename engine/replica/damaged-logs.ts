@@ -14,8 +14,8 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId, PartitionRow } from '../base/brands.ts';
 import { type Disk, DiskError } from '../base/disk.ts';
-import { strayDirectoryName } from '../log/file-names.ts';
-import { type Finished, isBadSector, LogError } from '../log/log-error.ts';
+import { type Finished, isBadSector, LogError } from '../log/common/log-error.ts';
+import { strayDirectoryName } from '../log/files/file-names.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { areOtherReplicasLost, assignedDirectory } from '../metadata/columns/assigned-directory.ts';
 import { unknownSize } from '../metadata/columns/partition-runtime.ts';

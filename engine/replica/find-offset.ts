@@ -1,4 +1,4 @@
-import { lookupTimestamp, searchesRecord } from '../log/offset-lookup.ts';
+import { lookupTimestamp, searchesRecord } from '../log/read/offset-lookup.ts';
 import type { Partition } from './partition.ts';
 import { missingTier, type OffsetOrError } from './tier.ts';
 

@@ -1,11 +1,11 @@
 import type { PartitionRow } from '../base/brands.ts';
 import { moveLimits } from '../base/partition-limits.ts';
 import { RateLimiter } from '../base/rate-limiter.ts';
-import { futureDirectoryName } from '../log/file-names.ts';
-import { LogError } from '../log/log-error.ts';
-import type { LogEnvironment } from '../log/log-state.ts';
+import { LogError } from '../log/common/log-error.ts';
+import { futureDirectoryName } from '../log/files/file-names.ts';
 import { type OpenLogOptions, openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
+import type { LogEnvironment } from '../log/state/log-state.ts';
 import { noFutureLog, type PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { ReplicaHost } from './host.ts';

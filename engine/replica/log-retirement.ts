@@ -1,7 +1,7 @@
 import type { Disk } from '../base/disk.ts';
 import type { Random } from '../base/random.ts';
-import { deletedDirectoryName, futureDirectoryName, randomDirectoryId } from '../log/file-names.ts';
-import type { LogDone } from '../log/log-error.ts';
+import type { LogDone } from '../log/common/log-error.ts';
+import { deletedDirectoryName, futureDirectoryName, randomDirectoryId } from '../log/files/file-names.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import type { ReplicaHost } from './host.ts';
 

@@ -2,8 +2,8 @@
 
 import { joinedBytes } from '../base/joined-bytes.ts';
 import { markerEpochOf } from '../base/mirror.ts';
-import { inOrder } from '../log/continuation.ts';
-import type { Finished } from '../log/log-error.ts';
+import { inOrder } from '../log/common/continuation.ts';
+import type { Finished } from '../log/common/log-error.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { AlterMirroredLogsRequest, MirroredLogChange } from '../protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog } from '../protocol/generated/write-txn-markers-response.js';

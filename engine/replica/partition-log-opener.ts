@@ -1,11 +1,11 @@
 import { type Disk, DiskError } from '../base/disk.ts';
 import { isDurable } from '../base/log-config.ts';
-import { inOrder } from '../log/continuation.ts';
-import { strayDirectoryName } from '../log/file-names.ts';
-import { type Finished, type LogDone, LogError } from '../log/log-error.ts';
-import type { LogEnvironment } from '../log/log-state.ts';
+import { inOrder } from '../log/common/continuation.ts';
+import { type Finished, type LogDone, LogError } from '../log/common/log-error.ts';
+import { strayDirectoryName } from '../log/files/file-names.ts';
 import { openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
+import type { LogEnvironment } from '../log/state/log-state.ts';
 import { type EndDoubt, endDoubt, type PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
 import { finishSettingAside } from './compaction/old-copies.ts';

@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import type { Disk } from '../base/disk.ts';
 import type { LogConfig } from '../base/log-config.ts';
 import type { ProduceDetail } from '../base/produce-entry.ts';
-import { LogError } from '../log/log-error.ts';
+import { LogError } from '../log/common/log-error.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { ValidationConfig } from '../log/validation/validation-types.ts';
 import type { PartitionRuntime } from '../metadata/columns/partition-runtime.ts';

@@ -1,5 +1,5 @@
-import { LogError } from '../log/log-error.ts';
-import { type ReadLocation, verifiedBytes } from '../log/reader.ts';
+import { LogError } from '../log/common/log-error.ts';
+import { type ReadLocation, verifiedBytes } from '../log/read/reader.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Partition } from './partition.ts';
 

@@ -1,8 +1,8 @@
 import type { Clock } from '../base/clock.ts';
 import { refusedProducerLimits } from '../base/partition-limits.ts';
-import { isSequenceAfter } from '../log/producer-entry.ts';
-import { type ProducerKey, readProducerKey } from '../log/producer-key.ts';
-import type { ProducerState } from '../log/producer-state.ts';
+import { isSequenceAfter } from '../log/producers/producer-entry.ts';
+import { type ProducerKey, readProducerKey } from '../log/producers/producer-key.ts';
+import type { ProducerState } from '../log/producers/producer-state.ts';
 import { batchHeaderBytes, batchLayout } from '../protocol/batch-layout.ts';
 import { errorCode, isRetriable } from '../protocol/errors.ts';
 import { batchBaseSequence, batchProducerEpoch } from '../protocol/records/batch-view.ts';

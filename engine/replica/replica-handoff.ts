@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import type { PartitionRow } from '../base/brands.ts';
 import { countdown } from '../base/countdown.ts';
 import { handoffLimits } from '../base/shard-limits.ts';
-import type { LogData } from '../log/log-transfer.ts';
+import type { LogData } from '../log/lifecycle/log-transfer.ts';
 import { resumeLog } from '../log/open-log.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { logFailed } from './close-log.ts';

@@ -1,7 +1,7 @@
 import type { PartitionRow } from '../base/brands.ts';
 import type { Disk } from '../base/disk.ts';
-import { partitionDirectoryName } from '../log/file-names.ts';
-import { type LogDone, LogError } from '../log/log-error.ts';
+import { type LogDone, LogError } from '../log/common/log-error.ts';
+import { partitionDirectoryName } from '../log/files/file-names.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';

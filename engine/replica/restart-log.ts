@@ -1,4 +1,4 @@
-import { type Finished, LogError } from '../log/log-error.ts';
+import { type Finished, LogError } from '../log/common/log-error.ts';
 import type { Partition } from './partition.ts';
 
 /**

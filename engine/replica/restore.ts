@@ -2,7 +2,7 @@
 
 import type { Checksum } from '../base/codec.ts';
 import { restoreKey } from '../base/restore.ts';
-import { decodeProducerSnapshot } from '../log/producer-snapshot.ts';
+import { decodeProducerSnapshot } from '../log/producers/producer-snapshot.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { RestoreBatchesRequest } from '../protocol/generated/write-txn-markers-request.js';
 import type { RestoreBatchesResponse } from '../protocol/generated/write-txn-markers-response.js';

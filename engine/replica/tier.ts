@@ -1,8 +1,8 @@
 /** Gives a shard's readers access to the records below the local log start offset. */
 import type { Checksum } from '../base/codec.ts';
-import type { LogBeginning } from '../log/beginning.ts';
-import type { OffsetAndTimestamp } from '../log/offset-lookup.ts';
-import type { AbortedTransaction } from '../log/transaction-index.ts';
+import type { AbortedTransaction } from '../log/indexes/transaction-index.ts';
+import type { OffsetAndTimestamp } from '../log/read/offset-lookup.ts';
+import type { LogBeginning } from '../log/recovery/beginning.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { batchSizeBytes } from '../protocol/records/batch-view.ts';
 import { storedLastOffset } from '../protocol/records/old-batches.ts';

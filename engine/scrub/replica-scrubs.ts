@@ -6,7 +6,7 @@ import { readerId } from '../base/fetch-reader.ts';
 import { pause } from '../base/pause.ts';
 import type { Slices } from '../base/slices.ts';
 import type { PartitionItem } from '../broker/partition-requests.ts';
-import { LogError } from '../log/log-error.ts';
+import { LogError } from '../log/common/log-error.ts';
 import type { OffsetSpan, ScrubbedSegment, VerifySegment } from '../log/scrub/verification.ts';
 import type { FetchRequest } from '../protocol/generated/fetch-request.js';
 import type { FetchResponse } from '../protocol/generated/fetch-response.js';

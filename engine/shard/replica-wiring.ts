@@ -1,5 +1,5 @@
 import { loggerOf } from '../base/logger.ts';
-import type { LogEnvironment } from '../log/log-state.ts';
+import type { LogEnvironment } from '../log/state/log-state.ts';
 import { plainRecordWalk } from '../log/validation/walk-records.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { isCordoned } from '../metadata/config/cordoned.ts';

@@ -1,10 +1,10 @@
 /** Reads back a backup segment and verifies it against the manifest. */
 import { StoreError } from '#engine/base/object-store.ts';
 import type { SegmentStore, StoredSegment } from '#engine/base/segment-store.ts';
-import { OffsetIndex } from '#engine/log/offset-index.ts';
-import { decodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
-import { TimeIndex } from '#engine/log/time-index.ts';
-import { TransactionIndex } from '#engine/log/transaction-index.ts';
+import { OffsetIndex } from '#engine/log/indexes/offset-index.ts';
+import { TimeIndex } from '#engine/log/indexes/time-index.ts';
+import { TransactionIndex } from '#engine/log/indexes/transaction-index.ts';
+import { decodeProducerSnapshot } from '#engine/log/producers/producer-snapshot.ts';
 import { BatchStreamCheck } from '#engine/protocol/records/batch-stream-check.ts';
 import { checksum } from '#native/checksum.ts';
 import type { SegmentEntry } from './format/manifest.ts';

@@ -1,7 +1,7 @@
 /** Rebuilds committed offsets and their history from the batches of `__consumer_offsets`. */
 import { readRecords } from '#client/read-records.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
-import { readEndTransactionMarker } from '#engine/log/control-record.ts';
+import { readEndTransactionMarker } from '#engine/log/producers/control-record.ts';
 import { decodeOffsetCommitKey } from '#engine/protocol/generated/offset-commit-key.js';
 import { decodeOffsetCommitValue } from '#engine/protocol/generated/offset-commit-value.js';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';

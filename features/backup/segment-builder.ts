@@ -1,12 +1,12 @@
 /** Collects batches into a segment, and builds its indexes as a broker does. */
 import type { SegmentContent } from '#engine/base/segment-store.ts';
-import type { EpochStart } from '#engine/log/epoch-checkpoint.ts';
-import type { LeaderEpochs } from '#engine/log/leader-epochs.ts';
-import { OffsetIndex } from '#engine/log/offset-index.ts';
-import { encodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
-import type { ProducerState } from '#engine/log/producer-state.ts';
-import { TimeIndex } from '#engine/log/time-index.ts';
-import { TransactionIndex } from '#engine/log/transaction-index.ts';
+import type { EpochStart } from '#engine/log/epochs/epoch-checkpoint.ts';
+import type { LeaderEpochs } from '#engine/log/epochs/leader-epochs.ts';
+import { OffsetIndex } from '#engine/log/indexes/offset-index.ts';
+import { TimeIndex } from '#engine/log/indexes/time-index.ts';
+import { TransactionIndex } from '#engine/log/indexes/transaction-index.ts';
+import { encodeProducerSnapshot } from '#engine/log/producers/producer-snapshot.ts';
+import type { ProducerState } from '#engine/log/producers/producer-state.ts';
 import * as view from '#engine/protocol/records/batch-view.ts';
 import { hasDelayMark } from '#engine/protocol/records/delay-marks.ts';
 import type { StoredHeader } from '#engine/protocol/records/old-batches.ts';

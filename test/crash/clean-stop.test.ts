@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { runningMarkerName } from '#engine/coordinator/running-marker.ts';
-import { cleanShutdownFileName, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
+import { cleanShutdownFileName, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { pipeliningProducer } from '../support/clients/loads.ts';
 import { readPartition } from '../support/clients/read-partition.ts';

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
+import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
 import { NodeClient } from '../support/clients/calls.ts';

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { cleanShutdownFileName } from '#engine/log/checkpoints.ts';
+import { cleanShutdownFileName } from '#engine/log/files/checkpoints.ts';
 import type { Health } from '#engine/metrics/health.ts';
 import { tryCreateTopic } from '../support/clients/calls.ts';
 import { describeQuorum, leaderOf } from '../support/clients/quorum-calls.ts';

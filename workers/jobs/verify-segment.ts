@@ -2,10 +2,10 @@ import { closeSync, constants, openSync, readFileSync, readSync } from 'node:fs'
 import { join } from 'node:path';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { toDiskError } from '#engine/io/disk/errors.ts';
-import { fileSuffix } from '#engine/log/file-names.ts';
-import { blockBytes, windowBytes } from '#engine/log/scrub/segment-window.ts';
+import { fileSuffix } from '#engine/log/files/file-names.ts';
 import type { SegmentFindings, VerificationRequest } from '#engine/log/scrub/verification.ts';
 import { segmentPath, verifySegment } from '#engine/log/scrub/verify-segment.ts';
+import { blockBytes, windowBytes } from '#engine/log/segments/segment-window.ts';
 import { checksum } from '#native/checksum.ts';
 
 /** Direct I/O needs positions, lengths and memory that are aligned to the disk's blocks. */

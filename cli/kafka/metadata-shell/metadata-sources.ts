@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { fileSuffix, parseOffsetFileName } from '#engine/log/file-names.ts';
+import { fileSuffix, parseOffsetFileName } from '#engine/log/files/file-names.ts';
 import { CommandError } from '#features/common/command-error.ts';
 
 export interface MetadataSource {

@@ -3,7 +3,7 @@ import { joinedBytes } from '#engine/base/joined-bytes.ts';
 import { readAll, StoreError } from '#engine/base/object-store.ts';
 import type { SegmentName, SegmentStore, StoredSegment } from '#engine/base/segment-store.ts';
 import { decodeManifestDescription } from '#engine/buckets/aiven/manifest.ts';
-import { parseEpochs } from '#engine/log/epoch-checkpoint.ts';
+import { parseEpochs } from '#engine/log/epochs/epoch-checkpoint.ts';
 import { batchLastOffset, batchMaxTimestamp, batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { hasBatchHeader, minBatchBytes, StoredHeader } from '#engine/protocol/records/old-batches.ts';
 import { epochsBetween } from '#engine/remote/lineage.ts';

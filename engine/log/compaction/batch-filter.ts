@@ -11,7 +11,7 @@ import {
   batchSizeBytes,
 } from '../../protocol/records/batch-view.ts';
 import type { RecordCursor } from '../../protocol/records/record-cursor.ts';
-import { readProducerKey } from '../producer-key.ts';
+import { readProducerKey } from '../producers/producer-key.ts';
 import { BatchRecords } from './batch-records.ts';
 import { BatchRewriter, emptyBatch } from './batch-rewriter.ts';
 import type { CleaningRequest } from './cleaning-request.ts';

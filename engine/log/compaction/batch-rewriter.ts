@@ -18,7 +18,7 @@ import {
 import { writeInt32, writeInt64 } from '../../protocol/records/big-endian.ts';
 import type { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { varintSize, varlongSize, writeVarint, writeVarlong } from '../../protocol/records/varints.ts';
-import { compressBatch } from '../compress-batch.ts';
+import { compressBatch } from '../validation/compress-batch.ts';
 import type { BatchRecords } from './batch-records.ts';
 
 /** Up to this limit, timestamps and their deltas are exact as JavaScript numbers. */

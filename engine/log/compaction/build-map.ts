@@ -1,6 +1,6 @@
 import type { Compression } from '../../base/codec.ts';
 import { batchIsControl, batchLastOffset } from '../../protocol/records/batch-view.ts';
-import { fileSuffix, offsetFileName } from '../file-names.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import { asPromise, type ReadContext, readBatches } from './batch-reader.ts';
 import { BatchRecords } from './batch-records.ts';
 import { CleaningError } from './cleaning-error.ts';

@@ -1,9 +1,9 @@
 import { type Checksum, type Compression, type CompressionCodec, compressionCodec } from '../../base/codec.ts';
 import { type DirectoryEntry, type Disk, DiskError } from '../../base/disk.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
-import { compressBatch } from '../compress-batch.ts';
-import { fileSuffix, offsetFileName } from '../file-names.ts';
-import { isBadSector } from '../log-error.ts';
+import { isBadSector } from '../common/log-error.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import { compressBatch } from '../validation/compress-batch.ts';
 import { BatchFilter } from './batch-filter.ts';
 import { asPromise, type ReadContext, readBatches } from './batch-reader.ts';
 import { buildOffsetMap } from './build-map.ts';

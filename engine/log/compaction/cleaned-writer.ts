@@ -1,10 +1,10 @@
 import type { Disk, DiskFile } from '../../base/disk.ts';
 import { cleanerLimits } from '../../base/partition-limits.ts';
 import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch-view.ts';
-import type { EntryTable } from '../entry-table.ts';
-import { fileSuffix, offsetFileName } from '../file-names.ts';
-import { dataSuffixes, emptyIndexes, Segment, type SegmentIndexes } from '../segment.ts';
-import type { AbortedTransaction } from '../transaction-index.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import type { EntryTable } from '../indexes/entry-table.ts';
+import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import { dataSuffixes, emptyIndexes, Segment, type SegmentIndexes } from '../segments/segment.ts';
 import { asPromise } from './batch-reader.ts';
 import { CleaningError } from './cleaning-error.ts';
 

@@ -1,5 +1,5 @@
-import type { ProducerKey } from '../producer-key.ts';
-import type { AbortedTransaction } from '../transaction-index.ts';
+import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import type { ProducerKey } from '../producers/producer-key.ts';
 
 /** A sealed segment that is to be cleaned. */
 export interface SourceSegment {

@@ -5,19 +5,19 @@ import {
   isSameCompaction,
   truncatedEpoch,
 } from '../../base/compaction-state.ts';
-import { eachInOrder, inOrder } from '../continuation.ts';
-import { storeExpectedEnd } from '../expected-end.ts';
-import { deletedDirectoryName, randomDirectoryId, strayDirectoryName } from '../file-names.ts';
-import { closedError, type Finished } from '../log-error.ts';
-import type { LogState } from '../log-state.ts';
-import { StrayLog } from '../stray-log.ts';
-import { truncateWholeLog } from '../truncation.ts';
+import { eachInOrder, inOrder } from '../common/continuation.ts';
+import { closedError, type Finished } from '../common/log-error.ts';
+import { storeExpectedEnd } from '../evidence/expected-end.ts';
+import { deletedDirectoryName, randomDirectoryId, strayDirectoryName } from '../files/file-names.ts';
+import { StrayLog } from '../recovery/stray-log.ts';
+import { truncateWholeLog } from '../recovery/truncation.ts';
 import {
   compactionOf,
   type OldCopy,
   storeCompactionCheckpoint,
   storeCompactionState,
-} from './compaction-checkpoint.ts';
+} from '../state/compaction-checkpoint.ts';
+import type { LogState } from '../state/log-state.ts';
 
 type Task = (finish: Finished) => void;
 

@@ -1,5 +1,5 @@
 import type { Disk } from '../../base/disk.ts';
-import { fileSuffix, offsetFileName } from '../file-names.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import { asPromise } from './batch-reader.ts';
 import type { SourceSegment } from './cleaning-request.ts';
 

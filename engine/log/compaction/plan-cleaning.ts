@@ -1,9 +1,9 @@
-import { eachInOrder } from '../continuation.ts';
-import { loadFirstTimestamp } from '../index-loader.ts';
-import type { Finished, LogDone } from '../log-error.ts';
-import type { LogState } from '../log-state.ts';
-import { type Segment, segmentIndexFor } from '../segment.ts';
-import { confirmLargestTimestamp, largestTimestampMs } from '../segment-age.ts';
+import { eachInOrder } from '../common/continuation.ts';
+import type { Finished, LogDone } from '../common/log-error.ts';
+import { loadFirstTimestamp } from '../lookup/index-loader.ts';
+import { confirmLargestTimestamp, largestTimestampMs } from '../lookup/segment-age.ts';
+import { type Segment, segmentIndexFor } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
 
 /** How dirty a log is, and how far it may be cleaned. */
 export interface CleaningPlan {

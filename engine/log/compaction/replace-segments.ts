@@ -1,19 +1,19 @@
 import { assert } from '../../base/assert.ts';
 import { afterCleaning, type CleaningEffect } from '../../base/compaction-state.ts';
 import { DiskError } from '../../base/disk.ts';
-import { eachInOrder, inOrder } from '../continuation.ts';
-import { finishSwaps, removeSwap } from '../directory-files.ts';
-import type { EntryTable } from '../entry-table.ts';
-import { fileSuffix, offsetFileName } from '../file-names.ts';
-import { maxTransactionBytes } from '../index-loader.ts';
+import { eachInOrder, inOrder } from '../common/continuation.ts';
+import { type Finished, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
+import { finishSwaps, removeSwap } from '../files/directory-files.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import { expectGaps } from '../files/partition-metadata.ts';
+import type { EntryTable } from '../indexes/entry-table.ts';
 import { revokeJournalEntries } from '../journal/journal-id.ts';
-import { type Finished, type LogDone, LogError, type LogFailure } from '../log-error.ts';
-import type { LogState } from '../log-state.ts';
-import { expectGaps } from '../partition-metadata.ts';
-import { retireSegments } from '../retention.ts';
-import { dataSuffixes, emptyIndexes, Segment } from '../segment.ts';
+import { maxTransactionBytes } from '../lookup/index-loader.ts';
+import { retireSegments } from '../retention/retention.ts';
+import { dataSuffixes, emptyIndexes, Segment } from '../segments/segment.ts';
+import { compactionOf, storeCompactionState } from '../state/compaction-checkpoint.ts';
+import type { LogState } from '../state/log-state.ts';
 import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
-import { compactionOf, storeCompactionState } from './compaction-checkpoint.ts';
 
 /**
  * Replaces segments with the cleaned segment that was made from them. Its durable `.cleaned` files are first renamed to

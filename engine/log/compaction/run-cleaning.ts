@@ -1,12 +1,13 @@
 import { type CleaningEffect, purgeLimit } from '../../base/compaction-state.ts';
-import { collectAborted } from '../aborted-transactions.ts';
-import { eachInOrder } from '../continuation.ts';
-import { requiredEndOffset } from '../gaps.ts';
-import { loadIndexes } from '../index-loader.ts';
-import { isBadSector, type LogDone, LogError, type LogFailure } from '../log-error.ts';
-import type { ActiveCleaning, LogState } from '../log-state.ts';
-import type { ProducerKey } from '../producer-key.ts';
-import type { AbortedTransaction } from '../transaction-index.ts';
+import { eachInOrder } from '../common/continuation.ts';
+import { isBadSector, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
+import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import { collectAborted } from '../lookup/aborted-transactions.ts';
+import { requiredEndOffset } from '../lookup/gaps.ts';
+import { loadIndexes } from '../lookup/index-loader.ts';
+import type { ProducerKey } from '../producers/producer-key.ts';
+import { compactionOf } from '../state/compaction-checkpoint.ts';
+import type { ActiveCleaning, LogState } from '../state/log-state.ts';
 import type {
   CleaningJob,
   CleaningJobs,
@@ -17,7 +18,6 @@ import type {
   LastRecord,
   ReplaceVerdict,
 } from './cleaning-request.ts';
-import { compactionOf } from './compaction-checkpoint.ts';
 import type { CleaningPlan } from './plan-cleaning.ts';
 import { replaceSegments } from './replace-segments.ts';
 

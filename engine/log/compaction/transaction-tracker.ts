@@ -5,9 +5,9 @@ import {
   batchLastOffset,
   batchRecordCount,
 } from '../../protocol/records/batch-view.ts';
-import { readEndTransactionMarker } from '../control-record.ts';
-import { type ProducerKey, readProducerKey } from '../producer-key.ts';
-import type { AbortedTransaction } from '../transaction-index.ts';
+import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import { readEndTransactionMarker } from '../producers/control-record.ts';
+import { type ProducerKey, readProducerKey } from '../producers/producer-key.ts';
 import { CleaningError } from './cleaning-error.ts';
 
 interface OngoingAbort {

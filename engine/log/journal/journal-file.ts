@@ -4,9 +4,9 @@ import type { Disk } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 import { completed, promised } from '../../base/promised.ts';
 import type { Random } from '../../base/random.ts';
-import { inOrder } from '../continuation.ts';
-import { parseOffsetFileName, randomDirectoryId } from '../file-names.ts';
-import { TolerantReader } from '../loss-evidence.ts';
+import { inOrder } from '../common/continuation.ts';
+import { parseOffsetFileName, randomDirectoryId } from '../files/file-names.ts';
+import { TolerantReader } from '../recovery/loss-evidence.ts';
 import { entriesOf, FrameBuilder, FrameChecksum, findFrames, type JournalEntry } from './frames.ts';
 
 const prefix = 'millrace-journal-';

@@ -1,11 +1,11 @@
 /** `journal.id`: the number that a journal's entries must have to be replayed into a log (docs/decisions/0068). */
 import { journalLimits } from '../../base/io-limits.ts';
 import { textHash } from '../../base/text-hash.ts';
-import { eachConcurrently, inOrder } from '../continuation.ts';
-import { journalIdFileName } from '../file-names.ts';
-import type { Finished } from '../log-error.ts';
-import type { LogState } from '../log-state.ts';
-import { encodeText, parseInteger, splitAsciiLines } from '../text-lines.ts';
+import { eachConcurrently, inOrder } from '../common/continuation.ts';
+import type { Finished } from '../common/log-error.ts';
+import { journalIdFileName } from '../files/file-names.ts';
+import { encodeText, parseInteger, splitAsciiLines } from '../files/text-lines.ts';
+import type { LogState } from '../state/log-state.ts';
 
 export const journalIdMaxBytes = 256;
 

@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Checksum } from '../../base/codec.ts';
 import type { Disk, DiskError, SynchronousFile } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
-import type { Finished } from '../log-error.ts';
+import type { Finished } from '../common/log-error.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { FrameBuilder, FrameChecksum } from './frames.ts';
 import type { NewJournal } from './journal-file.ts';

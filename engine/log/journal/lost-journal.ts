@@ -1,15 +1,15 @@
 /** What a log directory does about a journal that it cannot replay. Both functions throw DiskError. */
 import type { DirectoryEntry, Disk } from '../../base/disk.ts';
 import { completed, promised } from '../../base/promised.ts';
-import { classifyFiles } from '../directory-files.ts';
-import { formatExpectedEnd } from '../expected-end.ts';
+import { formatExpectedEnd } from '../evidence/expected-end.ts';
+import { classifyFiles } from '../files/directory-files.ts';
 import {
   expectedEndFileName,
   fileSuffix,
   journalIdFileName,
   offsetFileName,
   parseDirectoryName,
-} from '../file-names.ts';
+} from '../files/file-names.ts';
 import { syncSegment } from './checkpointer.ts';
 
 /** Records in every log that may have used it that its end is in doubt (docs/decisions/0064). Returns their number. */

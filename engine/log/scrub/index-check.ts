@@ -1,5 +1,5 @@
 import { readInt32, readInt64 } from '../../protocol/records/big-endian.ts';
-import { timeIndexEntryBytes } from '../time-index.ts';
+import { timeIndexEntryBytes } from '../indexes/time-index.ts';
 import type { ScrubbedSegment, SegmentFindings } from './verification.ts';
 
 const offsetEntryBytes = 8;

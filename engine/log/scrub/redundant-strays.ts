@@ -3,17 +3,17 @@ import { type DirectoryEntry, DiskError } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { completed, promised } from '../../base/promised.ts';
 import * as view from '../../protocol/records/batch-view.ts';
-import { type BatchVisitor, scanBatches, scanRequest } from '../batch-scanner.ts';
-import { classifyFiles } from '../directory-files.ts';
-import { fileSuffix, offsetFileName, strayDirectoryName } from '../file-names.ts';
-import { LogError } from '../log-error.ts';
-import type { LogState } from '../log-state.ts';
-import { findIntactBatch, TolerantReader } from '../loss-evidence.ts';
-import { type RecoveredStray, storeRecoveredStrays } from '../recovered-strays.ts';
-import { scanFrom } from '../scan-from.ts';
-import { segmentIndexFor } from '../segment.ts';
-import { type SegmentSuffix, strayMessages } from '../stray-log.ts';
-import { nullIfMissing } from './segment-window.ts';
+import { LogError } from '../common/log-error.ts';
+import { type RecoveredStray, storeRecoveredStrays } from '../evidence/recovered-strays.ts';
+import { classifyFiles } from '../files/directory-files.ts';
+import { fileSuffix, offsetFileName, strayDirectoryName } from '../files/file-names.ts';
+import { scanFrom } from '../lookup/scan-from.ts';
+import { findIntactBatch, TolerantReader } from '../recovery/loss-evidence.ts';
+import { type SegmentSuffix, strayMessages } from '../recovery/stray-log.ts';
+import { type BatchVisitor, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
+import { segmentIndexFor } from '../segments/segment.ts';
+import { nullIfMissing } from '../segments/segment-window.ts';
+import type { LogState } from '../state/log-state.ts';
 
 /** Whether the records of this epoch that the log lacks were certainly never committed. */
 export type UncommittedTest = (epoch: number) => boolean;

@@ -3,13 +3,13 @@ import { completed, promised } from '../../base/promised.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchNextOffset, batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import { isIntactStoredBatch, isLegacyBatch } from '../../protocol/records/old-batches.ts';
+import { LogError } from '../common/log-error.ts';
 import { CleanedWriter } from '../compaction/cleaned-writer.ts';
 import { swapInSegment } from '../compaction/replace-segments.ts';
-import { LogError } from '../log-error.ts';
-import type { ActiveCleaning, LogState } from '../log-state.ts';
-import type { Segment } from '../segment.ts';
-import type { AbortedTransaction } from '../transaction-index.ts';
-import { readFromDisk, SegmentWindow, windowBytes } from './segment-window.ts';
+import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import type { Segment } from '../segments/segment.ts';
+import { readFromDisk, SegmentWindow, windowBytes } from '../segments/segment-window.ts';
+import type { ActiveCleaning, LogState } from '../state/log-state.ts';
 import type { CorruptRange } from './verification.ts';
 
 export interface Replacement {

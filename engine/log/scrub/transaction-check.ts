@@ -1,8 +1,8 @@
 import { batchLayout } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchIsControl, batchRecordCount } from '../../protocol/records/batch-view.ts';
-import { readEndTransactionMarker } from '../control-record.ts';
-import { type ProducerKey, readProducerKey } from '../producer-key.ts';
-import { type AbortedTransaction, TransactionIndex } from '../transaction-index.ts';
+import { type AbortedTransaction, TransactionIndex } from '../indexes/transaction-index.ts';
+import { readEndTransactionMarker } from '../producers/control-record.ts';
+import { type ProducerKey, readProducerKey } from '../producers/producer-key.ts';
 import type { TransactionHistory } from './verification.ts';
 
 /** Forgetting the last markers of producers only makes the check more lenient. */

@@ -1,7 +1,7 @@
 /** The input and the result of a segment's verification, as plain data, because another thread performs it. */
-import type { EpochStart } from '../epoch-checkpoint.ts';
-import type { ProducerKey } from '../producer-key.ts';
-import type { AbortedTransaction } from '../transaction-index.ts';
+import type { EpochStart } from '../epochs/epoch-checkpoint.ts';
+import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import type { ProducerKey } from '../producers/producer-key.ts';
 
 export interface ScrubbedSegment {
   /** The log directory, and the partition's directory in it. */

@@ -16,10 +16,10 @@ import {
   StoredHeader,
   storedLastOffset,
 } from '../../protocol/records/old-batches.ts';
-import { fileSuffix, offsetFileName } from '../file-names.ts';
-import { isBadSector } from '../log-error.ts';
+import { isBadSector } from '../common/log-error.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import { nullIfMissing, type ReadSegment, readFromDisk, SegmentWindow } from '../segments/segment-window.ts';
 import { IndexCheck } from './index-check.ts';
-import { nullIfMissing, type ReadSegment, readFromDisk, SegmentWindow } from './segment-window.ts';
 import { TransactionCheck } from './transaction-check.ts';
 import type {
   CorruptRange,

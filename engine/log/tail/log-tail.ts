@@ -1,6 +1,6 @@
 import { logLimits } from '../../base/limits.ts';
 import { storedLastOffset } from '../../protocol/records/old-batches.ts';
-import type { Segment } from '../segment.ts';
+import type { Segment } from '../segments/segment.ts';
 import { noEntry, type TailCache, type TailChain } from './tail-cache.ts';
 
 /** A log stops keeping bytes once this many of its batches in a row were not read from memory. */

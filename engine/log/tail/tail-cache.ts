@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import type { Segment } from '../segment.ts';
+import type { Segment } from '../segments/segment.ts';
 import { TailRing } from './tail-ring.ts';
 
 export interface TailLimits {

@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import type { Checksum, Compression } from '../../base/codec.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import { compressBatch } from '../compress-batch.ts';
+import { compressBatch } from './compress-batch.ts';
 import type { ValidationConfig, ValidationResult, ValidationStatus } from './validation-types.ts';
 
 /** Sets `out.replacement` for a batch whose status is `needs-recompress`. `records` are uncompressed. */

@@ -4,7 +4,7 @@ import {
   noSuchOffset,
   type OffsetAndTimestamp,
   type RecordCodecs,
-} from '../../log/offset-lookup.ts';
+} from '../../log/read/offset-lookup.ts';
 import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import type { MatchingSegment, PartitionCatalog } from '../partition-catalog.ts';
 import type { RequestingLog, TimeRequest } from './requests.ts';

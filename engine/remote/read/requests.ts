@@ -1,7 +1,7 @@
 /** The shards' requests to the remote thread for tiered records. */
-import type { EpochStart } from '../../log/epoch-checkpoint.ts';
-import type { OffsetAndTimestamp } from '../../log/offset-lookup.ts';
-import type { AbortedTransaction } from '../../log/transaction-index.ts';
+import type { EpochStart } from '../../log/epochs/epoch-checkpoint.ts';
+import type { AbortedTransaction } from '../../log/indexes/transaction-index.ts';
+import type { OffsetAndTimestamp } from '../../log/read/offset-lookup.ts';
 import type { Service } from '../../threads/link.ts';
 import type { Lineage } from '../lineage.ts';
 import type { TieredPartition } from '../segment-metadata.ts';

@@ -1,8 +1,8 @@
 import { StoreError } from '../../base/object-store.ts';
 import type { IndexKind } from '../../base/segment-store.ts';
-import { parseEpochs } from '../../log/epoch-checkpoint.ts';
-import { noSuchOffset, type OffsetAndTimestamp } from '../../log/offset-lookup.ts';
-import { decodeProducerSnapshot } from '../../log/producer-snapshot.ts';
+import { parseEpochs } from '../../log/epochs/epoch-checkpoint.ts';
+import { decodeProducerSnapshot } from '../../log/producers/producer-snapshot.ts';
+import { noSuchOffset, type OffsetAndTimestamp } from '../../log/read/offset-lookup.ts';
 import type { Link } from '../../threads/link.ts';
 import { withLostEpochs } from '../lost-epochs.ts';
 import { missingRanges } from '../missing-offsets.ts';

@@ -1,9 +1,9 @@
 import type { Clock } from '../../base/clock.ts';
 import type { IndexKind, SegmentStore } from '../../base/segment-store.ts';
-import type { EntryTable } from '../../log/entry-table.ts';
-import { OffsetIndex } from '../../log/offset-index.ts';
-import { TimeIndex } from '../../log/time-index.ts';
-import { TransactionIndex } from '../../log/transaction-index.ts';
+import type { EntryTable } from '../../log/indexes/entry-table.ts';
+import { OffsetIndex } from '../../log/indexes/offset-index.ts';
+import { TimeIndex } from '../../log/indexes/time-index.ts';
+import { TransactionIndex } from '../../log/indexes/transaction-index.ts';
 import type { RemoteSegment } from '../segment-metadata.ts';
 import { BoundedCache, type CacheBounds, type Cached } from './bounded-cache.ts';
 import { damaged } from './segment-bytes.ts';

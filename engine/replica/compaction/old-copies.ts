@@ -2,8 +2,8 @@
  * A replica that cannot agree with its source any more is replicated again. Its records wait in a stray log, the *old
  * copy*, until the new copy is in sync, because the other replicas may be lost meanwhile.
  */
-import { inOrder } from '../../log/continuation.ts';
-import type { Finished } from '../../log/log-error.ts';
+import { inOrder } from '../../log/common/continuation.ts';
+import type { Finished } from '../../log/common/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import type { Partition } from '../partition.ts';
 

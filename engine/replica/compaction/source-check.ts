@@ -6,7 +6,7 @@ import {
   isConsistentCompaction,
   neverCompacted,
 } from '../../base/compaction-state.ts';
-import { readProducerKey } from '../../log/producer-key.ts';
+import { readProducerKey } from '../../log/producers/producer-key.ts';
 import { batchLayout } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { batchBaseOffset } from '../../protocol/records/batch-view.ts';

@@ -6,7 +6,7 @@
 import type { Checksum } from '../../base/codec.ts';
 import type { Disk } from '../../base/disk.ts';
 import type { Logger } from '../../base/logger.ts';
-import { delayFileName } from '../../log/file-names.ts';
+import { delayFileName } from '../../log/files/file-names.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { DelayState } from './delay-state.ts';
 import { rowBytes } from './waiting-index.ts';

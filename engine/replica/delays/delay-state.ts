@@ -1,5 +1,5 @@
 import type { Checksum } from '../../base/codec.ts';
-import { readEndTransactionMarker } from '../../log/control-record.ts';
+import { readEndTransactionMarker } from '../../log/producers/control-record.ts';
 import { batchAttributes } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { hasDelayBits, hasDelayMark, lastHeaderNumber, recordMark } from '../../protocol/records/delay-marks.ts';

@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { Backoff } from '../../base/backoff.ts';
 import type { Timer } from '../../base/clock.ts';
-import { LogError } from '../../log/log-error.ts';
+import { LogError } from '../../log/common/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { batchAttributes, batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { delayHeader } from '../../protocol/delay-headers.ts';

@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { Timer } from '../../base/clock.ts';
-import { LogError } from '../../log/log-error.ts';
+import { LogError } from '../../log/common/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 import type { ReplicaHost } from '../host.ts';

@@ -1,8 +1,8 @@
 import type { Checksum } from '../../base/codec.ts';
-import { eachConcurrently } from '../../log/continuation.ts';
-import { type Finished, LogError } from '../../log/log-error.ts';
+import { eachConcurrently } from '../../log/common/continuation.ts';
+import { type Finished, LogError } from '../../log/common/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
-import type { ReadLocation } from '../../log/reader.ts';
+import type { ReadLocation } from '../../log/read/reader.ts';
 import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import { writeInt32 } from '../../protocol/records/big-endian.ts';
 import { contentOf, type RecordContent } from '../../protocol/records/delay-marks.ts';

@@ -4,7 +4,7 @@ import type { Checksum } from '../../base/codec.ts';
 import { type BatchMatch, compareBatches, type EpochSample, ForkSearch } from '../../base/fork-search.ts';
 import { completed, promised } from '../../base/promised.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
-import type { ReadLocation } from '../../log/reader.ts';
+import type { ReadLocation } from '../../log/read/reader.ts';
 import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import {

@@ -4,7 +4,7 @@ import type { SourceCompaction } from '../../base/compaction-state.ts';
 import { readerId } from '../../base/fetch-reader.ts';
 import type { BatchIdentity } from '../../base/fork-search.ts';
 import { Semaphore } from '../../base/semaphore.ts';
-import type { UncleanEpochs } from '../../log/unclean-epochs.ts';
+import type { UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { FetchRequest } from '../../protocol/generated/fetch-request.js';
 import type { FetchResponse, PartitionData } from '../../protocol/generated/fetch-response.js';

@@ -3,8 +3,8 @@
  * records notes its epoch, and every replica takes those epochs over before it copies from a leader or a peer.
  */
 import type { NodeId } from '../../base/brands.ts';
-import type { StrayReason } from '../../log/stray-log.ts';
-import { noUncleanEpochs, type UncleanEpochs } from '../../log/unclean-epochs.ts';
+import { noUncleanEpochs, type UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
+import type { StrayReason } from '../../log/recovery/stray-log.ts';
 import type { FollowedPartition } from '../follower.ts';
 import type { Partition } from '../partition.ts';
 import { peerFailures, retriableErrors } from './fork-check.ts';

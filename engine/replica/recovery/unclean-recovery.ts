@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { DiskError } from '../../base/disk.ts';
-import { LogError } from '../../log/log-error.ts';
-import type { UncleanEpochs } from '../../log/unclean-epochs.ts';
+import { LogError } from '../../log/common/log-error.ts';
+import type { UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
 import type { ReplicaWaits } from '../../protocol/scrub-report.ts';
 import { confirmEnd } from '../damaged-logs.ts';
 import type { FollowedPartition } from '../follower.ts';

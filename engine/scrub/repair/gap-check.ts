@@ -1,7 +1,7 @@
 /** Asks the other replicas whether a gap, which nothing local shows to be damage, should have records. */
 import { BatchRecords } from '../../log/compaction/batch-records.ts';
 import { CleaningError } from '../../log/compaction/cleaning-error.ts';
-import { readEndTransactionMarker } from '../../log/control-record.ts';
+import { readEndTransactionMarker } from '../../log/producers/control-record.ts';
 import type { OffsetSpan } from '../../log/scrub/verification.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { isLegacyBatch } from '../../protocol/records/old-batches.ts';

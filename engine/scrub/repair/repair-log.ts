@@ -1,6 +1,6 @@
 import { DiskError } from '../../base/disk.ts';
+import { LogError } from '../../log/common/log-error.ts';
 import { CleaningError } from '../../log/compaction/cleaning-error.ts';
-import { LogError } from '../../log/log-error.ts';
 import {
   isHealthy,
   noTransactions,

@@ -1,7 +1,7 @@
 /** Repairs the corruption that one verification of a segment has found (docs/decisions/0056). */
 
-import { fileSuffix } from '../../log/file-names.ts';
-import { LogError } from '../../log/log-error.ts';
+import { LogError } from '../../log/common/log-error.ts';
+import { fileSuffix } from '../../log/files/file-names.ts';
 import type { LogRepair } from '../../log/scrub/log-repair.ts';
 import type {
   CorruptRange,
@@ -10,7 +10,7 @@ import type {
   ScrubbedSegment,
   SegmentFindings,
 } from '../../log/scrub/verification.ts';
-import type { Segment } from '../../log/segment.ts';
+import type { Segment } from '../../log/segments/segment.ts';
 import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { writeInt32, writeInt64 } from '../../protocol/records/big-endian.ts';

@@ -1,9 +1,9 @@
 import { promised } from '../../base/promised.ts';
-import { readEndTransactionMarker } from '../../log/control-record.ts';
+import type { AbortedTransaction } from '../../log/indexes/transaction-index.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
-import { type ProducerKey, readProducerKey } from '../../log/producer-key.ts';
+import { readEndTransactionMarker } from '../../log/producers/control-record.ts';
+import { type ProducerKey, readProducerKey } from '../../log/producers/producer-key.ts';
 import type { OffsetSpan } from '../../log/scrub/verification.ts';
-import type { AbortedTransaction } from '../../log/transaction-index.ts';
 import { batchLayout } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 

@@ -2,7 +2,7 @@ import type { PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { scalingLimits } from '../../base/shard-limits.ts';
 import { noConnection, TrafficSample } from '../../broker/traffic-sample.ts';
-import { parseDirectoryName } from '../../log/file-names.ts';
+import { parseDirectoryName } from '../../log/files/file-names.ts';
 import { topicNameHashOfString } from '../../metadata/columns/placement.ts';
 import { type Slot, slotState } from '../../metadata/columns/shard-placement.ts';
 import type { Partition } from '../../replica/partition.ts';

@@ -1,7 +1,7 @@
 import type { NodeId } from '../../base/brands.ts';
 import { readerId } from '../../base/fetch-reader.ts';
 import type { CallCodecs } from '../../broker/services.ts';
-import { lookupTimestamp } from '../../log/offset-lookup.ts';
+import { lookupTimestamp } from '../../log/read/offset-lookup.ts';
 import { apiKey } from '../../protocol/api-table.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { encodeListOffsetsRequest, type ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';

@@ -1,9 +1,9 @@
 import { logLimits } from '../../base/limits.ts';
 import { producerLimits } from '../../base/partition-limits.ts';
 import type { Slices } from '../../base/slices.ts';
-import { LoadedIndexes } from '../../log/loaded-indexes.ts';
-import { ProducerBudget } from '../../log/producer-budget.ts';
-import type { ProducerState } from '../../log/producer-state.ts';
+import { ProducerBudget } from '../../log/producers/producer-budget.ts';
+import type { ProducerState } from '../../log/producers/producer-state.ts';
+import { LoadedIndexes } from '../../log/segments/loaded-indexes.ts';
 import { TailCache, tailLimitsFor } from '../../log/tail/tail-cache.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';

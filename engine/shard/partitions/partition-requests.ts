@@ -21,7 +21,7 @@ import type {
   WakeListQuery,
   WakeListResult,
 } from '../../broker/partition-requests.ts';
-import { lookupTimestamp, searchesRecord } from '../../log/offset-lookup.ts';
+import { lookupTimestamp, searchesRecord } from '../../log/read/offset-lookup.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { MirroredLog } from '../../protocol/generated/write-txn-markers-response.js';
 import { mirroredLogError } from '../../protocol/mirror-actions.ts';

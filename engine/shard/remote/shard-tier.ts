@@ -2,7 +2,7 @@ import type { TopicRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Slices } from '../../base/slices.ts';
-import type { Backlog } from '../../log/sealed-segments.ts';
+import type { Backlog } from '../../log/retention/sealed-segments.ts';
 import type { ClusterView, ShardDelta } from '../../metadata/delta.ts';
 import type { TierStatusResponse } from '../../protocol/tier-report.ts';
 import { remoteMetadataTopic } from '../../remote/metadata-records.ts';
@@ -32,7 +32,7 @@ export interface ShardTierParts {
  * deleted. Invariants:
  * - A request for a leader epoch has no effect once that epoch is over.
  * - The highest tiered offset is accepted only if the local log has the same leader epoch there, and local retention
- *   never passes it (asserted in engine/log/retention.ts).
+ *   never passes it (asserted in engine/log/retention/retention.ts).
  * - The log start offset is never raised above the high watermark.
  */
 export class ShardTier {

@@ -1,6 +1,6 @@
 import { Fifo } from '../../base/fifo.ts';
 import { joinedBytes } from '../../base/joined-bytes.ts';
-import { readProducerKey } from '../../log/producer-key.ts';
+import { readProducerKey } from '../../log/producers/producer-key.ts';
 import { batchLayout } from '../../protocol/batch-layout.ts';
 import {
   batchBaseOffset,

@@ -1,6 +1,6 @@
-import { LogError } from '../../log/log-error.ts';
-import type { ReadLocation } from '../../log/reader.ts';
-import type { AbortedTransaction } from '../../log/transaction-index.ts';
+import { LogError } from '../../log/common/log-error.ts';
+import type { AbortedTransaction } from '../../log/indexes/transaction-index.ts';
+import type { ReadLocation } from '../../log/read/reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { Partition } from '../../replica/partition.ts';

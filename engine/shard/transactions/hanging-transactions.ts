@@ -3,7 +3,7 @@ import { transactionLimits as limits } from '../../base/coordinator-limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { MarkerItem } from '../../broker/transaction-requests.ts';
-import type { ProducerKey } from '../../log/producer-key.ts';
+import type { ProducerKey } from '../../log/producers/producer-key.ts';
 import type { Partition } from '../../replica/partition.ts';
 import type { ShardReplicas } from '../../replica/shard-replicas.ts';
 import { type CoordinatedPartitions, partitionName, type TransactionSearch } from './transaction-search.ts';

@@ -1,8 +1,8 @@
 /** Reads the batches and the producers of one partition from a backup. */
 import { readAll } from '#engine/base/object-store.ts';
 import type { SegmentStore, StoredSegment } from '#engine/base/segment-store.ts';
-import { readEndTransactionMarker } from '#engine/log/control-record.ts';
-import { decodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
+import { readEndTransactionMarker } from '#engine/log/producers/control-record.ts';
+import { decodeProducerSnapshot } from '#engine/log/producers/producer-snapshot.ts';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import * as view from '#engine/protocol/records/batch-view.ts';
 import { isIntactStoredBatch, StoredHeader, storedLastOffset } from '#engine/protocol/records/old-batches.ts';

@@ -1,10 +1,10 @@
 /** The files of a crash state. Atomically replaced files must have either their old or their new contents. */
 import assert from 'node:assert/strict';
-import { checkpointFileNames, parseCleanShutdown, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
-import { parseEpochs } from '#engine/log/epoch-checkpoint.ts';
-import { partitionDirectoryName } from '#engine/log/file-names.ts';
+import { parseEpochs } from '#engine/log/epochs/epoch-checkpoint.ts';
+import { checkpointFileNames, parseCleanShutdown, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
+import { partitionDirectoryName } from '#engine/log/files/file-names.ts';
+import { parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
 import { parseJournalId } from '#engine/log/journal/journal-id.ts';
-import { parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
 import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
 import { decodeQuorumState } from '#engine/quorum/quorum-state-file.ts';
 import { ProducerModel } from '../../support/worlds/producer-model.ts';

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import type { Disk } from '#engine/base/disk.ts';
 import { completed, promised } from '#engine/base/promised.ts';
-import { checkpointFileNames, cleanShutdownFileName, formatCleanShutdown } from '#engine/log/checkpoints.ts';
-import { defaultLogConfig } from '#engine/log/config.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
+import { checkpointFileNames, cleanShutdownFileName, formatCleanShutdown } from '#engine/log/files/checkpoints.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { checkPartitionFiles } from '../../support/nodes/check-partition-files.ts';

@@ -14,7 +14,7 @@ import {
 } from '#engine/coordinator/log-directories.ts';
 import { LogFinder } from '#engine/coordinator/log-finder.ts';
 import { StaleCheckpoints } from '#engine/coordinator/stale-checkpoints.ts';
-import { defaultLogConfig } from '#engine/log/config.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { plainRecordWalk } from '#engine/log/validation/walk-records.ts';
 import { RequiredCapacity } from '#engine/metadata/columns/required-capacity.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';

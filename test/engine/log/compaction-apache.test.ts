@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
+import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';

@@ -4,9 +4,9 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
+import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
+import { parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
-import { parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
 import {
   batchAttributesOf,
   batchBaseOffset,

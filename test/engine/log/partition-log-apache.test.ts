@@ -4,16 +4,16 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
+import { LeaderEpochs } from '#engine/log/epochs/leader-epochs.ts';
 import {
   type CheckpointedOffset,
   checkpointFileNames,
   cleanShutdownFileName,
   parseCleanShutdown,
   parseOffsetCheckpoint,
-} from '#engine/log/checkpoints.ts';
-import { LeaderEpochs } from '#engine/log/leader-epochs.ts';
+} from '#engine/log/files/checkpoints.ts';
+import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
-import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
 import { startApacheKafka } from '../../support/apache/apache-broker.ts';
 import { requireApacheKafka, runTool } from '../../support/apache/apache-kafka.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Client } from '#client/client.ts';
 import { type ConsumerRecord, readRecords } from '#client/read-records.ts';
 import { readAll } from '#engine/base/object-store.ts';
-import { TransactionIndex } from '#engine/log/transaction-index.ts';
+import { TransactionIndex } from '#engine/log/indexes/transaction-index.ts';
 import { type CreateOptions, createBackup } from '#features/backup/create.ts';
 import { BackupDestination, storedSegment } from '#features/backup/format/destination.ts';
 import type { Manifest, PartitionEntry } from '#features/backup/format/manifest.ts';

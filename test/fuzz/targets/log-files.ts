@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { DiskError } from '#engine/base/disk.ts';
 import { completed, promised } from '#engine/base/promised.ts';
-import { LogError } from '#engine/log/log-error.ts';
-import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
+import { LogError } from '#engine/log/common/log-error.ts';
+import type { AbortedTransaction } from '#engine/log/indexes/transaction-index.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
-import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
+import type { OffsetAndTimestamp } from '#engine/log/read/offset-lookup.ts';
 import { oldRecords } from '../../support/samples/old-batches.ts';
 import { pick } from '../../support/samples/seeded-random.ts';
 import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../support/worlds/log-fixture.ts';

@@ -1,7 +1,7 @@
 /** With a corrupt metadata directory, a node must either load, start and append, or fail with a typed error. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { DiskError } from '#engine/base/disk.ts';
-import { LogError } from '#engine/log/log-error.ts';
+import { LogError } from '#engine/log/common/log-error.ts';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import { formatStorage, KraftStorageError, loadStorage, readBootstrapRecords } from '#engine/quorum/kraft-storage.ts';
 import { MetadataLogError } from '#engine/quorum/metadata-log.ts';

@@ -5,17 +5,17 @@ import { isDeepStrictEqual } from 'node:util';
 import { topicsOfVariables } from '#cli/millrace/container/topic-list.ts';
 import type { NewTopic } from '#client/admin.ts';
 import { neverCompacted, withoutHistoryFrom } from '#engine/base/compaction-state.ts';
+import { formatEpochs, parseEpochs } from '#engine/log/epochs/epoch-checkpoint.ts';
 import {
   type CheckpointedOffset,
   formatCleanShutdown,
   parseCleanShutdown,
   parseOffsetCheckpoint,
-} from '#engine/log/checkpoints.ts';
-import { formatCompactionCheckpoint, parseCompactionCheckpoint } from '#engine/log/compaction/compaction-checkpoint.ts';
-import { formatEpochs, parseEpochs } from '#engine/log/epoch-checkpoint.ts';
-import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
-import { decodeProducerSnapshot, encodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
-import { ProducerTable } from '#engine/log/producer-table.ts';
+} from '#engine/log/files/checkpoints.ts';
+import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
+import { decodeProducerSnapshot, encodeProducerSnapshot } from '#engine/log/producers/producer-snapshot.ts';
+import { ProducerTable } from '#engine/log/producers/producer-table.ts';
+import { formatCompactionCheckpoint, parseCompactionCheckpoint } from '#engine/log/state/compaction-checkpoint.ts';
 import { brokerConfigWarnings, parseBrokerConfig, shardCount } from '#engine/metadata/config/broker-config.ts';
 import { brokerKeys } from '#engine/metadata/config/definitions.ts';
 import { decodeProperties, PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';

@@ -5,7 +5,7 @@ import type { HostMonitor } from '#engine/controller/host-monitor.ts';
 import type { SendRequest } from '#engine/controller-access/channel/controller-client.ts';
 import { LeaderChangeListener } from '#engine/controller-access/channel/leader-change-listener.ts';
 import type { NodeDirectory } from '#engine/coordinator/log-directories.ts';
-import { LogError } from '#engine/log/log-error.ts';
+import { LogError } from '#engine/log/common/log-error.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { metadataVersionFeature } from '#engine/protocol/features.ts';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import { toDiskError } from '#engine/io/disk/errors.ts';
-import { strayDirectoryName } from '#engine/log/file-names.ts';
+import { strayDirectoryName } from '#engine/log/files/file-names.ts';
 import { pausedMaxBytes } from '#engine/replica/fetcher-session.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
 import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';

@@ -12,7 +12,7 @@ export const handoffMutations: readonly Mutation[] = [
   },
   {
     name: 'the producer state is not handed off',
-    file: 'engine/log/log-transfer.ts',
+    file: 'engine/log/lifecycle/log-transfer.ts',
     from: 'state.producers.import(data.producers);',
     to: 'state.producers.import({ ...data.producers, table: state.producers.export().table });',
     seeds: 50,

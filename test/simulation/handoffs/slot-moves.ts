@@ -1,7 +1,7 @@
 /** Hands slots from shard to shard on every broker, adds shards, stalls them and kills them. */
 
 import { handoffLimits } from '#engine/base/shard-limits.ts';
-import { ProducerTable } from '#engine/log/producer-table.ts';
+import { ProducerTable } from '#engine/log/producers/producer-table.ts';
 import { topicNameHashOfString } from '#engine/metadata/columns/placement.ts';
 import type { Slot } from '#engine/metadata/columns/shard-placement.ts';
 import type { ReleasedReplicas } from '#engine/replica/replica-handoff.ts';

@@ -2,7 +2,7 @@
  * The model of one partition. Its invariant: a committed record that is intact on some node is never destroyed there,
  * nor skipped by a reader, without consent.
  */
-import { checkpointFileNames } from '#engine/log/checkpoints.ts';
+import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 import { isOfPartition, type RecordSet, scanSegments } from './stored-records.ts';

@@ -2,7 +2,7 @@
  * Nodes are killed or stopped cleanly under load, in any order, or one node at a time loses power. No file is damaged.
  * That loses nothing, so no node may warn about records or keep a stray log.
  */
-import { strayMessages } from '#engine/log/stray-log.ts';
+import { strayMessages } from '#engine/log/recovery/stray-log.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import { Cluster } from '../cluster/cluster.ts';

@@ -1,5 +1,5 @@
 /** The model of one source partition: its current log, and every batch that it has ever contained. */
-import { LeaderEpochs } from '#engine/log/leader-epochs.ts';
+import { LeaderEpochs } from '#engine/log/epochs/leader-epochs.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { controlRecordType, endTxnMarkerValue } from '#engine/protocol/records/control-records.ts';
 import { checksum } from '#native/checksum.ts';

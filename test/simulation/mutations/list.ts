@@ -138,7 +138,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a segment that is being deleted can still be looked up',
-    file: 'engine/log/retention.ts',
+    file: 'engine/log/retention/retention.ts',
     from: 'for (const segment of deletable) segment.isGone = true;',
     to: '',
     seeds: 400,
@@ -362,7 +362,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a fetch omits aborted transactions that began before the fetch offset',
-    file: 'engine/log/transaction-index.ts',
+    file: 'engine/log/indexes/transaction-index.ts',
     from: 'if (transaction.firstOffset < upperBound) into.push(transaction);',
     to: 'if (transaction.firstOffset < upperBound && transaction.firstOffset >= fetchOffset) into.push(transaction);',
     seeds: 400,
@@ -386,7 +386,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'read_committed consumers get records of open transactions',
-    file: 'engine/log/producer-state.ts',
+    file: 'engine/log/producers/producer-state.ts',
     from: 'const open = this.#open.length === 0 ? noOffset : this.#open[0].firstOffset;',
     to: 'const open = noOffset;',
     seeds: 400,

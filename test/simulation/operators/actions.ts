@@ -1,5 +1,5 @@
 /** What operators and their scripts do to the directory of a stopped node. */
-import { cleanShutdownFileName } from '#engine/log/checkpoints.ts';
+import { cleanShutdownFileName } from '#engine/log/files/checkpoints.ts';
 import { quorumStateCopyName } from '#engine/quorum/quorum-state-file.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';

@@ -1,6 +1,6 @@
-import { type AppendOrigin, ProducerState, type ProducerVerdict } from '#engine/log/producer-state.ts';
-import type { ReadLocation, ReadResult } from '#engine/log/reader.ts';
-import { type AbortedTransaction, TransactionIndex } from '#engine/log/transaction-index.ts';
+import { type AbortedTransaction, TransactionIndex } from '#engine/log/indexes/transaction-index.ts';
+import { type AppendOrigin, ProducerState, type ProducerVerdict } from '#engine/log/producers/producer-state.ts';
+import type { ReadLocation, ReadResult } from '#engine/log/read/reader.ts';
 import { batchBaseOffset, batchNextOffset } from '#engine/protocol/records/batch-view.ts';
 
 const maxProducers = 1_000;

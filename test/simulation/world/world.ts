@@ -1,5 +1,5 @@
 import { offsetsTopic } from '#engine/broker/group-requests.ts';
-import { LogError } from '#engine/log/log-error.ts';
+import { LogError } from '#engine/log/common/log-error.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { Checkers } from '../checkers/all.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runningMarkerName } from '#engine/coordinator/running-marker.ts';
-import { journalIdFileName } from '#engine/log/file-names.ts';
+import { journalIdFileName } from '#engine/log/files/file-names.ts';
 import { FrameChecksum, findFrames, type JournalEntry, type JournalFrame } from '#engine/log/journal/frames.ts';
 import { decodeJournal, isJournalName } from '#engine/log/journal/journal-file.ts';
 import { parseJournalId } from '#engine/log/journal/journal-id.ts';

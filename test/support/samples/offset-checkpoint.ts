@@ -1,4 +1,4 @@
-import { type CheckpointedOffset, OffsetCheckpoint } from '#engine/log/checkpoints.ts';
+import { type CheckpointedOffset, OffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
 
 /** Formats a whole checkpoint file in one step. */
 export function formatOffsetCheckpoint(entries: readonly CheckpointedOffset[]): Uint8Array {

@@ -3,7 +3,7 @@ import type { Disk } from '#engine/base/disk.ts';
 import { arenaLimitsFor, ringLimitsFor, tableLimits } from '#engine/base/limits.ts';
 import type { Transport, TransportEvents } from '#engine/base/transport.ts';
 import type { LeavingConnection } from '#engine/connections/moved-connection.ts';
-import type { LogState } from '#engine/log/log-state.ts';
+import type { LogState } from '#engine/log/state/log-state.ts';
 import { SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import { builtInProperties } from '#engine/metadata/config/broker-config.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';

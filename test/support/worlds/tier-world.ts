@@ -5,7 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '#engine/base/clock.ts';
 import { readAll } from '#engine/base/object-store.ts';
 import { LocalLayout } from '#engine/buckets/local-layout.ts';
-import type { SegmentBounds } from '#engine/log/sealed-segments.ts';
+import type { SegmentBounds } from '#engine/log/retention/sealed-segments.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { Catalog } from '#engine/remote/catalog.ts';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/clock.ts';
-import { lookupTimestamp, noSuchOffset, type OffsetAndTimestamp } from '../../../log/offset-lookup.ts';
+import { lookupTimestamp, noSuchOffset, type OffsetAndTimestamp } from '../../../log/read/offset-lookup.ts';
 import { errorCode } from '../../../protocol/errors.ts';
 import {
   ageService,

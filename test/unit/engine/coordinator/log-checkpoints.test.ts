@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
 import { LogFinder } from '#engine/coordinator/log-finder.ts';
-import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
+import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { formatOffsetCheckpoint } from '../../../support/samples/offset-checkpoint.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
 import { LogFinder } from '#engine/coordinator/log-finder.ts';
-import { futureDirectoryName } from '#engine/log/file-names.ts';
+import { futureDirectoryName } from '#engine/log/files/file-names.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { lostDirectory } from '#engine/replica/log-directory.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { promised } from '#engine/base/promised.ts';
-import type { Finished } from '#engine/log/log-error.ts';
+import type { Finished } from '#engine/log/common/log-error.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { holdingDisk } from '../../../support/worlds/holding-disk.ts';
 import { appendTo, logFixture, openTestLog, testBatch } from '../../../support/worlds/log-fixture.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { DiskFile, Done } from '#engine/base/disk.ts';
 import type { LogConfig } from '#engine/base/log-config.ts';
 import { completed, promised } from '#engine/base/promised.ts';
-import { lookupTimestamp, type OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
+import { lookupTimestamp, type OffsetAndTimestamp } from '#engine/log/read/offset-lookup.ts';
 import { appendTo, logFixture, openTestLog } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 import { batchBytes, openStored, pathOf, storedLog } from './stored-log.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
-import type { LogBeginning } from '#engine/log/beginning.ts';
-import { defaultLogConfig } from '#engine/log/config.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
+import type { AbortedTransaction } from '#engine/log/indexes/transaction-index.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
-import { encodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
-import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
+import { encodeProducerSnapshot } from '#engine/log/producers/producer-snapshot.ts';
+import type { LogBeginning } from '#engine/log/recovery/beginning.ts';
 import { checksum } from '#native/checksum.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../../support/worlds/log-fixture.ts';

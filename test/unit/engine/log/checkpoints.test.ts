@@ -7,15 +7,15 @@ import {
   OffsetCheckpoint,
   parseCleanShutdown,
   parseOffsetCheckpoint,
-} from '#engine/log/checkpoints.ts';
+} from '#engine/log/files/checkpoints.ts';
 import {
   deletedDirectoryName,
   offsetFileName,
   parseDirectoryName,
   parseOffsetFileName,
-} from '#engine/log/file-names.ts';
-import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/partition-metadata.ts';
-import { encodeText, parseInteger } from '#engine/log/text-lines.ts';
+} from '#engine/log/files/file-names.ts';
+import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
+import { encodeText, parseInteger } from '#engine/log/files/text-lines.ts';
 import { formatOffsetCheckpoint } from '../../../support/samples/offset-checkpoint.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LeaderEpochs } from '#engine/log/leader-epochs.ts';
-import { encodeText } from '#engine/log/text-lines.ts';
+import { LeaderEpochs } from '#engine/log/epochs/leader-epochs.ts';
+import { encodeText } from '#engine/log/files/text-lines.ts';
 
 function epochsOf(...entries: [epoch: number, startOffset: number][]): LeaderEpochs {
   const epochs = new LeaderEpochs();

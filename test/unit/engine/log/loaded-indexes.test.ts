@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { LoadedIndexes } from '#engine/log/loaded-indexes.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { LoadedIndexes } from '#engine/log/segments/loaded-indexes.ts';
 import { appendTo, logFixture, openTestLog, readFrom } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 import { smallSegments, storedLog } from './stored-log.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { promised } from '#engine/base/promised.ts';
-import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
+import type { OffsetAndTimestamp } from '#engine/log/read/offset-lookup.ts';
 import {
   batchBaseOffset,
   batchLastOffset,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { defaultLogConfig } from '#engine/log/config.ts';
-import { LogState } from '#engine/log/log-state.ts';
-import { exportLog, type LogData } from '#engine/log/log-transfer.ts';
+import { rollSegment } from '#engine/log/append/roll.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
+import { exportLog, type LogData } from '#engine/log/lifecycle/log-transfer.ts';
 import { resumeLog } from '#engine/log/open-log.ts';
-import { rollSegment } from '#engine/log/roll.ts';
+import { LogState } from '#engine/log/state/log-state.ts';
 import { appendTo, logFixture, openTestLog, testBatch, testTopicId } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 

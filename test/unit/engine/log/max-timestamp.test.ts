@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { promised } from '#engine/base/promised.ts';
-import { lookupTimestamp, type OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { lookupTimestamp, type OffsetAndTimestamp } from '#engine/log/read/offset-lookup.ts';
 import { batchLayout } from '#engine/protocol/batch-layout.ts';
 import { sealBatch } from '#engine/protocol/records/batch-view.ts';
 import { checksum } from '#native/checksum.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
-import type { LogFailure } from '#engine/log/log-error.ts';
-import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
+import type { LogFailure } from '#engine/log/common/log-error.ts';
+import type { OffsetAndTimestamp } from '#engine/log/read/offset-lookup.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
 import { BitRotDisk } from '../../../support/worlds/bit-rot-disk.ts';

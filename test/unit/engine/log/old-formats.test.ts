@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
-import type { OffsetAndTimestamp } from '#engine/log/offset-lookup.ts';
+import type { OffsetAndTimestamp } from '#engine/log/read/offset-lookup.ts';
 import { batchCodec, batchMagic } from '#engine/protocol/records/batch-view.ts';
 import { storedLastOffset } from '#engine/protocol/records/old-batches.ts';
 import { compression } from '#native/compression.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LogConfig } from '#engine/base/log-config.ts';
 import { completed, promised } from '#engine/base/promised.ts';
-import { defaultLogConfig } from '#engine/log/config.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { batchBaseOffset, batchLastOffset, batchLastSequence } from '#engine/protocol/records/batch-view.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';

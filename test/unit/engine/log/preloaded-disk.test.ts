@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
-import { PreloadedDisk } from '#engine/log/preloaded-disk.ts';
+import { PreloadedDisk } from '#engine/log/files/preloaded-disk.ts';
 import { appendTo, logFixture, openTestLog, readFrom } from '../../../support/worlds/log-fixture.ts';
 import { type DiskOperationKind, SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeProducerSnapshot, encodeProducerSnapshot } from '#engine/log/producer-snapshot.ts';
-import { ProducerState, type ProducerVerdict } from '#engine/log/producer-state.ts';
+import { decodeProducerSnapshot, encodeProducerSnapshot } from '#engine/log/producers/producer-snapshot.ts';
+import { ProducerState, type ProducerVerdict } from '#engine/log/producers/producer-state.ts';
 import type { BatchOptions } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
 import { type TestBatch, testBatch, testMarker } from '../../../support/worlds/log-fixture.ts';

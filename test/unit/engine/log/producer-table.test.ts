@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ProducerBudget } from '#engine/log/producer-budget.ts';
-import { ProducerState } from '#engine/log/producer-state.ts';
+import { ProducerBudget } from '#engine/log/producers/producer-budget.ts';
+import { ProducerState } from '#engine/log/producers/producer-state.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { LoadedIndexes } from '#engine/log/loaded-indexes.ts';
+import { LoadedIndexes } from '#engine/log/segments/loaded-indexes.ts';
 import { logFixture, openTestLog, readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 import { openStored, pathOf, storedLog } from './stored-log.ts';

@@ -6,7 +6,7 @@ import { logLimits } from '#engine/base/limits.ts';
 import type { LogConfig } from '#engine/base/log-config.ts';
 import { completed, promised } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
-import type { ReadLocation } from '#engine/log/reader.ts';
+import type { ReadLocation } from '#engine/log/read/reader.ts';
 import { batchLastOffset, batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { canQueryPageCache } from '#native/descriptors.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { defaultLogConfig } from '#engine/log/config.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { resumeLog } from '#engine/log/open-log.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { appendTo, logFixture, testTopicId } from '../../../support/worlds/log-fixture.ts';

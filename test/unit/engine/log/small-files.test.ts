@@ -6,7 +6,7 @@ import {
   leaderEpochFileName,
   recoveredStraysFileName,
   uncleanEpochFileName,
-} from '#engine/log/file-names.ts';
+} from '#engine/log/files/file-names.ts';
 import { openStored, storedLog, without } from './stored-log.ts';
 
 const epochFile = `topic-0/${leaderEpochFileName}`;

@@ -1,7 +1,7 @@
 /** A small log of several segments, for tests that damage its files. */
 import assert from 'node:assert/strict';
 import { completed } from '#engine/base/promised.ts';
-import { offsetFileName } from '#engine/log/file-names.ts';
+import { offsetFileName } from '#engine/log/files/file-names.ts';
 import {
   appendTo,
   logFixture,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
-import type { LogError } from '#engine/log/log-error.ts';
+import type { LogError } from '#engine/log/common/log-error.ts';
+import type { AbortedTransaction } from '#engine/log/indexes/transaction-index.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
-import type { AbortedTransaction } from '#engine/log/transaction-index.ts';
 import { batchBaseOffset } from '#engine/protocol/records/batch-view.ts';
 import { holdingDisk } from '../../../support/worlds/holding-disk.ts';
 import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../../support/worlds/log-fixture.ts';

@@ -3,7 +3,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { moveLimits } from '#engine/base/partition-limits.ts';
 import { completed } from '#engine/base/promised.ts';
-import { fileSuffix, futureDirectoryName, offsetFileName, partitionMetadataFileName } from '#engine/log/file-names.ts';
+import {
+  fileSuffix,
+  futureDirectoryName,
+  offsetFileName,
+  partitionMetadataFileName,
+} from '#engine/log/files/file-names.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { oldRecords } from '../../../support/samples/old-batches.ts';
 import { batchesOf } from '../../../support/worlds/compaction-model.ts';

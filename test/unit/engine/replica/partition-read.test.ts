@@ -4,7 +4,7 @@ import { atLeastOneBatch, fetchEntry, fetchEntryWords } from '#engine/base/fetch
 import { type FetchReader, readerId } from '#engine/base/fetch-reader.ts';
 import { completed } from '#engine/base/promised.ts';
 import { putWide } from '#engine/base/words.ts';
-import { LogError } from '#engine/log/log-error.ts';
+import { LogError } from '#engine/log/common/log-error.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { readAborted } from '#engine/replica/aborted-list.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusedProducerLimits } from '#engine/base/partition-limits.ts';
-import { ProducerState } from '#engine/log/producer-state.ts';
+import { ProducerState } from '#engine/log/producers/producer-state.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { Append } from '#engine/replica/append.ts';
 import { RejectedProducers } from '#engine/replica/rejected-producers.ts';

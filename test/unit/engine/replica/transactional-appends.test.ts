@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type AppendOrigin, ProducerState } from '#engine/log/producer-state.ts';
+import { type AppendOrigin, ProducerState } from '#engine/log/producers/producer-state.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { batchLastOffsetDelta } from '#engine/protocol/records/batch-view.ts';

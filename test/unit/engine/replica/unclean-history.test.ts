@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { recoveredStraysFileName, uncleanEpochFileName } from '#engine/log/file-names.ts';
+import { recoveredStraysFileName, uncleanEpochFileName } from '#engine/log/files/file-names.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { PeerLogs } from '#engine/replica/recovery/peer-logs.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';

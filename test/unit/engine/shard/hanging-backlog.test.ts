@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ProducerState } from '#engine/log/producer-state.ts';
+import { ProducerState } from '#engine/log/producers/producer-state.ts';
 import {
   HangingTransactions,
   type HangingTransactionsOptions,

@@ -9,7 +9,7 @@ import { Store } from '#tools/mutations/store.ts';
 import { Tester } from '#tools/mutations/tester.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 
-const path = 'engine/log/roll.ts';
+const path = 'engine/log/append/roll.ts';
 const source = `export const sign = (n: number) => (n < 0 ? -1 : 1);
 export function touch(seen: Set<number>) { seen.add(1); }
 export async function drain(queue: number[]) { while (queue.length !== 0) { queue.pop(); await new Promise(setImmediate); } }

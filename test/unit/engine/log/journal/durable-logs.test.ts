@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { journalLimits } from '#engine/base/io-limits.ts';
 import { completed } from '#engine/base/promised.ts';
-import { defaultLogConfig } from '#engine/log/config.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { isJournalName } from '#engine/log/journal/journal-file.ts';
 import { claimDirectory, type LoadedStorage } from '#engine/quorum/kraft-storage.ts';
 import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';

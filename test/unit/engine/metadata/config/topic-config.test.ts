@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LogConfig } from '#engine/base/log-config.ts';
-import { defaultLogConfig } from '#engine/log/config.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import { type TopicConfig, topicConfig } from '#engine/metadata/config/topic-config.ts';

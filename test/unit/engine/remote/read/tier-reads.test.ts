@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lookupTimestamp } from '#engine/log/offset-lookup.ts';
+import { lookupTimestamp } from '#engine/log/read/offset-lookup.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { type OffsetOrError, partOf } from '#engine/replica/tier.ts';
 import { type TestBatch, testBatch } from '../../../../support/worlds/log-fixture.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { futureDirectoryName } from '#engine/log/file-names.ts';
+import { futureDirectoryName } from '#engine/log/files/file-names.ts';
 import { viewOfFiles } from '../../../../simulation/absences/consumer-view.ts';
 import { clusterTopic } from '../../../../support/worlds/replica-cluster.ts';
 import { directory, History, missedTombstone, retentionMs } from './history.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compressionCodec } from '#engine/base/codec.ts';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
-import { delayFileName, fileSuffix, offsetFileName } from '#engine/log/file-names.ts';
+import { delayFileName, fileSuffix, offsetFileName } from '#engine/log/files/file-names.ts';
 import { batchAttributes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { BatchOptions } from '#engine/protocol/records/batch-builder.ts';

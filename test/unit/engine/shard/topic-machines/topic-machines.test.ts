@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { topicMachineLimits } from '#engine/base/coordinator-limits.ts';
 import { completed } from '#engine/base/promised.ts';
-import { LogError } from '#engine/log/log-error.ts';
+import { LogError } from '#engine/log/common/log-error.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetch-response.js';
 import { partitionOfGroup } from '#engine/protocol/group-partition.ts';

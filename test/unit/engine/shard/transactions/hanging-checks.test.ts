@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { transactionLimits as limits } from '#engine/base/coordinator-limits.ts';
-import { ProducerState } from '#engine/log/producer-state.ts';
+import { ProducerState } from '#engine/log/producers/producer-state.ts';
 import {
   HangingTransactions,
   type HangingTransactionsOptions,

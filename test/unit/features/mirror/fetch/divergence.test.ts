@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LeaderEpochs } from '#engine/log/leader-epochs.ts';
+import { LeaderEpochs } from '#engine/log/epochs/leader-epochs.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { commonEnd, differAt } from '#features/mirror/fetch/divergence.ts';
 import { checksum } from '#native/checksum.ts';

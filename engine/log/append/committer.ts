@@ -1,0 +1,139 @@
+import type { ByteRanges } from '../../base/byte-ranges.ts';
+import { Fifo } from '../../base/fifo.ts';
+import { journalLimits } from '../../base/io-limits.ts';
+import type { LogConfig } from '../../base/log-config.ts';
+import type { Finished, LogFailure } from '../common/log-error.ts';
+import { isDurableMarkerStale, updateDurableMarker } from '../evidence/durable-marker.ts';
+import { storeJournalId } from '../journal/journal-id.ts';
+import type { Segment } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
+import type { Flusher } from './flusher.ts';
+
+/** The batches of one write to one segment. */
+export interface SegmentWrite {
+  readonly segment: Segment;
+  readonly positionBytes: number;
+  readonly batches: ByteRanges;
+}
+
+/** Records that are on their way to the disk. */
+interface PendingCommit {
+  readonly endOffset: number;
+  /** The segment that has the last of them. */
+  readonly segment: Segment | null;
+  readonly config: LogConfig;
+  readonly waiting: Finished[];
+  /** How many writes of the journal, or flushes, it waits for. */
+  openCount: number;
+}
+
+/**
+ * Makes the appends of a log with `flush.messages=1` durable: by the shard's journal if possible, otherwise by a flush.
+ * The two finish in any order, so commits complete in that of their offsets.
+ */
+export class Committer {
+  readonly #state: LogState;
+  readonly #flusher: Flusher;
+  readonly #pending = new Fifo<PendingCommit>();
+  #failure: LogFailure | null = null;
+  #isStoringId = false;
+  #isUpdatingMarker = false;
+
+  constructor(state: LogState, flusher: Flusher) {
+    this.#state = state;
+    this.#flusher = flusher;
+  }
+
+  get isIdle(): boolean {
+    return this.#pending.length === 0;
+  }
+
+  /** The records below this offset are durable, or will be when the pending commits have completed. */
+  get #coveredOffset(): number {
+    return Math.max(this.#pending.newest()?.endOffset ?? 0, this.#state.flushedOffset);
+  }
+
+  /** `writes` have just extended the log from `fromOffset`. Their memory is not used after this call. */
+  commit(fromOffset: number, writes: readonly SegmentWrite[]): void {
+    const state = this.#state;
+    const isCovered = fromOffset <= this.#coveredOffset;
+    const isSmall = writes.every(({ batches }) => batches.totalBytes < journalLimits.largeAppendBytes);
+    const journal = isSmall ? (state.environment.journalOf?.(state.disk.root) ?? null) : null;
+    const { journalId } = state;
+    const commit = this.#begin([]);
+    const ended: Finished = (error) => this.#ended(commit, error);
+    let isJournaled = journal !== null && journalId !== null && isCovered;
+    for (const { segment, positionBytes, batches } of writes) {
+      isJournaled &&= journal!.tryAppend(journalId!, segment.file.path, positionBytes, batches, ended);
+      if (isJournaled) commit.openCount += 1;
+    }
+    if (isJournaled) ended(null);
+    else {
+      this.#flusher.flush((error) => {
+        if (error === null && journal !== null) this.#storeId();
+        ended(error);
+      });
+    }
+  }
+
+  /** Calls `done` when everything that is written now is durable. */
+  whenDurable(done: Finished): void {
+    const state = this.#state;
+    const newest = this.#pending.newest();
+    if (newest?.endOffset === state.logEndOffset) newest.waiting.push(done);
+    else {
+      const commit = this.#begin([done]);
+      this.#flusher.flush((error) => this.#ended(commit, error));
+    }
+  }
+
+  #begin(waiting: Finished[]): PendingCommit {
+    const { logEndOffset: endOffset, activeSegment: segment, config } = this.#state;
+    const commit = { endOffset, segment, config, waiting, openCount: 1 };
+    this.#pending.push(commit);
+    return commit;
+  }
+
+  #ended(commit: PendingCommit, error: LogFailure | null): void {
+    const state = this.#state;
+    this.#failure ??= error;
+    commit.openCount -= 1;
+    while (this.#pending.first?.openCount === 0) {
+      const { endOffset, segment, config, waiting } = this.#pending.shift()!;
+      // After a truncation, the offsets belong to other records.
+      if (this.#failure === null && segment?.isGone === false) {
+        state.flushedOffset = Math.max(state.flushedOffset, endOffset);
+        // Under another config, later records may have been acknowledged from the page cache.
+        if (config === state.config && isDurableMarkerStale(state)) this.#updateMarker();
+      }
+      for (const done of waiting) done(this.#failure);
+    }
+  }
+
+  #updateMarker(): void {
+    if (this.#isUpdatingMarker) return;
+    const state = this.#state;
+    this.#isUpdatingMarker = true;
+    updateDurableMarker(state, (error) => {
+      this.#isUpdatingMarker = false;
+      // The log stays durable, and the next commit tries again.
+      if (error !== null)
+        state.environment.logger.warn({ err: error, log: state.directory }, 'the durable marker was not updated');
+    });
+  }
+
+  #storeId(): void {
+    const state = this.#state;
+    if (state.journalId !== null || this.#isStoringId) return;
+    this.#isStoringId = true;
+    state.flushes.runUntilDone(
+      (finished) => (state.isClosed || state.failure !== null ? finished(null) : storeJournalId(state, finished)),
+      (error) => {
+        this.#isStoringId = false;
+        // Flushes go on making the log durable, and the next one tries again.
+        if (error !== null)
+          state.environment.logger.warn({ err: error, log: state.directory }, 'a log has no journal yet');
+      },
+    );
+  }
+}

@@ -1,0 +1,208 @@
+import { assert } from '../../base/assert.ts';
+import type { Disk } from '../../base/disk.ts';
+import { logLimits } from '../../base/limits.ts';
+import { eachConcurrently, inOrder } from '../common/continuation.ts';
+import { closedError, type Finished, type LogFailure } from '../common/log-error.ts';
+import { backgroundDiskOf } from '../files/background-disk.ts';
+import { ClosingDisk } from '../files/closing-disk.ts';
+import type { Segment } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
+import { countActiveIndexes, writeActiveIndexes } from './active-indexes.ts';
+import { persistIndexes } from './index-files.ts';
+import { captureEndState, syncDirectory, writeEpochs, writeIndexTails, writeSnapshots } from './state-files.ts';
+
+/**
+ * Makes the log durable and moves the recovery point. Requests that come while a flush runs share the next one (group
+ * commit); writes continue meanwhile.
+ */
+export class Flusher {
+  readonly #state: LogState;
+  /** Callbacks for the next flush. */
+  #waiting: Finished[] = [];
+  #isQueued = false;
+  /** Whether the next flush covers the whole log, and not just sealed segments. */
+  #wholeLog = false;
+  /** Whether a request or a close waits for the next flush. */
+  #isAwaited = false;
+  /** Whether this is the last flush before a close. It then also writes the state that the close would. */
+  #isLast = false;
+
+  constructor(state: LogState) {
+    this.#state = state;
+  }
+
+  /** Everything written before this call is durable when `done` is called. */
+  flush(done: Finished, inBackground = false): void {
+    this.#waiting.push(done);
+    this.#isAwaited ||= !inBackground;
+    this.#wholeLog = true;
+    this.#enqueue();
+  }
+
+  /** Like `flush`, but leaves nothing for the following close to write. */
+  flushForClose(done: Finished): void {
+    this.#isLast = true;
+    this.flush(done);
+  }
+
+  /** Moves the recovery point to the start of the active segment, in the background. */
+  flushSealed(): void {
+    this.#enqueue();
+  }
+
+  /** The active segment's offset index has begun a new page. */
+  indexesGrew(): void {
+    const state = this.#state;
+    if (!countActiveIndexes(state)) return;
+    state.flushes.runUntilDone(
+      (finished) => writeActiveIndexes(state, finished),
+      (error) => {
+        if (error !== null) this.#failed(error);
+      },
+    );
+  }
+
+  #enqueue(): void {
+    if (this.#isQueued) return;
+    this.#isQueued = true;
+    this.#state.flushes.run(() => this.#begin());
+  }
+
+  #begin(): void {
+    const waiting = this.#waiting;
+    const wholeLog = this.#wholeLog;
+    const isAwaited = this.#isAwaited;
+    this.#waiting = [];
+    this.#wholeLog = this.#isAwaited = false;
+    this.#isQueued = false;
+    const { clock, flushed } = this.#state.environment;
+    const beganMs = clock.monotonicMs();
+    this.#run(wholeLog, isAwaited, (error, isPartial) => {
+      flushed?.(clock.monotonicMs() - beganMs);
+      if (error !== null) this.#failed(error);
+      if (error === null && isPartial) {
+        // Retention may run in between: segments that it deletes need no flush.
+        this.#waiting = [...waiting, ...this.#waiting];
+        this.#wholeLog ||= wholeLog;
+        this.#isAwaited ||= isAwaited;
+        this.#enqueue();
+        this.#state.flushes.release();
+        return;
+      }
+      this.#state.flushes.release();
+      for (const done of waiting) done(error);
+    });
+  }
+
+  #failed(error: LogFailure): void {
+    const state = this.#state;
+    if (state.isClosed && state.disk.isOnline()) return;
+    state.failure ??= error;
+    state.disk.fail(`flush of ${state.directory} failed: ${error.message}`);
+  }
+
+  /** `isPartial` reports that more segments remain than one flush covers. */
+  #run(wholeLog: boolean, isAwaited: boolean, done: (error: LogFailure | null, isPartial: boolean) => void): void {
+    const state = this.#state;
+    // The log was closed, or its topic deleted, before this flush could run.
+    if (state.isClosed) {
+      done(closedError(state.directory), false);
+      return;
+    }
+    const active = state.activeSegment;
+    if (state.failure !== null || active === null || !state.isDirectoryMade) {
+      done(state.failure, false);
+      return;
+    }
+    const end = wholeLog ? state.logEndOffset : Math.min(state.logEndOffset, active.baseOffset);
+    const dirty = state.segments.filter((segment) => !segment.isFlushed && segment.baseOffset < end);
+    const rest = dirty.splice(wholeLog ? logLimits.segmentsPerFlush : countInBackground(dirty));
+    const target = rest[0]?.baseOffset ?? end;
+    const sealed: Segment[] = [];
+    // An awaited flush uses the log's own disk, which the last one replaces below.
+    const background = isAwaited ? undefined : backgroundDiskOf(state);
+    const steps: ((next: Finished) => void)[] = [];
+    // Producers may fill segments faster than these could be flushed one by one.
+    steps.push((next) =>
+      eachConcurrently(
+        dirty,
+        logLimits.segmentsAtOnce,
+        (segment, eachNext) => flushSegment(state, background ?? state.disk, segment, sealed, eachNext),
+        next,
+      ),
+    );
+    const { disk } = state;
+    const isLast = this.#isLast && wholeLog && rest.length === 0;
+    const closing = isLast ? ClosingDisk.over(disk, state.directory) : null;
+    if (isLast) {
+      state.disk = closing ?? disk;
+      captureEndState(state);
+      steps.push((next) => writeIndexTails(state, next));
+    }
+    steps.push((next) => writeSnapshots(state, next, target, background));
+    steps.push((next) => writeEpochs(state, next, background));
+    // The directory sync comes last, so that it also covers the files created by sealing a segment.
+    steps.push((next) => syncDirectory(state, next, background));
+    if (closing !== null) steps.push((next) => closing.finish(next));
+    inOrder(steps, (error) => {
+      state.disk = disk;
+      if (error === null) {
+        // Set only once the index files' directory entries are durable, because the recovery point may be published at
+        // any time.
+        assert(target <= state.logEndOffset, 'only written records can be durable');
+        for (const segment of sealed) segment.isFlushed = true;
+        state.flushedOffset = Math.max(state.flushedOffset, target);
+        state.lastFlushMs = state.environment.clock.wallMs();
+      }
+      done(error, rest.length > 0);
+    });
+  }
+}
+
+/**
+ * How many of these segments one background flush covers. Retention waits for the flush, and producers may be faster
+ * than the disk. After a long flush the log would be far above its size limit, and the disk would have written data
+ * that is about to be deleted.
+ */
+function countInBackground(dirty: readonly Segment[]): number {
+  const max = Math.min(dirty.length, logLimits.segmentsPerFlush);
+  let count = 0;
+  for (let bytes = 0; count < max; count++) {
+    bytes += dirty[count].sizeBytes;
+    if (count > 0 && bytes > logLimits.bytesPerBackgroundFlush) break;
+  }
+  return count;
+}
+
+/** A file that has vanished damages this replica, not its directory. */
+function syncRecords(state: LogState, disk: Disk, segment: Segment, done: Finished): void {
+  disk.sync(segment.file, (error) => {
+    const hasVanished = error?.code === 'ENOENT' && state.environment.suspectLog !== undefined;
+    if (hasVanished) state.reportDamage(segment.baseOffset, error);
+    done(hasVanished ? null : error);
+  });
+}
+
+/**
+ * A growing segment is recovered batch by batch after a crash, so its indexes need not be durable. Other segments are
+ * added to `sealed`.
+ */
+function flushSegment(state: LogState, disk: Disk, segment: Segment, sealed: Segment[], done: Finished): void {
+  if (segment === state.activeSegment || segment.sizeBytes < segment.stagedBytes) {
+    syncRecords(state, disk, segment, done);
+    return;
+  }
+  inOrder(
+    [
+      (next) => syncRecords(state, disk, segment, next),
+      (next) => persistIndexes(state, segment, true, next, disk),
+      (next) => {
+        sealed.push(segment);
+        state.loadedIndexes.note(segment, state.environment.checksum);
+        state.areNamesDirty = true;
+        next(null);
+      },
+    ],
+    done,
+  );
+}

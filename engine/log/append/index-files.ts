@@ -1,0 +1,88 @@
+import type { Disk, DiskFile } from '../../base/disk.ts';
+import { eachInOrder, inOrder } from '../common/continuation.ts';
+import type { Finished } from '../common/log-error.ts';
+import { fileSuffix } from '../files/file-names.ts';
+import type { EntryTable } from '../indexes/entry-table.ts';
+import type { Segment, SegmentIndexes } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
+
+type NamedTable = readonly [suffix: string, table: EntryTable];
+
+/** Whether there are entries that are not in the files yet. */
+export function hasTail({ offsets, times, transactions }: SegmentIndexes): boolean {
+  return [offsets, times, transactions].some(({ table }) => table.persistedCount < table.count);
+}
+
+/**
+ * Writes the entries that a segment's index files do not have yet. `.index` and `.timeindex` always exist, even if
+ * empty; `.txnindex` exists only if the segment may have aborted transactions. With `durable` the files are flushed as well.
+ */
+export function persistIndexes(
+  state: LogState,
+  segment: Segment,
+  durable: boolean,
+  done: Finished,
+  disk = state.disk,
+): void {
+  const indexes = segment.indexes;
+  if (durable) segment.hasUnflushedIndexes = false;
+  if (indexes === null) {
+    if (durable) syncIndexes(disk, segment, done);
+    else done(null);
+    return;
+  }
+  const tables: NamedTable[] = [
+    [fileSuffix.offsetIndex, indexes.offsets.table],
+    [fileSuffix.timeIndex, indexes.times.table],
+  ];
+  if (segment.mayHaveAborts || indexes.transactions.table.count > 0)
+    tables.push([fileSuffix.transactionIndex, indexes.transactions.table]);
+  eachInOrder(tables, (named, next) => persistTable(disk, segment, named, durable, next), done);
+}
+
+function persistTable(disk: Disk, segment: Segment, named: NamedTable, durable: boolean, done: Finished): void {
+  const [suffix, table] = named;
+  const isPersisted = table.persistedCount === table.count && (table.count > 0 || table.hasFile);
+  if (isPersisted && !durable) {
+    done(null);
+    return;
+  }
+  const file = disk.file(segment.path(suffix));
+  const tail = table.unpersisted();
+  const count = table.count;
+  const steps: ((next: Finished) => void)[] = [];
+  if (!isPersisted) {
+    steps.push((next) => {
+      disk.write(file, table.persistedCount * table.entryBytes, [tail], (error) => {
+        if (error === null) {
+          table.persistedCount = Math.max(table.persistedCount, Math.min(count, table.count));
+          table.hasFile = true;
+        }
+        next(error);
+      });
+    });
+  }
+  // An empty file needs only a durable directory entry.
+  if (durable && count > 0) steps.push((next) => syncIndex(disk, file, next));
+  inOrder(steps, (error) => disk.close(file, (closeError) => done(error ?? closeError)));
+}
+
+/** Syncs index files whose entries were written and then evicted from memory before they were durable. */
+function syncIndexes(disk: Disk, segment: Segment, done: Finished): void {
+  const suffixes: string[] = [fileSuffix.offsetIndex, fileSuffix.timeIndex];
+  if (segment.mayHaveAborts) suffixes.push(fileSuffix.transactionIndex);
+  eachInOrder(
+    suffixes,
+    (suffix, next) => {
+      const file = disk.file(segment.path(suffix));
+      syncIndex(disk, file, (error) => disk.close(file, (closeError) => next(error ?? closeError)));
+    },
+    done,
+  );
+}
+
+/** A removed offset or time index is rebuilt when it is loaded. Only a recovery notices a missing transaction index. */
+function syncIndex(disk: Disk, file: DiskFile, done: Finished): void {
+  const isRebuilt = !file.path.endsWith(fileSuffix.transactionIndex);
+  disk.sync(file, (error) => done(isRebuilt && error?.code === 'ENOENT' ? null : error));
+}

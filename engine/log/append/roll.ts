@@ -1,0 +1,49 @@
+import { assert } from '../../base/assert.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import { emptyIndexes, Segment } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
+
+/**
+ * Begins a segment at `baseOffset`. Nothing is written here: the first write creates the file, and the flush after it
+ * writes the sealed segment's indexes and the producers' state as of this offset.
+ */
+export function rollSegment(state: LogState, baseOffset: number, nowMs: number): Segment {
+  const sealed = state.activeSegment;
+  // Two segments with the same base offset would share a file.
+  assert(baseOffset > (sealed?.baseOffset ?? -1), 'a segment must begin after the one before');
+  assert(baseOffset >= state.stagedEndOffset, 'a segment must begin at the end of the log, or later');
+  if (sealed !== null) {
+    sealed.sealTimeIndex(sealed.indexes!);
+    state.producers.mapEndOffset = baseOffset;
+    takeSnapshot(state, baseOffset);
+  }
+  const segment = newSegment(state, baseOffset, nowMs);
+  state.segments.push(segment);
+  return segment;
+}
+
+/** An empty segment. */
+export function newSegment(state: LogState, baseOffset: number, nowMs: number): Segment {
+  const path = state.path(offsetFileName(baseOffset, fileSuffix.log));
+  const segment = new Segment(state.directory, state.disk.file(path), baseOffset, nowMs);
+  segment.indexes = emptyIndexes(baseOffset);
+  segment.appendedBefore = state.appendedBytes;
+  segment.rollJitterMs = rollJitterMs(state);
+  state.areNamesDirty = true;
+  return segment;
+}
+
+/** Captures the producer state, to be written later as the snapshot at `endOffset`. */
+export function takeSnapshot(state: LogState, endOffset: number): void {
+  const newest = state.snapshotOffsets.at(-1) ?? -1;
+  // A snapshot of an incomplete state would keep every later replay from reading the skipped batches once they are
+  // repaired.
+  if (endOffset <= newest || state.producers.hasSkippedBatches) return;
+  state.pendingSnapshots.push({ endOffset, producers: state.producers.beginSnapshot() });
+  state.snapshotOffsets.push(endOffset);
+}
+
+function rollJitterMs(state: LogState): number {
+  const max = Math.min(state.config.segmentJitterMs, state.config.segmentMs);
+  return max > 0 && Number.isFinite(max) ? state.environment.random.below(Math.min(max, 0x7fffffff)) : 0;
+}

@@ -1,0 +1,33 @@
+import type { Disk, DiskFile, Done } from '../../base/disk.ts';
+import type { LogState } from '../state/log-state.ts';
+import { DiskView } from './disk-view.ts';
+
+class BackgroundDisk extends DiskView {
+  override sync(file: DiskFile, done: Done<void>): void {
+    this.disk.sync(file, done, true);
+  }
+
+  override syncDirectory(path: string, done: Done<void>): void {
+    this.disk.syncDirectory(path, done, true);
+  }
+
+  override replaceFile(path: string, bytes: Uint8Array, done: Done<void>, syncsDirectory?: boolean): void {
+    this.disk.replaceFile(path, bytes, done, syncsDirectory, true);
+  }
+
+  override remove(path: string, done: Done<void>): void {
+    this.disk.remove(path, done, true);
+  }
+
+  override removeFiles(directory: string, names: readonly string[], done: Done<void>): void {
+    this.disk.removeFiles(directory, names, done, true);
+  }
+}
+
+/**
+ * The disk for a log's flushes and deletions that no request waits for. With `flush.messages` there are none, because the
+ * flush of the next append would have to wait for them.
+ */
+export function backgroundDiskOf({ disk, config }: LogState): Disk {
+  return config.flushMessages >= Number.MAX_SAFE_INTEGER ? new BackgroundDisk(disk) : disk;
+}

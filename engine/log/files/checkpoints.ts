@@ -1,0 +1,137 @@
+import { joinedBytes } from '../../base/joined-bytes.ts';
+import { asciiHash, textHash } from '../../base/text-hash.ts';
+import { encodeText, parseInteger, splitAsciiLines, writeInteger } from './text-lines.ts';
+
+/** Names of the files that each log directory has for its partitions. */
+export const checkpointFileNames = {
+  recoveryPoint: 'recovery-point-offset-checkpoint',
+  highWatermark: 'replication-offset-checkpoint',
+  logStartOffset: 'log-start-offset-checkpoint',
+  cleanedOffset: 'cleaner-offset-checkpoint',
+} as const;
+
+export const cleanShutdownFileName = '.kafka_cleanshutdown';
+export const cleanShutdownMaxBytes = 1024;
+
+export interface CheckpointedOffset {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/**
+ * The last line may hold a checksum of the others, in place of an offset. No topic can have this name, so Apache Kafka
+ * and older releases ignore the line, and drop it when they rewrite the file.
+ */
+const checksumTopic = '#checksum';
+const emptyChecksum = textHash('');
+
+/** An offset checkpoint: version 0, the number of lines, then one line `topic partition offset` for each partition. */
+export class OffsetCheckpoint {
+  readonly #parts: Uint8Array[] = [];
+  #count = 0;
+  #checksum = emptyChecksum;
+
+  add(entries: readonly CheckpointedOffset[]): void {
+    const lines = formatLines(entries);
+    this.#parts.push(lines);
+    this.#count += entries.length;
+    this.#checksum = asciiHash(lines, this.#checksum);
+  }
+
+  addChecksum(): void {
+    if (this.#count > 0) this.add([{ topic: checksumTopic, partition: 0, offset: this.#checksum }]);
+  }
+
+  toBytes(): Uint8Array {
+    return joinedBytes([encodeText(`0\n${this.#count}\n`), ...this.#parts]);
+  }
+}
+
+/** The longest partition and offset, with their signs and separators. */
+const maxNumbersBytes = 34;
+
+/** Creates no strings, because the high watermarks of all logs are written every five seconds. Topic names are ASCII. */
+function formatLines(entries: readonly CheckpointedOffset[]): Uint8Array {
+  const bytes = new Uint8Array(entries.reduce((sum, { topic }) => sum + topic.length + maxNumbersBytes, 0));
+  let [at, lastTopic, name] = [0, '', encodeText('')];
+  for (const { topic, partition, offset } of entries) {
+    if (topic !== lastTopic) [lastTopic, name] = [topic, encodeText(`${topic} `)];
+    bytes.set(name, at);
+    at = writeInteger(bytes, at + name.length, partition);
+    bytes[at++] = 0x20;
+    at = writeInteger(bytes, at, offset);
+    bytes[at++] = 0x0a;
+  }
+  return bytes.subarray(0, at);
+}
+
+/**
+ * Calls `visit` for each line. Returns false if the file is malformed, in which case the visited lines must be ignored.
+ * Memory use does not depend on the declared line count.
+ */
+export function parseOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): boolean {
+  const lines = readOffsetCheckpoint(bytes, visit);
+  let step = lines.next();
+  while (step.done !== true) step = lines.next();
+  return step.value;
+}
+
+export type VisitOffset = (topic: string, partition: number, offset: number) => void;
+
+/** Like `parseOffsetCheckpoint`, but yields after each line, for large files. */
+export function* readOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): Generator<void, boolean> {
+  const reader = new LineReader(bytes);
+  if (reader.next() !== '0') return false;
+  const expected = parseInteger(reader.next() ?? '', 0, 0x7fffffff);
+  if (expected === null) return false;
+  let count = 0;
+  let checksum = emptyChecksum;
+  for (let line = reader.next(); line !== null; line = reader.next()) {
+    const parts = line.split(' ');
+    if (parts.length !== 3 || parts[0] === '') return false;
+    const partition = parseInteger(parts[1], 0, 0x7fffffff);
+    const offset = parseInteger(parts[2], 0, Number.MAX_SAFE_INTEGER);
+    if (partition === null || offset === null || ++count > expected) return false;
+    if (parts[0] !== checksumTopic) visit(parts[0], partition, offset);
+    else if (offset !== checksum) return false;
+    checksum = textHash(`${line}\n`, checksum);
+    yield;
+  }
+  return count === expected;
+}
+
+/** The lines of a file, one at a time; a last line without a line feed counts as well. */
+class LineReader {
+  readonly #bytes: Uint8Array;
+  #at = 0;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+  }
+
+  /** Null at the end. A line that is not ASCII, or is too long for these files, is returned as empty. */
+  next(): string | null {
+    if (this.#at >= this.#bytes.length) return null;
+    const found = this.#bytes.indexOf(0x0a, this.#at);
+    const end = found < 0 ? this.#bytes.length : found;
+    const line = end - this.#at > maxLineBytes ? null : splitAsciiLines(this.#bytes.subarray(this.#at, end));
+    this.#at = end + 1;
+    return line?.[0] ?? '';
+  }
+}
+
+/** Enough for a topic's 249 bytes, a partition and an offset. */
+const maxLineBytes = 512;
+
+/** `.kafka_cleanshutdown`, the last file that a clean shutdown writes. `brokerEpoch` is -1 if unknown. */
+export function formatCleanShutdown(brokerEpoch: number): Uint8Array {
+  return encodeText(`{"version":0,"brokerEpoch":${brokerEpoch}}`);
+}
+
+/** The broker epoch in the marker. -1 if it has none or cannot be read; it still marks a clean shutdown. */
+export function parseCleanShutdown(bytes: Uint8Array): number {
+  const lines = splitAsciiLines(bytes.subarray(0, cleanShutdownMaxBytes));
+  const match = /^\s*\{.*"brokerEpoch"\s*:\s*(-?\d{1,16})\s*[,}]/.exec(lines?.join(' ') ?? '');
+  return match === null ? -1 : Number(match[1]);
+}

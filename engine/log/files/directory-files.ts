@@ -1,0 +1,190 @@
+import type { DirectoryEntry } from '../../base/disk.ts';
+import { eachInOrder, inOrder } from '../common/continuation.ts';
+import type { Finished } from '../common/log-error.ts';
+import type { LogState } from '../state/log-state.ts';
+import { fileSuffix, offsetFileName, type ParsedFileName, parseOffsetFileName } from './file-names.ts';
+
+/** The files in a partition's directory, sorted by kind. */
+export interface DirectoryFiles {
+  /** Base offsets of `.log` files, ascending. */
+  readonly segments: number[];
+  /** End offsets of `.snapshot` files, ascending. */
+  readonly snapshots: number[];
+  /** Base offsets of `.log.swap` files: the cleaning was complete, and the replacement had begun. */
+  readonly swaps: number[];
+  /**
+   * Base offsets of indexes whose `.log` file is missing, ascending. A segment that was being deleted or swapped still
+   * has that file under another name, and is not listed.
+   */
+  readonly orphans: number[];
+  /** Names to remove: deleted or unfinished files, and indexes without a segment, except for orphans before the last one. */
+  readonly leftovers: string[];
+  /** Transaction indexes that still end in `.swap`, although their segment's `.log` already has its final name. */
+  readonly lateSwaps: string[];
+  readonly names: ReadonlySet<string>;
+}
+
+const indexSuffixes: readonly string[] = [fileSuffix.offsetIndex, fileSuffix.timeIndex, fileSuffix.transactionIndex];
+const segmentSuffixes: readonly string[] = [fileSuffix.log, ...indexSuffixes];
+
+/** `wasClosedCleanly` means that no deletion was interrupted. */
+export function classifyFiles(entries: readonly DirectoryEntry[], wasClosedCleanly = false): DirectoryFiles {
+  const names = new Set<string>();
+  for (const entry of entries) if (!entry.isDirectory) names.add(entry.name);
+  const orphans = orphansAmong(names, wasClosedCleanly);
+  const files: DirectoryFiles = {
+    segments: [],
+    snapshots: [],
+    swaps: [],
+    orphans,
+    leftovers: [],
+    lateSwaps: [],
+    names,
+  };
+  let lowestCleaned = Number.POSITIVE_INFINITY;
+  for (const name of names) {
+    const parsed = parseOffsetFileName(name);
+    if (parsed?.suffix.endsWith(fileSuffix.cleaned)) lowestCleaned = Math.min(lowestCleaned, parsed.offset);
+  }
+  for (const name of names) {
+    const parsed = parseOffsetFileName(name);
+    if (isLeftover(name)) files.leftovers.push(name);
+    else if (parsed === null) continue;
+    else if (parsed.suffix === fileSuffix.log) files.segments.push(parsed.offset);
+    else if (parsed.suffix === fileSuffix.snapshot) files.snapshots.push(parsed.offset);
+    else if (indexSuffixes.includes(parsed.suffix)) {
+      if (!names.has(offsetFileName(parsed.offset, fileSuffix.log))) files.leftovers.push(name);
+    } else if (parsed.suffix === fileSuffix.log + fileSuffix.swap && parsed.offset < lowestCleaned) {
+      // If there are `.cleaned` files at or below its offset, a split was in progress, and the swap is not complete.
+      files.swaps.push(parsed.offset);
+    } else if (parsed.suffix.endsWith(fileSuffix.swap)) classifySwappedIndex(files, parsed, name, lowestCleaned);
+  }
+  files.segments.sort(ascending);
+  files.snapshots.sort(ascending);
+  files.swaps.sort(ascending);
+  const evidence = new Set(orphans.filter((offset) => offset < (files.segments.at(-1) ?? 0)).flatMap(indexNames));
+  return { ...files, leftovers: files.leftovers.filter((name) => !evidence.has(name)) };
+}
+
+function indexNames(baseOffset: number): string[] {
+  return indexSuffixes.map((suffix) => offsetFileName(baseOffset, suffix));
+}
+
+function orphansAmong(names: ReadonlySet<string>, wasClosedCleanly: boolean): number[] {
+  const orphans = new Set<number>();
+  for (const name of names) {
+    const parsed = parseOffsetFileName(name);
+    if (parsed?.suffix !== fileSuffix.offsetIndex && parsed?.suffix !== fileSuffix.timeIndex) continue;
+    const log = offsetFileName(parsed.offset, fileSuffix.log);
+    if (names.has(log) || names.has(log + fileSuffix.swap)) continue;
+    // If there is a `.deleted` index too, both belong to the segment that compaction has replaced with this one.
+    const isBeingDeleted = names.has(log + fileSuffix.deleted) && !names.has(name + fileSuffix.deleted);
+    if (wasClosedCleanly || !isBeingDeleted) orphans.add(parsed.offset);
+  }
+  return [...orphans].sort(ascending);
+}
+
+/**
+ * A `.swap` index belongs to its `.log.swap`. If that already has its final name, only the transaction index is needed,
+ * since the others are rebuilt from the segment.
+ */
+function classifySwappedIndex(
+  files: DirectoryFiles,
+  parsed: ParsedFileName,
+  name: string,
+  lowestCleaned: number,
+): void {
+  const { offset, suffix } = parsed;
+  const log = offsetFileName(offset, fileSuffix.log);
+  const isValid = offset < lowestCleaned && indexSuffixes.some((index) => suffix === index + fileSuffix.swap);
+  if (isValid && files.names.has(log + fileSuffix.swap)) return;
+  const isOfUse = isValid && suffix === fileSuffix.transactionIndex + fileSuffix.swap && files.names.has(log);
+  if (isOfUse) files.lateSwaps.push(name);
+  else files.leftovers.push(name);
+}
+
+function isLeftover(name: string): boolean {
+  return name.endsWith(fileSuffix.deleted) || name.endsWith(fileSuffix.cleaned) || name.endsWith(fileSuffix.temporary);
+}
+
+/**
+ * Removes leftovers. An incomplete swap must not come back among newer files after a crash, and an index must not
+ * outlive the `.deleted` file that explains it.
+ */
+export function removeLeftovers(state: LogState, names: readonly string[], done: Finished): void {
+  const deleted = names.filter((name) => name.endsWith(fileSuffix.deleted));
+  const others = names.filter((name) => !name.endsWith(fileSuffix.deleted));
+  inOrder(
+    [
+      (next) => removeNames(state, others, next),
+      (next) => {
+        if (others.every((name) => name.endsWith(fileSuffix.temporary))) next(null);
+        else state.disk.syncDirectory(state.directory, next);
+      },
+      (next) => removeNames(state, deleted, next),
+    ],
+    done,
+  );
+}
+
+function removeNames(state: LogState, names: readonly string[], done: Finished): void {
+  eachInOrder(names, (name, next) => state.disk.remove(state.path(name), next), done);
+}
+
+/** Durably removes the indexes of a segment. */
+export function removeIndexes(state: LogState, baseOffset: number, done: Finished): void {
+  removeLeftovers(state, indexNames(baseOffset), done);
+}
+
+/**
+ * Removes the files of one segment, and with `andSnapshot` the producers' snapshot at its base offset. The `.log` file
+ * is renamed first and removed last, so that a crash leaves no indexes that look like those of a lost segment.
+ */
+export function removeSegmentFiles(state: LogState, baseOffset: number, andSnapshot: boolean, done: Finished): void {
+  const log = offsetFileName(baseOffset, fileSuffix.log);
+  const snapshots = andSnapshot ? [offsetFileName(baseOffset, fileSuffix.snapshot)] : [];
+  state.disk.rename(state.path(log), state.path(log + fileSuffix.deleted), (error) => {
+    if (error !== null && error.code !== 'ENOENT') done(error);
+    else if (!state.isDirectoryMade) done(null);
+    else removeLeftovers(state, [...indexNames(baseOffset), ...snapshots, log + fileSuffix.deleted], done);
+  });
+}
+
+/** Performs the remaining steps of swapping a cleaned segment in for those in `replaced`. */
+export function completeSwap(state: LogState, baseOffset: number, replaced: readonly number[], done: Finished): void {
+  const names = segmentSuffixes.map((suffix) => offsetFileName(baseOffset, suffix));
+  inOrder(
+    [
+      (next) => eachInOrder(replaced, (offset, each) => removeSegmentFiles(state, offset, false, each), next),
+      (next) => state.disk.syncDirectory(state.directory, next),
+      (next) => finishSwaps(state, names, next),
+    ],
+    done,
+  );
+}
+
+/** Renames `.swap` files to their final names, the `.log` first. Missing files have already been renamed. */
+export function finishSwaps(state: LogState, names: readonly string[], done: Finished): void {
+  eachInOrder(
+    names,
+    (name, next) => {
+      const path = state.path(name);
+      state.disk.rename(path + fileSuffix.swap, path, (error) => next(error?.code === 'ENOENT' ? null : error));
+    },
+    done,
+  );
+}
+
+/** Removes a segment's `.swap` files. */
+export function removeSwap(state: LogState, baseOffset: number, done: Finished): void {
+  const names = segmentSuffixes.map((suffix) => offsetFileName(baseOffset, suffix) + fileSuffix.swap);
+  removeLeftovers(state, names, done);
+}
+
+export function withoutSwap(name: string): string {
+  return name.slice(0, -fileSuffix.swap.length);
+}
+
+function ascending(a: number, b: number): number {
+  return a - b;
+}

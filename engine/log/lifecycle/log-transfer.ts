@@ -1,0 +1,144 @@
+/**
+ * Transfers an open log between threads as plain data. Nothing is written or flushed, so its durability is unchanged.
+ */
+
+import { assert } from '../../base/assert.ts';
+import { countActiveIndexes } from '../append/active-indexes.ts';
+import { hasTail } from '../append/index-files.ts';
+import type { Finished } from '../common/log-error.ts';
+import type { EpochStart } from '../epochs/epoch-checkpoint.ts';
+import { LeaderEpochs } from '../epochs/leader-epochs.ts';
+import type { TableData } from '../indexes/entry-table.ts';
+import { ProducerSnapshotEncoder } from '../producers/producer-snapshot.ts';
+import type { ProducersData } from '../producers/producer-state.ts';
+import { emptyIndexes, Segment } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
+import { closeFiles } from './close.ts';
+
+const logFields = [
+  'logStartOffset',
+  'highestTieredOffset',
+  'logEndOffset',
+  'stagedEndOffset',
+  'highWatermark',
+  'flushedOffset',
+  'cleanedOffset',
+  'compaction',
+  'lastFlushMs',
+  'appendedBytes',
+  'removalCount',
+  'isDirectoryMade',
+  'hasNoGaps',
+  'journalId',
+  'hasJournalIdFile',
+  'durableMarker',
+  'areNamesDirty',
+  'snapshotOffsets',
+  'expectedEnd',
+  'hadBrokenEnd',
+  'uncleanEpochs',
+  'recoveredStrays',
+] as const;
+
+const segmentFields = [
+  'sizeBytes',
+  'stagedBytes',
+  'maxTimestampMs',
+  'offsetOfMaxTimestamp',
+  'timeCheck',
+  'knownEndOffset',
+  'mayBeDeleted',
+  'wasGapReported',
+  'firstTimestampMs',
+  'writtenMs',
+  'rollJitterMs',
+  'isTimeless',
+  'bytesSinceIndexEntry',
+  'warmFromBytes',
+  'appendedBefore',
+  'mayHaveAborts',
+  'isFlushed',
+  'hasUnflushedIndexes',
+] as const;
+
+interface SegmentData {
+  readonly baseOffset: number;
+  readonly createdMs: number;
+  readonly path: string;
+  readonly fields: Pick<Segment, (typeof segmentFields)[number]>;
+  /** Null if the indexes are to be loaded from disk on demand. */
+  readonly indexes: Readonly<Record<'offsets' | 'times' | 'transactions', TableData>> | null;
+}
+
+export interface LogData {
+  readonly fields: Pick<LogState, (typeof logFields)[number]>;
+  readonly segments: readonly SegmentData[];
+  readonly epochs: { readonly entries: readonly EpochStart[]; readonly isDirty: boolean };
+  readonly producers: ProducersData;
+  readonly pendingSnapshots: readonly { readonly endOffset: number; readonly bytes: Uint8Array }[];
+}
+
+/** Ends the use of an idle log on this thread. Another thread may use its files once `closed` has been called. */
+export function exportLog(state: LogState, closed: Finished): LogData {
+  assert(state.stagedEndOffset === state.logEndOffset && state.failure === null, 'only an idle log can be exported');
+  const data: LogData = {
+    fields: pick(state, logFields),
+    segments: state.segments.map((segment) => exportSegment(segment, segment === state.activeSegment)),
+    epochs: { entries: state.epochs.entries(), isDirty: state.epochs.isDirty },
+    producers: state.producers.export(),
+    pendingSnapshots: state.pendingSnapshots.map(({ endOffset, producers }) => {
+      producers.encode(Number.POSITIVE_INFINITY);
+      return { endOffset, bytes: producers.finish(state.environment.checksum) };
+    }),
+  };
+  state.isClosed = true;
+  closeFiles(state, closed);
+  return data;
+}
+
+/** Fills the state of a log that has not been opened. */
+export function importLog(state: LogState, data: LogData): void {
+  assert(state.segments.length === 0, 'a log is imported into an empty state');
+  Object.assign(state, data.fields);
+  state.segments = data.segments.map((segment) => importSegment(state, segment));
+  countActiveIndexes(state);
+  state.epochs = LeaderEpochs.of(data.epochs.entries);
+  state.epochs.isDirty = data.epochs.isDirty;
+  state.producers.import(data.producers);
+  state.pendingSnapshots = data.pendingSnapshots.map(({ endOffset, bytes }) => ({
+    endOffset,
+    producers: new ProducerSnapshotEncoder(bytes),
+  }));
+}
+
+function exportSegment(segment: Segment, isActive: boolean): SegmentData {
+  const { baseOffset, createdMs, file, indexes } = segment;
+  const areNeeded = indexes !== null && (isActive || !segment.isFlushed || hasTail(indexes));
+  return {
+    baseOffset,
+    createdMs,
+    path: file.path,
+    fields: pick(segment, segmentFields),
+    indexes: areNeeded
+      ? {
+          offsets: indexes.offsets.table.export(),
+          times: indexes.times.table.export(),
+          transactions: indexes.transactions.table.export(),
+        }
+      : null,
+  };
+}
+
+function importSegment(state: LogState, { baseOffset, createdMs, path, fields, indexes }: SegmentData): Segment {
+  const segment = Object.assign(new Segment(state.directory, state.disk.file(path), baseOffset, createdMs), fields);
+  if (indexes === null) return segment;
+  segment.indexes = emptyIndexes(baseOffset);
+  segment.indexes.offsets.table.import(indexes.offsets);
+  segment.indexes.times.table.import(indexes.times);
+  segment.indexes.transactions.table.import(indexes.transactions);
+  return segment;
+}
+
+function pick<From, Key extends keyof From>(from: From, keys: readonly Key[]): Pick<From, Key> {
+  return Object.fromEntries(keys.map((key) => [key, from[key]])) as Pick<From, Key>;
+}

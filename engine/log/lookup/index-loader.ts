@@ -1,0 +1,261 @@
+import type { DiskError } from '../../base/disk.ts';
+import { logLimits } from '../../base/limits.ts';
+import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
+import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch-view.ts';
+import { hasBatchHeader, StoredHeader } from '../../protocol/records/old-batches.ts';
+import { eachInOrder, inOrder } from '../common/continuation.ts';
+import { type Finished, isBadSector, isUnusableFile, LogError } from '../common/log-error.ts';
+import { fileSuffix } from '../files/file-names.ts';
+import type { EntryTable } from '../indexes/entry-table.ts';
+import type { OffsetIndex } from '../indexes/offset-index.ts';
+import { TimeIndex, timeIndexEntryBytes } from '../indexes/time-index.ts';
+import { type BatchVisitor, scanBatches, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
+import { emptyIndexes, type Segment, type SegmentIndexes, segmentIndexFor } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
+
+/**
+ * Loads a segment's indexes into memory. An offset or time index that is missing, incomplete or out of order is rebuilt
+ * from the batches. A transaction index cannot be rebuilt that way (it needs the producers' history), so an error is
+ * reported.
+ */
+export function loadIndexes(state: LogState, segment: Segment, done: Finished): void {
+  if (segment.isGone) done(new LogError('gone', `${segment.file.path} is gone`));
+  else if (segment.indexes !== null) {
+    state.loadedIndexes.used(segment);
+    done(null);
+  } else loadFiles(state, segment, segment.held(done));
+}
+
+function loadFiles(state: LogState, segment: Segment, done: Finished): void {
+  const loaded = emptyIndexes(segment.baseOffset);
+  const maxBytes = logLimits.indexFileBytes;
+  let isSound = true;
+  const load = (suffix: string, table: EntryTable, next: Finished) =>
+    state.disk.readFile(segment.path(suffix), maxBytes, (error, bytes) => {
+      if (error === null && bytes.length % table.entryBytes === 0) table.adopt(bytes);
+      else if (error === null || isUnusableFile(error)) isSound = false;
+      else return next(error);
+      return next(null);
+    });
+  inOrder(
+    [
+      (next) => load(fileSuffix.offsetIndex, loaded.offsets.table, next),
+      (next) => load(fileSuffix.timeIndex, loaded.times.table, next),
+      (next) => loadTransactions(state, segment, loaded, next),
+    ],
+    (error) => {
+      if (error !== null) return done(error);
+      if (segment !== state.activeSegment) noteEndOffset(state, segment, loaded);
+      if (isSound && areSane(state, segment, loaded)) return done(install(state, segment, loaded));
+      if (segment.sizeBytes > 0) return rebuildUnlessShortened(state, segment, loaded, done);
+      if (segment.knownEndOffset === 0) return rebuild(state, segment, loaded, done);
+      return done(keepAsEvidence(state, segment, loaded));
+    },
+  );
+}
+
+/** Sets `knownEndOffset` of a sealed segment from its index files, before recovery replaces them. */
+export function loadKnownEndOffset(state: LogState, segment: Segment, done: Finished): void {
+  const loaded = emptyIndexes(segment.baseOffset);
+  const load = (suffix: string, table: EntryTable) => (next: Finished) =>
+    state.disk.readFile(segment.path(suffix), logLimits.indexFileBytes, (error, bytes) => {
+      if (error === null && bytes.length % table.entryBytes === 0) table.adopt(bytes);
+      next(error === null || isUnusableFile(error) ? null : error);
+    });
+  inOrder(
+    [load(fileSuffix.offsetIndex, loaded.offsets.table), load(fileSuffix.timeIndex, loaded.times.table)],
+    (error) => {
+      noteEndOffset(state, segment, loaded);
+      done(error);
+    },
+  );
+}
+
+function noteEndOffset({ segments }: LogState, segment: Segment, { offsets, times }: SegmentIndexes): void {
+  const endOffset = segments[segmentIndexFor(segments, segment.baseOffset) + 1]?.baseOffset ?? 0;
+  const note = (index: OffsetIndex | TimeIndex): void => {
+    const lastOffset = index.table.count > 0 ? index.offsetAt(index.table.count - 1) : endOffset;
+    if (lastOffset < endOffset) segment.knownEndOffset = Math.max(segment.knownEndOffset, lastOffset + 1);
+  };
+  // An index that was preallocated or zeroed has its only entry at position 0.
+  if (offsets.isSane(Number.POSITIVE_INFINITY) && offsets.positionFor(endOffset) > 0) note(offsets);
+  if (times.isSane() && !times.isZeroed) note(times);
+}
+
+/** Index entries beyond the end of a sealed segment mean that either the index is corrupt or the segment is shortened. */
+function rebuildUnlessShortened(state: LogState, segment: Segment, loaded: SegmentIndexes, done: Finished) {
+  const { offsets } = loaded;
+  const isBeyond = !offsets.isSane(segment.sizeBytes) && offsets.isSane(Number.POSITIVE_INFINITY);
+  if (!isBeyond || segment.knownEndOffset === 0) return rebuild(state, segment, loaded, done);
+  const entry = offsets.indexAt(segment.sizeBytes - 1);
+  let endOffset = segment.baseOffset;
+  const visit: BatchVisitor = (bytes, at) => {
+    endOffset = batchLastOffset(bytes, at) + 1;
+    return true;
+  };
+  const request = scanRequest(segment, entry < 0 ? 0 : offsets.positionAt(entry), logLimits.scanChunkBytes);
+  return scanBatches(state.disk, request, visit, (error) => {
+    if (error !== null) return done(error);
+    if (endOffset >= segment.knownEndOffset) return rebuild(state, segment, loaded, done);
+    state.suspect(segment.baseOffset);
+    return done(keepAsEvidence(state, segment, loaded));
+  });
+}
+
+/** Uses the entries for the batches that are left, and leaves the files as they are until the segment is repaired. */
+function keepAsEvidence(state: LogState, segment: Segment, loaded: SegmentIndexes): null {
+  const { offsets, times } = loaded;
+  offsets.table.truncateTo(segment.sizeBytes === 0 ? 0 : offsets.indexAt(segment.sizeBytes - 1) + 1);
+  if (!times.isSane()) times.table.truncateTo(0);
+  offsets.table.hasFile = true;
+  times.table.hasFile = true;
+  return install(state, segment, loaded);
+}
+
+function loadTransactions(state: LogState, segment: Segment, loaded: SegmentIndexes, next: Finished): void {
+  if (!segment.mayHaveAborts) {
+    next(null);
+    return;
+  }
+  state.disk.readFile(segment.path(fileSuffix.transactionIndex), maxTransactionBytes(segment), (error, bytes) => {
+    if (error !== null && !isUnusableFile(error)) return next(error);
+    const { transactions } = loaded;
+    if (error === null) transactions.table.adopt(bytes);
+    const isWhole = error === null && bytes.length % transactions.table.entryBytes === 0;
+    if (isWhole && bytes.length === 0 && segment.isFlushed) {
+      // A truncation may also leave an empty file, so the markers decide. They are verified once.
+      segment.mayHaveAborts = false;
+      state.suspect(-1);
+    }
+    if (isWhole && transactions.isSane(segment.baseOffset)) return next(null);
+    // Only a verification of the whole log can rebuild it.
+    state.suspect(-1);
+    const path = segment.path(fileSuffix.transactionIndex);
+    return next(new LogError('corrupt', error?.message ?? `${path} is not a transaction index`));
+  });
+}
+
+/**
+ * The largest possible index of a segment's aborted transactions. A marker takes more than twice the space of its
+ * entry, so not even a segment full of markers has more.
+ */
+export function maxTransactionBytes(segment: Segment): number {
+  return Math.max(logLimits.indexFileBytes, segment.sizeBytes / 2);
+}
+
+/** Builds the offset and time index from the segment's batches, and replaces the files. */
+function rebuild(state: LogState, segment: Segment, loaded: SegmentIndexes, done: Finished): void {
+  state.environment.logger.warn({ segment: segment.file.path }, 'index rebuilt from the segment');
+  const fresh: SegmentIndexes = { ...emptyIndexes(segment.baseOffset), transactions: loaded.transactions };
+  segment.bytesSinceIndexEntry = 0;
+  const request = scanRequest(segment, 0, logLimits.scanChunkBytes);
+  scanOrFail(
+    state.disk,
+    request,
+    (bytes, at, length, positionBytes) => {
+      const lastOffset = batchLastOffset(bytes, at);
+      const interval = state.config.indexIntervalBytes;
+      segment.indexBatch(fresh, positionBytes, length, lastOffset, batchMaxTimestamp(bytes, at), interval);
+      return true;
+    },
+    (error) => {
+      if (error !== null) return done(error);
+      segment.sealTimeIndex(fresh);
+      return replaceIndexFiles(state, segment, fresh, (replaceError) =>
+        done(replaceError ?? install(state, segment, fresh)),
+      );
+    },
+  );
+}
+
+/** Sealing writes a time index entry, so a sealed segment must have one if any record has a timestamp. */
+function areSane(state: LogState, segment: Segment, loaded: SegmentIndexes): boolean {
+  const mayLackTimes = segment === state.activeSegment || segment.sizeBytes === 0 || segment.isTimeless;
+  const { offsets, times } = loaded;
+  const hasTimes = times.table.count > 0 && (!times.isZeroed || segment.maxTimestampMs === 0);
+  const isEmpty = times.table.count === 0;
+  return (hasTimes || (isEmpty && mayLackTimes)) && offsets.isSane(segment.sizeBytes) && times.isSane();
+}
+
+/**
+ * The index files of a sealed segment are replaced atomically, because a segment below the recovery point is not
+ * verified after a crash. Those of the active segment are rewritten from the start.
+ */
+function replaceIndexFiles(state: LogState, segment: Segment, fresh: SegmentIndexes, done: Finished) {
+  const tables = [
+    [fileSuffix.offsetIndex, fresh.offsets.table],
+    [fileSuffix.timeIndex, fresh.times.table],
+  ] as const;
+  eachInOrder(
+    tables,
+    ([suffix, table], next) => {
+      if (segment === state.activeSegment) return state.disk.remove(segment.path(suffix), next);
+      return state.disk.replaceFile(segment.path(suffix), table.unpersisted(), (error) => {
+        if (error === null) table.persistedCount = table.count;
+        next(error);
+      });
+    },
+    done,
+  );
+}
+
+function install(state: LogState, segment: Segment, loaded: SegmentIndexes): null {
+  // Another lookup may have loaded the indexes meanwhile.
+  if (segment.indexes !== null) state.loadedIndexes.forget(segment);
+  segment.indexes = loaded;
+  const times = loaded.times;
+  const last = times.table.count - 1;
+  if (last >= 0 && times.timestampAt(last) > segment.maxTimestampMs) {
+    segment.maxTimestampMs = times.timestampAt(last);
+    segment.offsetOfMaxTimestamp = times.offsetAt(last);
+  }
+  if (segment !== state.activeSegment && !segment.isGone) state.loadedIndexes.note(segment, state.environment.checksum);
+  return null;
+}
+
+/** Reads the largest timestamp of a segment's first batch, from which segment.ms counts. */
+export function loadFirstTimestamp(state: LogState, segment: Segment, done: (error: DiskError | null) => void): void {
+  const start = new Uint8Array(batchHeaderBytes);
+  state.disk.read(segment.file, 0, start, false, (error, read) => {
+    if (error === null && hasBatchHeader(start, 0, read)) {
+      const header = new StoredHeader().open(start, 0, segment.baseOffset);
+      segment.firstTimestampMs = batchMaxTimestamp(header.bytes, header.at);
+    }
+    done(error);
+  });
+}
+
+/**
+ * Loads a segment's largest timestamp from the last entry of its time index, which is written when the segment is
+ * sealed.
+ */
+export function loadMaxTimestamp(state: LogState, segment: Segment, done: Finished) {
+  if (segment.maxTimestampMs >= 0 || segment.indexes !== null || segment.sizeBytes === 0) return done(null);
+  if (segment.isGone) return done(new LogError('gone', `${segment.file.path} is gone`));
+  return readMaxTimestamp(state, segment, segment.held(done));
+}
+
+function readMaxTimestamp(state: LogState, segment: Segment, done: Finished) {
+  const path = segment.path(fileSuffix.timeIndex);
+  return state.disk.size(path, (error, sizeBytes) => {
+    if (error !== null) return done(error);
+    if (sizeBytes < timeIndexEntryBytes || sizeBytes % timeIndexEntryBytes !== 0)
+      return loadIndexes(state, segment, done);
+    const last = new Uint8Array(timeIndexEntryBytes);
+    const file = state.disk.file(path);
+    return state.disk.read(file, sizeBytes - timeIndexEntryBytes, last, false, (readError, read) => {
+      state.disk.close(file, (closeError) => {
+        if (isBadSector(readError)) return loadIndexes(state, segment, done);
+        if (readError !== null || closeError !== null) return done(readError ?? closeError);
+        const times = new TimeIndex(segment.baseOffset);
+        times.table.adopt(last);
+        if (read < timeIndexEntryBytes || !times.isSane() || times.isZeroed) {
+          return loadIndexes(state, segment, done);
+        }
+        segment.maxTimestampMs = times.timestampAt(0);
+        segment.offsetOfMaxTimestamp = times.offsetAt(0);
+        return done(null);
+      });
+    });
+  });
+}

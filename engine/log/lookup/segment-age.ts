@@ -1,0 +1,87 @@
+/** The age of a segment, and its confirmation before records are deleted or compacted because of it. */
+import { logLimits } from '../../base/limits.ts';
+import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch-view.ts';
+import { inOrder } from '../common/continuation.ts';
+import { type Finished, LogError } from '../common/log-error.ts';
+import { type BatchVisitor, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
+import type { Segment } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
+import { missingRecords } from './gaps.ts';
+import { loadIndexes, loadMaxTimestamp } from './index-loader.ts';
+import { findPosition } from './index-lookup.ts';
+
+/**
+ * The time from which a segment's age counts: its greatest timestamp or, if no record has one, the last write to it.
+ */
+export function largestTimestampMs({ maxTimestampMs, writtenMs, createdMs }: Segment): number {
+  if (maxTimestampMs >= 0) return maxTimestampMs;
+  return writtenMs >= 0 ? writtenMs : createdMs;
+}
+
+/** Loads the values that `largestTimestampMs` needs. They may come from the time index, which has no checksum. */
+export function loadLargestTimestamp(state: LogState, segment: Segment, done: Finished) {
+  loadMaxTimestamp(state, segment, (error) => {
+    if (error !== null || segment.maxTimestampMs >= 0 || segment.writtenMs >= 0) return done(error);
+    return state.disk.modifiedMs(segment.file.path, (statError, modifiedMs) => {
+      // The segment may have been written to meanwhile.
+      segment.writtenMs = Math.max(segment.writtenMs, modifiedMs);
+      done(statError);
+    });
+  });
+}
+
+/**
+ * Like `loadLargestTimestamp`, but if the result is at or before `untilMs`, batches with valid checksums must confirm
+ * that it is not too low. Usually only the last few are read. A failure starts a repair. Runs with `flushes` held.
+ */
+export function confirmLargestTimestamp(state: LogState, segment: Segment, untilMs: number, done: Finished) {
+  const confirm = (next: Finished) => {
+    if (segment.timeCheck === 'confirmed') return next(null);
+    if (segment.sizeBytes > 0 && largestTimestampMs(segment) > untilMs) return next(null);
+    if (state.corruption?.of(segment).length)
+      return next(new LogError('corrupt', `${segment.file.path} awaits repair`));
+    return loadIndexes(state, segment, (error) => {
+      if (error !== null) return next(error);
+      const { indexes, offsetOfMaxTimestamp } = segment;
+      return findPosition(state, segment, indexes!.offsets, offsetOfMaxTimestamp, (fromBytes) =>
+        confirmFrom(state, segment, fromBytes, next),
+      );
+    });
+  };
+  inOrder([(next) => loadLargestTimestamp(state, segment, next), confirm], (error) => {
+    if (error !== null && segment.timeCheck !== 'confirmed') {
+      if (segment.timeCheck === 'unchecked') state.reportDamage(segment.baseOffset, error);
+      segment.timeCheck = 'failed';
+    }
+    done(error);
+  });
+}
+
+/** If a batch has exactly the indexed timestamp, the entry is intact, and so no earlier batch has a greater one. */
+function confirmFrom(state: LogState, segment: Segment, fromBytes: number, done: Finished): void {
+  const indexedMs = segment.maxTimestampMs;
+  let isFound = false;
+  let endOffset = segment.baseOffset;
+  const visit: BatchVisitor = (bytes, at) => {
+    const timestampMs = batchMaxTimestamp(bytes, at);
+    endOffset = batchLastOffset(bytes, at) + 1;
+    isFound ||= timestampMs === indexedMs;
+    if (timestampMs > segment.maxTimestampMs) {
+      segment.maxTimestampMs = timestampMs;
+      segment.offsetOfMaxTimestamp = endOffset - 1;
+    }
+    return true;
+  };
+  const request = scanRequest(segment, fromBytes, logLimits.scanChunkBytes, state.environment.checksum);
+  scanOrFail(state.disk, request, visit, (scanError) => {
+    if (scanError === null && !isFound && fromBytes > 0) {
+      state.suspect(segment.baseOffset);
+      return confirmFrom(state, segment, 0, done);
+    }
+    const error = scanError ?? missingRecords(state, segment, endOffset);
+    if (error !== null) return done(error);
+    segment.timeCheck = 'confirmed';
+    if (segment.maxTimestampMs > indexedMs && segment !== state.activeSegment) state.suspect(segment.baseOffset);
+    return done(null);
+  });
+}

@@ -1,0 +1,150 @@
+import { assert } from '../../base/assert.ts';
+import { logLimits } from '../../base/limits.ts';
+import { repeat } from '../../base/repeat.ts';
+import { batchBaseOffset, batchLastOffset } from '../../protocol/records/batch-view.ts';
+import { persistIndexes } from '../append/index-files.ts';
+import { endsOfRestores, forgetRestored } from '../append/restored-producers.ts';
+import { takeSnapshot } from '../append/roll.ts';
+import { writeSnapshots } from '../append/state-files.ts';
+import { eachInOrder, inOrder } from '../common/continuation.ts';
+import { type Finished, isUnusableFile } from '../common/log-error.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import { TransactionIndex } from '../indexes/transaction-index.ts';
+import { endOffsetOf, missingRecords } from '../lookup/gaps.ts';
+import { loadIndexes } from '../lookup/index-loader.ts';
+import { decodeProducerSnapshot } from '../producers/producer-snapshot.ts';
+import { scanBatches, scanRequest, warnIfBroken } from '../segments/batch-scanner.ts';
+import { type Segment, segmentIndexFor } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
+
+/**
+ * Restores the state of the producers up to the log end: first from the newest intact snapshot at or below
+ * `trustedOffset`, then batch by batch. Aborted transactions that are missing in loaded transaction indexes are added.
+ */
+export function restoreProducers(state: LogState, trustedOffset: number, done: Finished): void {
+  loadSnapshot(state, trustedOffset, (error) => {
+    if (error !== null) return done(error);
+    const config = state.config;
+    const expiredCount = state.producers.removeExpired(state.environment.clock.wallMs(), config.producerIdExpirationMs);
+    return replay(state, (replayError) => {
+      // A producer that had expired according to the snapshot may have returned in the replay, without its last batches.
+      if (expiredCount > 0) state.producers.entries().markIncomplete();
+      done(replayError);
+    });
+  });
+}
+
+/**
+ * Restores the producers of an open log again, after a repair of batches that the last replay skipped. If that fails,
+ * the log keeps the producers that it had. Runs with `writes` and `flushes` held and nothing staged.
+ */
+export function restoreProducersAgain(state: LogState, done: Finished): void {
+  assert(state.stagedEndOffset === state.logEndOffset, 'producers are restored while batches are staged');
+  const known = state.producers.export();
+  state.heldStableOffset = state.lastStableOffset;
+  inOrder(
+    [(next) => writeSnapshots(state, next), (next) => restoreProducers(state, state.logEndOffset, next)],
+    (error) => {
+      if (error !== null) state.producers.import(known);
+      state.heldStableOffset = Number.POSITIVE_INFINITY;
+      done(error);
+    },
+  );
+}
+
+function loadSnapshot(state: LogState, trustedOffset: number, done: Finished): void {
+  const candidates = state.snapshotOffsets.filter((offset) => offset <= trustedOffset);
+  state.producers.clear(state.localLogStartOffset);
+  repeat((again) => {
+    const offset = candidates.pop();
+    if (offset === undefined) return done(null);
+    const path = state.path(offsetFileName(offset, fileSuffix.snapshot));
+    return state.disk.readFile(path, logLimits.snapshotFileBytes, (error, bytes) => {
+      if (error !== null && !isUnusableFile(error)) return done(error);
+      const producers = error === null ? decodeProducerSnapshot(bytes, state.environment.checksum) : null;
+      if (producers === null) {
+        state.environment.logger.warn({ path }, 'producer snapshot not usable, the log is replayed instead');
+        state.snapshotOffsets = state.snapshotOffsets.filter((other) => other !== offset);
+        return state.disk.remove(path, (removeError) => (removeError !== null ? done(removeError) : again()));
+      }
+      state.producers.load(producers, offset);
+      return done(null);
+    });
+  });
+}
+
+function replay(state: LogState, done: Finished) {
+  const from = Math.max(state.producers.mapEndOffset, state.localLogStartOffset);
+  const finish: Finished = (error) => {
+    if (state.producers.mapEndOffset < state.logEndOffset) state.producers.mapEndOffset = state.logEndOffset;
+    done(error);
+  };
+  if (from >= state.logEndOffset) return finish(null);
+  const first = Math.max(0, segmentIndexFor(state.segments, from));
+  return eachInOrder(state.segments.slice(first), (segment, next) => replaySegment(state, segment, from, next), finish);
+}
+
+function replaySegment(state: LogState, segment: Segment, from: number, done: Finished): void {
+  if (segment === state.activeSegment && segment.baseOffset > from) {
+    state.producers.mapEndOffset = Math.max(state.producers.mapEndOffset, segment.baseOffset);
+    takeSnapshot(state, segment.baseOffset);
+  }
+  // A segment that was not recovered already has its aborted transactions in its index file.
+  const isIndexed = segment.mayHaveAborts && segment.indexes === null;
+  const found = new TransactionIndex();
+  const restoreEnds = endsOfRestores(state);
+  const request = scanRequest(segment, segment.indexes?.offsets.positionFor(from) ?? 0, logLimits.scanChunkBytes);
+  const ended = warnIfBroken(state, segment, 'producers', (error) =>
+    error === null ? recordAborted(state, segment, found, done) : done(error),
+  );
+  let nextOffset = Math.max(from, segment.baseOffset);
+  scanBatches(
+    state.disk,
+    request,
+    (bytes, at) => {
+      if (batchLastOffset(bytes, at) < from) return true;
+      nextOffset = batchLastOffset(bytes, at) + 1;
+      if (restoreEnds.includes(batchBaseOffset(bytes, at))) forgetRestored(state);
+      const aborted = state.producers.apply(bytes, at);
+      state.producers.highWatermarkMoved(state.highWatermark);
+      if (aborted !== null && !isIndexed) found.append(aborted);
+      return true;
+    },
+    (error, endBytes, outcome) => {
+      if (outcome !== 'end' || missingRecords(state, segment, nextOffset) !== null)
+        state.producers.skippedEndOffset = endOffsetOf(state, segment);
+      ended(error, endBytes, outcome);
+    },
+  );
+}
+
+/** Adds missing aborted transactions to a segment's index. */
+function recordAborted(state: LogState, segment: Segment, found: TransactionIndex, done: Finished) {
+  const { count } = found.table;
+  if (count === 0) return done(null);
+  return loadIndexes(state, segment, (error) => {
+    if (error !== null) return done(error);
+    segment.mayHaveAborts = true;
+    for (let i = 0; i < count; i++) segment.indexes!.transactions.appendNewer(found.at(i));
+    return segment === state.activeSegment ? done(null) : persistIndexes(state, segment, false, done);
+  });
+}
+
+/**
+ * Removes snapshots beyond `trustedOffset` (they may describe records that a crash undid), and earlier ones that belong
+ * to no segment; the newest is kept.
+ */
+export function removeStraySnapshots(state: LogState, trustedOffset: number, done: Finished): void {
+  const bases = new Set(state.segments.map((segment) => segment.baseOffset));
+  const usable = state.snapshotOffsets.filter((offset) => offset <= trustedOffset);
+  const newest = usable.at(-1) ?? -1;
+  const kept = new Set(usable.filter((offset) => offset === newest || bases.has(offset)));
+  const strays = state.snapshotOffsets.filter((offset) => !kept.has(offset));
+  state.snapshotOffsets = [...kept];
+  state.pendingSnapshots = state.pendingSnapshots.filter((snapshot) => kept.has(snapshot.endOffset));
+  eachInOrder(
+    strays,
+    (offset, next) => state.disk.remove(state.path(offsetFileName(offset, fileSuffix.snapshot)), next),
+    done,
+  );
+}

@@ -1,0 +1,379 @@
+import type { Disk } from '../../base/disk.ts';
+import { logLimits } from '../../base/limits.ts';
+import { repeat } from '../../base/repeat.ts';
+import {
+  batchBaseOffset,
+  batchLastOffset,
+  batchMaxTimestamp,
+  batchPartitionLeaderEpoch,
+} from '../../protocol/records/batch-view.ts';
+import { persistIndexes } from '../append/index-files.ts';
+import { eachInOrder, inOrder } from '../common/continuation.ts';
+import { type Finished, type LogDone, LogError } from '../common/log-error.ts';
+import { storeExpectedEnd } from '../evidence/expected-end.ts';
+import { maxRecoveredStrays } from '../evidence/recovered-strays.ts';
+import { removeSegmentFiles } from '../files/directory-files.ts';
+import { fileSuffix } from '../files/file-names.ts';
+import { revokeJournalEntries } from '../journal/journal-id.ts';
+import { loadFirstTimestamp, loadIndexes, loadKnownEndOffset } from '../lookup/index-loader.ts';
+import {
+  type BatchVisitor,
+  type ScanOutcome,
+  scanBatches,
+  scanRequest,
+  warnIfBroken,
+} from '../segments/batch-scanner.ts';
+import { emptyIndexes, type Segment } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
+import { findIntactBatch, isIndexedBeyond, TolerantReader } from './loss-evidence.ts';
+import { StrayLog } from './stray-log.ts';
+
+/**
+ * The last writer of a log.
+ * - gapless: this node, in a log that it created and has never compacted.
+ * - node: this node, as a recorded recovery point shows.
+ * - unknown: possibly Apache Kafka.
+ */
+export type LogWriter = 'gapless' | 'node' | 'unknown';
+
+export interface RecoveryOptions {
+  /**
+   * The number of the partition's replicas. If it is given, intact batches after a corrupt one are set aside, and a log
+   * with other replicas remembers that it has lost records.
+   */
+  readonly replicaCount?: number;
+  /** The machine has crashed, which explains holes from `recoveryPoint` on. */
+  readonly isAfterSystemCrash?: boolean;
+  readonly recoveryPoint: number;
+}
+
+interface Recovery {
+  readonly state: LogState;
+  readonly hasOtherReplicas: boolean;
+  readonly reader: Pick<Disk, 'read'>;
+  readonly stray: StrayLog | null;
+}
+
+/**
+ * Verifies every batch from segment `first` on, and rebuilds indexes and epochs. The log ends at the first batch that
+ * is not intact: the file is truncated there, and later segments leave the log, as in Apache Kafka.
+ */
+export function recoverSegments(
+  state: LogState,
+  first: number,
+  writer: LogWriter,
+  { replicaCount = 0, isAfterSystemCrash = false, recoveryPoint }: RecoveryOptions,
+  done: Finished,
+): void {
+  const mayWait = replicaCount > 1 && state.recoveredStrays.length < maxRecoveredStrays;
+  const mayHaveHoles = mayWait && isAfterSystemCrash && state.durableMarker === 'absent';
+  const reason = () => (mayHaveHoles && state.logEndOffset >= recoveryPoint ? 'powerFailure' : 'mayBeCommitted');
+  const stray = replicaCount > 0 ? new StrayLog(state, reason) : null;
+  const reader = stray === null ? state.disk : new TolerantReader(state.disk);
+  const recovery = { state, hasOtherReplicas: replicaCount > 1, reader, stray };
+  let at = first;
+  state.epochs.truncateFromEnd(state.segments[first].baseOffset);
+  repeat((again) => {
+    const segment = state.segments[at++];
+    const recovered: LogDone<boolean> = (error, isWhole) => {
+      if (error !== null) return done(error);
+      // Compaction explains no gap that the indexes contradict. A sole replica keeps the later segments all the same.
+      const isShort = recovery.hasOtherReplicas && state.logEndOffset < segment.knownEndOffset;
+      segment.knownEndOffset = 0;
+      if (!isWhole || isShort || !continuesWith(state, at, writer)) return removeFrom(recovery, at, done);
+      return persistSealedIndexes(state, segment, (putError) => (putError === null ? again() : done(putError)));
+    };
+    const recover: Finished = (error) => (error === null ? recoverSegment(recovery, segment, recovered) : done(error));
+    const mayHaveGap = recovery.hasOtherReplicas && writer !== 'gapless' && segment !== state.activeSegment;
+    return mayHaveGap ? loadKnownEndOffset(state, segment, recover) : recover(null);
+  });
+}
+
+/** Whether segment `next` is a valid continuation of the log. */
+function continuesWith(state: LogState, next: number, writer: LogWriter): boolean {
+  const later = state.segments[next];
+  // An overlapping segment is one whose deletion a crash undid, after the log had continued in the previous segment.
+  return later !== undefined && later.baseOffset >= state.logEndOffset && !isFollowedByLoss(state, next, writer);
+}
+
+/**
+ * Writes the indexes of a sealed segment to their files before the next segment is verified: there may be thousands.
+ */
+function persistSealedIndexes(state: LogState, segment: Segment, done: Finished): void {
+  persistIndexes(state, segment, false, (error) => {
+    if (error === null) state.loadedIndexes.note(segment, state.environment.checksum);
+    done(error);
+  });
+}
+
+function removeFrom(recovery: Recovery, at: number, done: Finished) {
+  const { state } = recovery;
+  const removed = state.segments.splice(at);
+  // An overlapping segment was already deleted once.
+  const isLoss = removed.length > 0 && removed[0].baseOffset >= state.logEndOffset;
+  inOrder(
+    [
+      (next) => (isLoss ? expectEnd(recovery, removed.at(-1)!.baseOffset, next) : next(null)),
+      (next) => (isLoss ? revokeJournalEntries(state, next) : next(null)),
+      (next) => removeDurably(state, removed, next, isLoss ? recovery.stray : null),
+    ],
+    done,
+  );
+}
+
+function expectEnd({ state, hasOtherReplicas }: Recovery, offset: number, done: Finished): void {
+  if (hasOtherReplicas) storeExpectedEnd(state, offset, 0, done);
+  else done(null);
+}
+
+/**
+ * Whether records before segment `next` were lost in a power failure, which may keep the start of one segment and lose
+ * the end of the previous one at a batch boundary. This node writes no gaps between segments, but Apache Kafka's
+ * compaction leaves some, and the topic may have had another cleanup policy then. So a gap is accepted unless this node
+ * is known to have written the log and nothing suggests that it was compacted.
+ */
+function isFollowedByLoss(state: LogState, next: number, writer: LogWriter): boolean {
+  const later = state.segments[next];
+  if (later === undefined || later.baseOffset <= state.logEndOffset) return false;
+  const mayBeCompacted = state.config.cleanupCompact || later.baseOffset <= state.cleanedOffset || writer === 'unknown';
+  // An empty segment has no records to lose.
+  if (writer !== 'gapless' && mayBeCompacted && later.sizeBytes > 0) return false;
+  state.environment.logger.warn(
+    { segment: later.file.path, endOffset: state.logEndOffset },
+    'log truncated at a gap before this segment',
+  );
+  return true;
+}
+
+/** Removes segments so that a crash does not bring them back among segments that are written later. */
+export function removeDurably(
+  state: LogState,
+  segments: readonly Segment[],
+  done: Finished,
+  stray: StrayLog | null = null,
+) {
+  if (segments.length === 0) return done(null);
+  for (const segment of segments) state.loadedIndexes.forget(segment);
+  return inOrder(
+    [
+      (next) => eachInOrder(segments, (each, eachNext) => state.disk.close(each.file, eachNext), next),
+      (next) =>
+        stray === null ? next(null) : eachInOrder(segments, (each, eachNext) => stray.move(each, eachNext), next),
+      (next) =>
+        eachInOrder(segments, (each, eachNext) => removeSegmentFiles(state, each.baseOffset, true, eachNext), next),
+      (next) => state.disk.syncDirectory(state.directory, next),
+    ],
+    done,
+  );
+}
+
+/** Reports whether the segment was intact. */
+function recoverSegment(recovery: Recovery, segment: Segment, done: LogDone<boolean>): void {
+  const { state, reader } = recovery;
+  const indexes = emptyIndexes(segment.baseOffset);
+  segment.indexes = indexes;
+  segment.isFlushed = false;
+  // Replaying the producer state finds the remaining aborted transactions again; those that were compacted away are
+  // gone.
+  segment.mayHaveAborts = false;
+  segment.bytesSinceIndexEntry = 0;
+  segment.maxTimestampMs = -1;
+  let endOffset = segment.baseOffset;
+  let lastBatchAt = 0;
+  let lastGap = 0;
+  const visit: BatchVisitor = (bytes, at, length, positionBytes) => {
+    lastBatchAt = positionBytes;
+    lastGap = batchBaseOffset(bytes, at) - endOffset;
+    const lastOffset = batchLastOffset(bytes, at);
+    const epoch = batchPartitionLeaderEpoch(bytes, at);
+    // A lower epoch is not an error: a log from another cluster continues with the epochs of this one.
+    if (epoch > state.epochs.latestEpoch) state.epochs.assign(epoch, batchBaseOffset(bytes, at));
+    const interval = state.config.indexIntervalBytes;
+    segment.indexBatch(indexes, positionBytes, length, lastOffset, batchMaxTimestamp(bytes, at), interval);
+    endOffset = lastOffset + 1;
+    return true;
+  };
+  const request = scanRequest(segment, 0, logLimits.recoveryChunkBytes, state.environment.checksum);
+  scanBatches(reader, request, visit, (error, endBytes, outcome) => {
+    const finish = () => {
+      state.logEndOffset = endOffset;
+      if (segment !== state.activeSegment) segment.sealTimeIndex(indexes);
+      inOrder(
+        [
+          (next) => checkIndex(recovery, segment, endBytes, next),
+          (next) => removeIndexFiles(state, segment, next),
+          (next) => truncateSegment(recovery, segment, endBytes, outcome, next),
+        ],
+        (truncateError) => done(truncateError, outcome === 'end'),
+      );
+    };
+    if (error !== null) return done(error, false);
+    if (outcome !== 'corrupt' || lastGap === 0) return finish();
+    // No checksum covers base offsets. If the next batch would fit without the gap, the previous batch is the corrupt
+    // one.
+    return baseOffsetAt(recovery, segment, endBytes, (readError, nextOffset) => {
+      if (readError !== null) return done(readError, false);
+      return nextOffset === endOffset - lastGap ? recoverUpTo(recovery, segment, lastBatchAt, done) : finish();
+    });
+  });
+}
+
+/** Reports -1 if no intact batch begins at the position. */
+function baseOffsetAt(
+  { state, reader }: Recovery,
+  segment: Segment,
+  positionBytes: number,
+  done: LogDone<number>,
+): void {
+  let baseOffset = -1;
+  const visit: BatchVisitor = (bytes, at) => {
+    baseOffset = batchBaseOffset(bytes, at);
+    return false;
+  };
+  const request = scanRequest(segment, positionBytes, logLimits.recoveryChunkBytes, state.environment.checksum);
+  scanBatches(reader, request, visit, (error) => done(error, baseOffset));
+}
+
+/** Truncates the segment at `endBytes` and rebuilds its indexes from what is left. */
+function recoverUpTo(recovery: Recovery, segment: Segment, endBytes: number, done: LogDone<boolean>): void {
+  inOrder(
+    [
+      (next) => truncateSegment(recovery, segment, endBytes, 'corrupt', next),
+      (next) => recoverSegment(recovery, segment, next),
+    ],
+    (error) => done(error, false),
+  );
+}
+
+/** An index entry beyond the last intact batch shows that the segment was longer. */
+function checkIndex(recovery: Recovery, segment: Segment, endBytes: number, done: Finished) {
+  const { state } = recovery;
+  if (!recovery.hasOtherReplicas) return done(null);
+  return isIndexedBeyond(state, segment, endBytes, (error, isBeyond) =>
+    error === null && isBeyond ? expectEnd(recovery, state.logEndOffset + 1, done) : done(error),
+  );
+}
+
+function truncateSegment(recovery: Recovery, segment: Segment, endBytes: number, outcome: ScanOutcome, done: Finished) {
+  if (outcome === 'end') return done(null);
+  const { state } = recovery;
+  const truncate = (next: Finished): void => {
+    state.environment.logger.warn(
+      { segment: segment.file.path, outcome, endBytes, lostBytes: segment.sizeBytes - endBytes },
+      'log truncated at the first corrupt or incomplete batch',
+    );
+    state.hadBrokenEnd = true;
+    segment.sizeBytes = endBytes;
+    segment.stagedBytes = endBytes;
+    state.disk.truncate(segment.file, endBytes, next);
+  };
+  // Sync the truncation, or after a crash the truncated records could reappear behind their replacements.
+  return inOrder(
+    [
+      (next) => setAsideRest(recovery, segment, endBytes, next),
+      // After the crash of a shard, the journals of the others may still have entries for these bytes.
+      (next) => (outcome === 'corrupt' ? revokeJournalEntries(state, next) : next(null)),
+      truncate,
+      (next) => state.disk.sync(segment.file, next),
+    ],
+    done,
+  );
+}
+
+/** A torn last write has no intact batch after it, so nothing is kept of one. */
+function setAsideRest(recovery: Recovery, segment: Segment, endBytes: number, done: Finished) {
+  const { state, reader, stray } = recovery;
+  if (stray === null) return done(null);
+  return findIntactBatch(state, reader, segment, endBytes, (error, intact) => {
+    if (error !== null || intact === null) return done(error);
+    if (state.disk.health?.fits(segment.sizeBytes - intact.positionBytes) === false) {
+      const problem = `${segment.file.path} is corrupt at byte ${endBytes}, and the disk has no room for the batches after that`;
+      if (recovery.hasOtherReplicas) return done(new LogError('damaged', problem));
+      state.environment.logger.error({ problem }, 'intact batches are discarded');
+      return done(null);
+    }
+    return inOrder(
+      [(next) => expectEnd(recovery, intact.baseOffset + 1, next), (next) => stray.copy(reader, segment, intact, next)],
+      done,
+    );
+  });
+}
+
+function removeIndexFiles(state: LogState, segment: Segment, done: Finished): void {
+  const suffixes = [fileSuffix.offsetIndex, fileSuffix.timeIndex, fileSuffix.transactionIndex];
+  eachInOrder(suffixes, (suffix, next) => state.disk.remove(segment.path(suffix), next), done);
+}
+
+/**
+ * Finds the log end after a clean shutdown, beginning at the last index entry of the last segment. Reports whether
+ * everything is as a clean shutdown leaves it.
+ */
+export function findEnd(state: LogState, highWatermark: number, done: LogDone<boolean>): void {
+  const segment = state.activeSegment!;
+  loadIndexes(state, segment, (loadError) => {
+    if (loadError !== null) return done(null, false);
+    const indexes = segment.indexes!;
+    const last = indexes.offsets.table.count - 1;
+    const fromBytes = last < 0 ? 0 : indexes.offsets.positionAt(last);
+    let endOffset = segment.baseOffset;
+    // The last batch ends after this offset, according to its predecessor or the index.
+    let minEndOffset = last < 0 ? endOffset : indexes.offsets.offsetAt(last);
+    let lastBytes = fromBytes;
+    const visit: BatchVisitor = (bytes, at, _length, positionBytes) => {
+      lastBytes = positionBytes;
+      minEndOffset = Math.max(minEndOffset, endOffset);
+      endOffset = batchLastOffset(bytes, at) + 1;
+      if (batchMaxTimestamp(bytes, at) > segment.maxTimestampMs) {
+        segment.maxTimestampMs = batchMaxTimestamp(bytes, at);
+        segment.offsetOfMaxTimestamp = endOffset - 1;
+      }
+      return true;
+    };
+    return scanBatches(
+      state.disk,
+      scanRequest(segment, fromBytes, logLimits.scanChunkBytes),
+      visit,
+      (error, endBytes, outcome) => {
+        if (error !== null || outcome !== 'end') return done(error, false);
+        // No later batch can confirm the last batch's offsets, so use the snapshot and checkpoint written at close.
+        const isClosedThere = state.snapshotOffsets.at(-1) === highWatermark && highWatermark > minEndOffset;
+        state.logEndOffset = isClosedThere ? Math.min(endOffset, highWatermark) : endOffset;
+        segment.bytesSinceIndexEntry = endBytes - fromBytes;
+        if (segment.sizeBytes === 0) return done(null, true);
+        return loadFirstTimestamp(state, segment, (readError) => {
+          const isConfirmed = [highWatermark, state.snapshotOffsets.at(-1)].includes(state.logEndOffset);
+          if (readError !== null || isConfirmed) done(readError, true);
+          else verifyLastBatch(state, lastBytes, done);
+        });
+      },
+    );
+  });
+}
+
+/** A corrupt header could end the log inside its last batch, where it could neither replicate nor be repaired. */
+function verifyLastBatch(state: LogState, fromBytes: number, done: LogDone<boolean>): void {
+  const request = scanRequest(state.activeSegment!, fromBytes, logLimits.scanChunkBytes, state.environment.checksum);
+  const visit: BatchVisitor = () => true;
+  scanBatches(state.disk, request, visit, (error, _endBytes, outcome) => done(error, outcome === 'end'));
+}
+
+/** Rebuilds the epochs from the headers of all batches, because their file is lost. */
+export function rebuildEpochs(state: LogState, done: Finished): void {
+  state.epochs.clear();
+  eachInOrder(
+    state.segments,
+    (segment, next) => {
+      const visit: BatchVisitor = (bytes, at) => {
+        const epoch = batchPartitionLeaderEpoch(bytes, at);
+        if (epoch > state.epochs.latestEpoch) state.epochs.assign(epoch, batchBaseOffset(bytes, at));
+        return true;
+      };
+      const ended = warnIfBroken(state, segment, 'leader epochs', next);
+      scanBatches(state.disk, scanRequest(segment, 0, logLimits.scanChunkBytes), visit, ended);
+    },
+    (error) => {
+      state.epochs.isDirty = true;
+      done(error);
+    },
+  );
+}

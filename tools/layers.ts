@@ -4,6 +4,8 @@ import { importsOf, readSource } from './source-files.ts';
 export interface LayerTable {
   /** Layers that may not use Node's APIs, the wall clock or randomness. */
   readonly pure: readonly string[];
+  /** Layers whose subfolders may import only those listed before them. The files at the top may import all. */
+  readonly parts: Readonly<Record<string, readonly string[]>>;
   /** Folders that may not contain import cycles between their files. */
   readonly acyclic: readonly string[];
   /** Folders whose files need no layer, because no layer may import them. */
@@ -42,10 +44,21 @@ export function layerViolations(table: LayerTable, paths: readonly string[], rea
       const imported = layerOf(table, target) ?? target;
       if (imported !== layer && !importableBy(table, layer).includes(imported)) {
         violations.push(`${path}: ${layer} may not import ${imported} (${specifier})`);
+      } else if (imported === layer && rankOf(table, layer, target) > rankOf(table, layer, path)) {
+        violations.push(`${path}: its part of ${layer} may not import a later one (${specifier})`);
       }
     }
   }
   return violations;
+}
+
+/** The position of a file's part in its layer. Throws if the table does not list its subfolder. */
+function rankOf(table: LayerTable, layer: string, path: string): number {
+  const [part, ...rest] = path.slice(layer.length + 1).split('/');
+  const parts = table.parts[layer] ?? [];
+  if (parts.length === 0 || rest.length === 0) return parts.length;
+  if (!parts.includes(part)) throw new Error(`${layer}/${part} is not listed as a part of its layer`);
+  return parts.indexOf(part);
 }
 
 /** The layers that `layer` may import. Throws if the table names a layer that it does not define. */

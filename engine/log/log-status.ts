@@ -31,7 +31,7 @@ export class LogStatus {
 
   /** First offset that may be read, from disk or from the tier. */
   get logStartOffset(): number {
-    return this.state.logStartOffset;
+    return this.state.offsets.logStartOffset;
   }
 
   /** First offset that may be read from disk. Only a tiered log has offsets below it. */
@@ -41,7 +41,7 @@ export class LogStatus {
 
   /** The last offset that is safely in the tier; -1 after the log was opened, until it is set. */
   get highestTieredOffset(): number {
-    return this.state.highestTieredOffset;
+    return this.state.offsets.highestTieredOffset;
   }
 
   /** Where each leader epoch begins, from the log start on. */
@@ -51,17 +51,17 @@ export class LogStatus {
 
   /** The offset after the last written batch, up to which readers and followers see the log. */
   get logEndOffset(): number {
-    return this.state.logEndOffset;
+    return this.state.offsets.logEndOffset;
   }
 
   /** The offset that the next staged batch gets. */
   get nextOffset(): number {
-    return this.state.stagedEndOffset;
+    return this.state.offsets.stagedEndOffset;
   }
 
   /** All records below are durable. */
   get flushedOffset(): number {
-    return this.state.flushedOffset;
+    return this.state.offsets.flushedOffset;
   }
 
   /** The records below this offset may be acknowledged and committed, as far as this replica is concerned. */
@@ -70,9 +70,9 @@ export class LogStatus {
   }
 
   get durability(): LogDurability {
-    const { durableMarker, isDirectoryMade, logEndOffset, config } = this.state;
-    if (durableMarker === 'present') return 'durable';
-    return isDurable(config) && !isDirectoryMade && logEndOffset === 0 ? 'unwritten' : 'cached';
+    const { durableMarker, files, config } = this.state;
+    if (durableMarker.value === 'present') return 'durable';
+    return isDurable(config) && !files.isMade && this.logEndOffset === 0 ? 'unwritten' : 'cached';
   }
 
   /** For the recovery point checkpoint: equal to `flushedOffset` or a little below. */
@@ -81,7 +81,7 @@ export class LogStatus {
   }
 
   get highWatermark(): number {
-    return this.state.highWatermark;
+    return this.state.offsets.highWatermark;
   }
 
   /** The first offset of the oldest transaction with no marker below the high watermark, or else the high watermark. */
@@ -100,12 +100,12 @@ export class LogStatus {
 
   /** The log must stay open while it is being repaired, or has corrupt ranges that are recorded only in memory. */
   get isUnderRepair(): boolean {
-    return this.state.repairCount > 0 || this.state.corruption?.isEmpty === false;
+    return this.state.maintenance.repairCount > 0 || this.state.maintenance.corruption?.isEmpty === false;
   }
 
   /** Null unless committed records may be missing from the end of the log. */
   get expectedEnd(): ExpectedEnd | null {
-    return this.state.expectedEnd;
+    return this.state.expectedEnd.value;
   }
 
   /** Whether recovery has removed a corrupt or incomplete batch. */
@@ -115,11 +115,11 @@ export class LogStatus {
 
   /** Whether stray logs from a power failure wait until this replica is in sync. */
   get hasRecoveredStrays(): boolean {
-    return this.state.recoveredStrays.length > 0;
+    return this.state.recoveredStrays.value.length > 0;
   }
 
   get uncleanEpochs(): UncleanEpochs {
-    return this.state.uncleanEpochs;
+    return this.state.uncleanEpochs.value;
   }
 
   /** Whether the offset lies in a missing or empty segment before the first one that has records. */
@@ -130,11 +130,11 @@ export class LogStatus {
   }
 
   isKnownCorrupt(offset: number): boolean {
-    return this.state.corruption?.containing(offset) !== undefined;
+    return this.state.maintenance.corruption?.containing(offset) !== undefined;
   }
 
   get isBeingCleaned(): boolean {
-    return this.state.cleaning !== null;
+    return this.state.maintenance.cleaning !== null;
   }
 
   /** The bytes that this process has appended. */
@@ -162,15 +162,12 @@ export class LogStatus {
 
   /** The size of all segments' `.log` files. */
   get sizeBytes(): number {
-    let bytes = 0;
-    const { segments } = this.state;
-    for (let index = 0; index < segments.length; index++) bytes += segments[index].sizeBytes;
-    return bytes;
+    return this.state.sizeBytes;
   }
 
   /** End of the largest epoch at or below `epoch` (OffsetForLeaderEpoch). */
   endOffsetFor(epoch: number): EpochEndOffset {
-    return this.state.epochs.endOffsetFor(epoch, this.state.logEndOffset);
+    return this.state.epochs.endOffsetFor(epoch, this.state.offsets.logEndOffset);
   }
 
   /** Epoch of the record at `offset`, or -1. */
@@ -180,12 +177,12 @@ export class LogStatus {
 
   /** Records below this offset were compacted; for the cleaner's checkpoint. */
   get cleanedOffset(): number {
-    return this.state.cleanedOffset;
+    return this.state.offsets.cleanedOffset;
   }
 
   /** No offset of the log's `CompactionState` is higher. */
   get compactedOffset(): number {
-    return Math.max(this.state.compaction.state.compactedOffset, this.state.cleanedOffset);
+    return Math.max(this.state.compaction.value.state.compactedOffset, this.state.offsets.cleanedOffset);
   }
 
   /** False if the log was never compacted, and its topic's policy keeps it so. */
@@ -194,11 +191,11 @@ export class LogStatus {
   }
 
   get oldCopies(): readonly OldCopy[] {
-    return this.state.compaction.oldCopies;
+    return this.state.compaction.value.oldCopies;
   }
 
   /** See `CompactedCopy.setAside`. */
   get isSettingAside(): boolean {
-    return this.state.compaction.isSettingAside;
+    return this.state.compaction.value.isSettingAside;
   }
 }

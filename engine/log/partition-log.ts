@@ -5,17 +5,14 @@ import { createFirstSegment, needsFirstSegment } from './append/first-segment.ts
 import { Flusher } from './append/flusher.ts';
 import { recallBatches } from './append/producer-recent-batches.ts';
 import { beginEpoch } from './append/restored-producers.ts';
-import { closedError, type Finished, type LogDone, LogError } from './common/log-error.ts';
+import { type Finished, type LogDone, LogError, violationOf } from './common/log-error.ts';
 import type { CleaningJobs, CleaningReport, CleaningSettings } from './compaction/cleaning-request.ts';
 import { CompactedCopy } from './compaction/compacted-copy.ts';
 import { type CleaningPlan, planCleaning } from './compaction/plan-cleaning.ts';
 import { runCleaning } from './compaction/run-cleaning.ts';
 import type { EpochStart } from './epochs/epoch-checkpoint.ts';
-import { clearExpectedEnd, storeExpectedEnd } from './evidence/expected-end.ts';
-import { storeUncleanEpochs, type UncleanEpochs } from './evidence/unclean-epochs.ts';
-import { delayFileName } from './files/file-names.ts';
-import { makePartitionDirectory } from './files/partition-metadata.ts';
-import type { AbortedTransaction } from './indexes/transaction-index.ts';
+import type { UncleanEpochs } from './evidence/unclean-epochs.ts';
+import { delayFileName, deletedDirectoryName, expectedEndFileName } from './files/file-names.ts';
 import { closeLog, retireDirectory } from './lifecycle/close.ts';
 import { exportLog, type LogData } from './lifecycle/log-transfer.ts';
 import { inheritState, renameDirectory, takeOver } from './lifecycle/take-over.ts';
@@ -23,6 +20,7 @@ import { LogStatus } from './log-status.ts';
 import { collectAborted, mayHaveAborts } from './lookup/aborted-transactions.ts';
 import { retryIfSegmentGone } from './lookup/retry-if-segment-gone.ts';
 import { largestTimestampMs, loadLargestTimestamp } from './lookup/segment-age.ts';
+import type { AbortedTransaction } from './producers/aborted-transaction.ts';
 import type { AppendOrigin, ProducerVerdict } from './producers/producer-state.ts';
 import { lookUpOffset, type OffsetAndTimestamp } from './read/offset-lookup.ts';
 import { LogReader, type ReadLocation, type ReadResult } from './read/reader.ts';
@@ -36,7 +34,7 @@ import { advanceLogStart, applyRetention, retainedTimestampMs, retentionDueMs } 
 import { SealedSegments } from './retention/sealed-segments.ts';
 import { LogRepair } from './scrub/log-repair.ts';
 import { segmentIndexFor } from './segments/segment.ts';
-import type { LogState } from './state/log-state.ts';
+import type { LogObserver, LogState } from './state/log-state.ts';
 import type { TailRange } from './tail/log-tail.ts';
 
 /**
@@ -59,12 +57,11 @@ export class PartitionLog extends LogStatus {
   }
 
   setHighestTieredOffset(offset: number): void {
-    this.state.highestTieredOffset = offset;
+    this.state.offsets.tier(offset);
   }
 
-  /** See `LogState.beforeStartChange`. */
-  watchStart(beforeChange: () => void): void {
-    this.state.beforeStartChange = beforeChange;
+  observe(observer: LogObserver): void {
+    this.state.observe(observer);
   }
 
   sealedSegments(): SealedSegments {
@@ -84,12 +81,13 @@ export class PartitionLog extends LogStatus {
 
   /** Nothing is staged, in flight or waiting. */
   get isIdle(): boolean {
-    const { writes, flushes, cleaning } = this.state;
-    return this.#appender.isIdle && !writes.isBusy && !flushes.isBusy && cleaning === null;
+    const { writes, flushes, maintenance } = this.state;
+    return this.#appender.isIdle && !writes.isBusy && !flushes.isBusy && maintenance.cleaning === null;
   }
 
   get isExportable(): boolean {
-    return this.isIdle && this.state.retention === null && this.state.cleaningPauseCount === 0;
+    const { retention, isCleaningPaused } = this.state.maintenance;
+    return this.isIdle && retention === null && !isCleaningPaused;
   }
 
   /** See `exportLog`; `resumeLog` continues with the result. */
@@ -104,10 +102,10 @@ export class PartitionLog extends LogStatus {
   setConfig(config: LogConfig): boolean {
     const state = this.state;
     const { localLogStartOffset } = state;
-    state.config = config;
-    if (!config.cleanupCompact) state.cleaning?.stop();
+    state.configure(config);
+    if (!config.cleanupCompact) state.maintenance.cleaning?.stop();
     if (config.isTiered) return false;
-    state.highestTieredOffset = -1;
+    state.offsets.tier(-1);
     return advanceLogStart(state, localLogStartOffset);
   }
 
@@ -115,9 +113,10 @@ export class PartitionLog extends LogStatus {
   setHighWatermark(offset: number): void {
     const state = this.state;
     const committed = Math.min(offset, state.committableOffset);
-    if (committed <= state.highWatermark) return;
-    state.highWatermark = committed;
-    state.producers.highWatermarkMoved(state.highWatermark);
+    if (committed <= state.offsets.highWatermark) return;
+    state.offsets.commit(committed);
+    state.producers.highWatermarkMoved(committed);
+    state.check();
   }
 
   /** See `ProducerState.check`. The original of a duplicate is written once the next `submit` has called back. */
@@ -187,27 +186,23 @@ export class PartitionLog extends LogStatus {
 
   /** Protects records from `offset` on from retention and compaction, but not from DeleteRecords. */
   keepFrom(offset: number): void {
-    this.state.keptOffset = offset;
+    this.state.offsets.keepFrom(offset);
   }
 
   /** Whether the directory had a checkpoint of delayed records when the log was opened. */
   get hadDelayFile(): boolean {
-    return this.state.hadDelayFile;
+    return this.state.delayFile.value;
   }
 
   /** Replaces the delayed records checkpoint, once all records that it refers to are durable. */
   writeDelayFile(bytes: Uint8Array, done: Finished): void {
     const state = this.state;
-    const write = (finish: Finished): void => {
-      if (state.isClosed) finish(closedError(state.directory));
-      else state.disk.replaceFile(state.path(delayFileName), bytes, finish);
-    };
-    this.flush((error) => (error === null ? state.flushes.runUntilDone(write, done) : done(error)));
+    const write = (finish: Finished) => state.disk.replaceFile(state.files.path(delayFileName), bytes, finish);
+    this.flush((error) => (error === null ? state.whileOpen(write, done) : done(error)));
   }
 
   removeDelayFile(done: Finished): void {
-    this.state.hadDelayFile = false;
-    this.state.disk.remove(this.state.path(delayFileName), done);
+    this.state.delayFile.remove(done);
   }
 
   /** Pins the located records so that sendfile can send them; null if they must be read. */
@@ -235,18 +230,16 @@ export class PartitionLog extends LogStatus {
 
   /** Starts a leader epoch at the log end offset, even before the epoch has a batch. */
   assignEpoch(epoch: number): void {
-    beginEpoch(this.state, epoch, this.state.stagedEndOffset);
+    beginEpoch(this.state, epoch, this.state.offsets.stagedEndOffset);
+    this.state.check();
   }
 
   /** Puts the epochs of tiered records before those that were rebuilt from disk. */
   prependEpochs(earlier: readonly EpochStart[]): void {
-    this.state.beforeStartChange?.();
+    this.state.observer?.beforeStartChange();
     this.state.epochs.prepend(earlier);
-    this.state.epochs.truncateFromStart(this.state.logStartOffset);
-  }
-
-  get epochStarts(): readonly EpochStart[] {
-    return this.state.epochs.entries();
+    this.state.epochs.truncateFromStart(this.state.offsets.logStartOffset);
+    this.state.check();
   }
 
   /** The largest timestamp of the last segment that has records; -1 if there is none. */
@@ -258,7 +251,7 @@ export class PartitionLog extends LogStatus {
 
   /** Undoes `assignEpoch` while the epoch has no batch, so that restored batches with older epochs can be staged. */
   withdrawEpoch(): void {
-    this.state.epochs.truncateFromEnd(this.state.stagedEndOffset);
+    this.state.epochs.truncateFromEnd(this.state.offsets.stagedEndOffset);
   }
 
   /** ListOffsets: the first record at or after a time, or at one of the special positions (`lookupTimestamp`). */
@@ -340,7 +333,7 @@ export class PartitionLog extends LogStatus {
   }
 
   get deletionReason(): string {
-    return this.state.deletionReason;
+    return this.state.maintenance.deletionReason;
   }
 
   /** Expires producers that have been inactive for producer.id.expiration.ms. Returns how many. */
@@ -351,33 +344,42 @@ export class PartitionLog extends LogStatus {
   /** Whether flush.ms asks for a flush now. */
   isFlushDue(nowMs: number): boolean {
     const state = this.state;
-    return state.flushedOffset < state.logEndOffset && nowMs - state.lastFlushMs >= state.config.flushMs;
+    return (
+      state.offsets.flushedOffset < state.offsets.logEndOffset && nowMs - state.lastFlushMs >= state.config.flushMs
+    );
   }
 
   /** Durably records that the log has lost the records up to `offset`. It must not be in use yet. */
   expectEnd(offset: number, flushedOffset: number, done: Finished): void {
-    storeExpectedEnd(this.state, offset, flushedOffset, done);
+    this.state.expectedEnd.raise(offset, flushedOffset, done);
   }
 
   /** Records, only in memory, that the log may have lost records without any evidence. */
   doubtEnd(): void {
-    this.state.expectedEnd ??= { offset: this.state.logEndOffset, flushedOffset: 0, loss: 'suspected' };
+    this.state.expectedEnd.suspect(this.state.offsets.logEndOffset);
   }
 
   /** The log was compared with the other replicas, and lacks nothing that they have. */
   confirmEnd(done: Finished): void {
-    clearExpectedEnd(this.state, done);
+    const { state } = this;
+    const remove = (finish: Finished) =>
+      state.isClosed || violationOf(state.check())
+        ? finish(null)
+        : state.files.removeDurably(expectedEndFileName, finish);
+    if (state.expectedEnd.clear()) state.flushes.runUntilDone(remove, done);
+    else done(null);
   }
 
   /** The epochs apply at once, and are durable when `done` is called. */
   setUncleanEpochs(epochs: UncleanEpochs, done: Finished): void {
-    this.state.uncleanEpochs = epochs;
-    this.#exclusively((finish) => storeUncleanEpochs(this.state, finish), done);
+    const { state } = this;
+    state.uncleanEpochs.adopt(epochs);
+    this.#exclusively((finish) => (state.isClosed ? finish(null) : state.uncleanEpochs.store(finish)), done);
   }
 
-  /** Makes `offset` the next one. Nothing may be staged. With `setsAside`, a stray log keeps the removed records. */
-  truncateTo(offset: number, done: Finished, setsAside = false, reason?: StrayReason): void {
-    const stray = setsAside ? new StrayLog(this.state, () => reason ?? 'mayBeCommitted') : null;
+  /** Makes `offset` the next one. Nothing may be staged. With a `reason`, a stray log keeps the removed records. */
+  truncateTo(offset: number, done: Finished, reason: StrayReason | null = null): void {
+    const stray = reason === null ? null : new StrayLog(this.state, () => reason);
     this.#exclusively((finish) => truncateLog(this.state, offset, finish, stray), done);
   }
 
@@ -400,7 +402,7 @@ export class PartitionLog extends LogStatus {
    * Call `flush` first for a clean shutdown. Closing an idle log needs no flush.
    */
   close(done: Finished): void {
-    this.#exclusively((finish) => closeLog(this.state, finish), done);
+    this.#withLocks((finish) => closeLog(this.state, finish), done);
   }
 
   /**
@@ -408,29 +410,23 @@ export class PartitionLog extends LogStatus {
    * removal (null if there is no directory). `uuidHex` has 32 digits.
    */
   retire(uuidHex: string, done: LogDone<string | null>): void {
-    let name: string | null = null;
-    this.#exclusively(
-      (finish) =>
-        retireDirectory(this.state, uuidHex, (error, renamed) => {
-          name = renamed;
-          finish(error);
-        }),
-      (error) => done(error, name),
-    );
+    const name = deletedDirectoryName(this.state.topic, this.state.partition, uuidHex);
+    const ended: Finished = (error) => done(error, this.state.files.isMade ? name : null);
+    this.#withLocks((finish) => retireDirectory(this.state, name, finish), ended);
   }
 
   /** Creates the directory, if it does not exist yet, and the first segment of a log that starts above 0. */
   makeDirectory(done: Finished): void {
     this.#exclusively((finish) => {
       if (needsFirstSegment(this.state)) createFirstSegment(this.state, finish);
-      else if (this.state.isDirectoryMade) finish(null);
-      else makePartitionDirectory(this.state, finish);
+      else this.state.files.make(finish);
     }, done);
   }
 
   /** Whether only its checkpoint preserves the log start offset, because it may lie in the tier or inside a segment. */
   get needsStartCheckpoint(): boolean {
-    const { logStartOffset, segments, config } = this.state;
+    const { segments, config } = this.state;
+    const { logStartOffset } = this;
     return logStartOffset > 0 && (config.isTiered || segments[0]?.baseOffset !== logStartOffset);
   }
 
@@ -442,12 +438,11 @@ export class PartitionLog extends LogStatus {
 
   /** Pauses cleaning until `resumeCleaning`, and stops a cleaning in progress. */
   pauseCleaning(): void {
-    this.state.cleaningPauseCount++;
-    this.state.cleaning?.stop();
+    this.state.maintenance.pauseCleaning();
   }
 
   resumeCleaning(): void {
-    this.state.cleaningPauseCount--;
+    this.state.maintenance.resumeCleaning();
   }
 
   /**
@@ -467,6 +462,7 @@ export class PartitionLog extends LogStatus {
   /** Takes over what changed in `other` while this log was being swapped in. */
   inheritStateFrom(other: PartitionLog): void {
     inheritState(this.state, other.state);
+    this.state.check();
   }
 
   /** Renames the log's directory; other operations wait meanwhile. */
@@ -474,23 +470,28 @@ export class PartitionLog extends LogStatus {
     this.#exclusively((finish) => renameDirectory(this.state, directory, finish), done);
   }
 
-  /** Runs a task while no write, flush or cleaning is in flight. */
+  /** Runs a task that may leave the parts of the log in disagreement until it has succeeded. */
   #exclusively(task: (finish: Finished) => void, done: Finished): void {
-    const state = this.state;
-    const { writes, flushes } = state;
-    const run = () =>
-      writes.run(() =>
-        flushes.runUntilDone(task, (error) => {
-          writes.release();
-          state.cleaningPauseCount--;
-          done(error);
-        }),
-      );
-    state.cleaningPauseCount++;
-    if (state.cleaning === null) run();
-    else {
-      state.cleaning.whenEnded.push(run);
-      state.cleaning.stop();
-    }
+    const { state } = this;
+    this.#withLocks((finish) => {
+      const violation = violationOf(state.check());
+      if (violation !== null) return finish(violation);
+      state.enter('changing');
+      return task((error) => {
+        if (error === null) state.enter('open');
+        finish(error ?? violationOf(state.failure));
+      });
+    }, done);
+  }
+
+  /** Runs a task while no write, flush or cleaning is in flight. */
+  #withLocks(task: (finish: Finished) => void, done: Finished): void {
+    const { writes, flushes, maintenance } = this.state;
+    const ended: Finished = (error) => {
+      writes.release();
+      maintenance.resumeCleaning();
+      done(error);
+    };
+    maintenance.pauseCleaning(() => writes.run(() => flushes.runUntilDone(task, ended)));
   }
 }

@@ -10,7 +10,7 @@ import { type Finished, LogError } from '../log/common/log-error.ts';
 import { openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import type { ReadLocation, ReadResult } from '../log/read/reader.ts';
-import type { LogEnvironment } from '../log/state/log-state.ts';
+import type { LogEnvironment } from '../log/state/log-environment.ts';
 import { batchBaseOffset, batchNextOffset, batchPartitionLeaderEpoch } from '../protocol/records/batch-view.ts';
 import { BatchWalk } from '../protocol/records/split-batches.ts';
 import { metadataTopicId } from '../protocol/uuid.ts';

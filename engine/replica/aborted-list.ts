@@ -1,4 +1,4 @@
-import type { AbortedTransaction } from '../log/indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../log/producers/aborted-transaction.ts';
 import { readProducerKey, writeProducerKey } from '../log/producers/producer-key.ts';
 import { readInt64, writeInt64 } from '../protocol/records/big-endian.ts';
 import type { AbortedTransactionEntry } from '../protocol/views/fetch-response-writer.ts';

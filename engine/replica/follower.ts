@@ -350,13 +350,12 @@ export class FollowedPartition implements FollowedLog {
 
   private truncate(offset: number, kept: StrayReason | null, isFork: boolean, finished: Finished): void {
     const { log, host, identity } = this.partition;
-    const setsAside = kept !== null;
     const committed = { firstOffset: offset, nextOffset: isFork ? log.logEndOffset : log.highWatermark };
     // The search sets whole epochs aside, some of whose records the leader may have too.
     const reason = isFork ? "this replica has forked from its leader's log within them" : 'its leader lacks them';
-    if (setsAside && offset < committed.nextOffset)
+    if (kept !== null && offset < committed.nextOffset)
       host.abandoned(identity, committed, `${reason}; this broker keeps them in a stray log`);
-    log.truncateTo(offset, finished, setsAside, kept ?? undefined);
+    log.truncateTo(offset, finished, kept);
   }
 
   /** Whole segments are renamed, so at most one is copied. */

@@ -6,7 +6,7 @@ import type { LogConfig } from '../base/log-config.ts';
 import type { Logger } from '../base/logger.ts';
 import type { PartitionLogBatcher } from '../base/partition-log-batcher.ts';
 import type { RecordWalk } from '../base/record-walk.ts';
-import type { OffsetSpan } from '../log/scrub/verification.ts';
+import type { OffsetSpan } from '../log/segments/corrupt-ranges.ts';
 import type { CompletedBatch } from '../log/validation/complete-batch.ts';
 import type { ValidationConfig } from '../log/validation/validation-types.ts';
 import type { SentExpansions } from '../metadata/columns/sent-expansions.ts';

@@ -5,7 +5,7 @@ import { LogError } from '../log/common/log-error.ts';
 import { futureDirectoryName } from '../log/files/file-names.ts';
 import { type OpenLogOptions, openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
-import type { LogEnvironment } from '../log/state/log-state.ts';
+import type { LogEnvironment } from '../log/state/log-environment.ts';
 import { noFutureLog, type PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { ReplicaHost } from './host.ts';

@@ -71,7 +71,7 @@ function stateOf({ log }: Partition): MirroredLog {
 
 function describe(partition: Partition, done: Done): void {
   const { log } = partition;
-  const epochs = log.epochStarts.filter(({ startOffset }) => startOffset < log.nextOffset);
+  const epochs = log.epochs.filter(({ startOffset }) => startOffset < log.nextOffset);
   const state = { ...stateOf(partition), epochs, cleanedOffset: log.cleanedOffset };
   log.lastSegmentTime((error, maxTimestampMs) => {
     done(error === null ? { ...state, maxTimestampMs } : mirroredLogError(errorCode.KAFKA_STORAGE_ERROR));

@@ -5,7 +5,7 @@ import { type Finished, type LogDone, LogError } from '../log/common/log-error.t
 import { strayDirectoryName } from '../log/files/file-names.ts';
 import { openLog } from '../log/open-log.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
-import type { LogEnvironment } from '../log/state/log-state.ts';
+import type { LogEnvironment } from '../log/state/log-environment.ts';
 import { type EndDoubt, endDoubt, type PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
 import { finishSettingAside } from './compaction/old-copies.ts';

@@ -4,7 +4,7 @@ import { type FetchReader, readsStored } from '../base/fetch-reader.ts';
 import { logLimits } from '../base/limits.ts';
 import { getWide } from '../base/words.ts';
 import { LogError } from '../log/common/log-error.ts';
-import type { AbortedTransaction } from '../log/indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../log/producers/aborted-transaction.ts';
 import type { ReadLocation } from '../log/read/reader.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { abortedBytes, writeAborted } from './aborted-list.ts';

@@ -10,6 +10,7 @@ import { errorCode } from '../protocol/errors.ts';
 import { leaderEpochError } from '../protocol/leader-epoch-error.ts';
 import type { Append } from './append.ts';
 import { AppendQueue, type AppendTarget } from './append-queue.ts';
+import { resignInconsistent } from './damaged-logs.ts';
 import type { DelayState } from './delays/delay-state.ts';
 import { PartitionDelays } from './delays/partition-delays.ts';
 import { diskError, diskRejection } from './disk-admission.ts';
@@ -228,8 +229,7 @@ export class Partition implements AppendTarget {
     // The partition may have been removed while its log was being opened.
     if (this.errorCode === 0) this.errorCode = errorCode;
     if (log !== undefined) {
-      this.publisher.begin(log);
-      const change = this.configureLog(log);
+      const change = this.useLog(log);
       const assignment = this.replication.currentAssignment;
       if (assignment !== null && !this.mustCompare(assignment)) this.replication.beginLeaderEpoch();
       else this.logChanged('end');
@@ -270,8 +270,14 @@ export class Partition implements AppendTarget {
     log.inheritStateFrom(this.log);
     this.openLog = log;
     this.logDisk = disk;
+    this.logChanged(this.useLog(log));
+  }
+
+  private useLog(log: PartitionLog): LogChange {
     this.publisher.begin(log);
-    this.logChanged(this.configureLog(log));
+    const invariantViolated = (): void => resignInconsistent(this);
+    log.observe({ beforeStartChange: () => this.publisher.unlist(), invariantViolated });
+    return this.configureLog(log);
   }
 
   private configureLog(log: PartitionLog): LogChange {

@@ -62,7 +62,6 @@ export class PublishedLog {
     // Retention publishes its result only after it has deleted the files.
     if (runtime.logStartOffset(row) !== log.logStartOffset || runtime.highWatermark(row) !== log.highWatermark) return;
     this.isListed = true;
-    log.watchStart(() => this.unlist());
     runtime.listed.list(row, leaderEpoch, log.epochForOffset(log.logStartOffset), log.lastStableOffset);
   }
 

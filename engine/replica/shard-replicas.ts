@@ -1,7 +1,7 @@
 import type { DirectoryId, NodeId, PartitionRow, ThreadIndex } from '../base/brands.ts';
 import { countdown } from '../base/countdown.ts';
 import { refusedProducerLimits } from '../base/partition-limits.ts';
-import type { LogEnvironment } from '../log/state/log-state.ts';
+import type { LogEnvironment } from '../log/state/log-environment.ts';
 import { noFutureLog } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionLeaderAndIsr } from '../metadata/columns/partition-table.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';

@@ -1,6 +1,7 @@
 /** Gives a shard's readers access to the records below the local log start offset. */
+
 import type { Checksum } from '../base/codec.ts';
-import type { AbortedTransaction } from '../log/indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../log/producers/aborted-transaction.ts';
 import type { OffsetAndTimestamp } from '../log/read/offset-lookup.ts';
 import type { LogBeginning } from '../log/recovery/beginning.ts';
 import { errorCode } from '../protocol/errors.ts';

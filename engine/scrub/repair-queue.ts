@@ -2,7 +2,7 @@ import { Backoff } from '../base/backoff.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { Semaphore } from '../base/semaphore.ts';
-import type { OffsetSpan } from '../log/scrub/verification.ts';
+import type { OffsetSpan } from '../log/segments/corrupt-ranges.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { type Corruption, isUnresolved } from '../protocol/scrub-report.ts';
 import { type LocalLogs, type LogName, nameOf } from './local-logs.ts';

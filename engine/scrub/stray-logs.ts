@@ -2,6 +2,7 @@
  * Reads the `-stray` directories of a broker as a last source for repairs. They may hold any part of a log, without
  * indexes and with damage of their own, and nothing in them is changed.
  */
+
 import type { Clock } from '../base/clock.ts';
 import { type DirectoryEntry, type Disk, DiskError } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
@@ -10,12 +11,13 @@ import { isUnusableFile } from '../log/common/log-error.ts';
 import { classifyFiles } from '../log/files/directory-files.ts';
 import { fileSuffix, offsetFileName, partitionMetadataFileName, strayDirectoryName } from '../log/files/file-names.ts';
 import { hasFlippedBit, parsePartitionMetadata, partitionMetadataMaxBytes } from '../log/files/partition-metadata.ts';
-import { TolerantReader } from '../log/recovery/loss-evidence.ts';
-import type { CorruptRange, ScrubbedSegment, VerifySegment } from '../log/scrub/verification.ts';
+import type { ScrubbedSegment, VerifySegment } from '../log/scrub/verification.ts';
 import { segmentPath } from '../log/scrub/verify-segment.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from '../log/segments/batch-scanner.ts';
+import type { CorruptRange } from '../log/segments/corrupt-ranges.ts';
 import { maxOffsetDelta } from '../log/segments/segment.ts';
 import { nullIfMissing, readFromDisk } from '../log/segments/segment-window.ts';
+import { TolerantReader } from '../log/segments/tolerant-reader.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { FetchStrayRequest } from '../protocol/generated/offset-for-leader-epoch-request.js';
 import type { FetchStrayResponse } from '../protocol/generated/offset-for-leader-epoch-response.js';

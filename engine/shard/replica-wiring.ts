@@ -1,5 +1,5 @@
 import { loggerOf } from '../base/logger.ts';
-import type { LogEnvironment } from '../log/state/log-state.ts';
+import type { LogEnvironment } from '../log/state/log-environment.ts';
 import { plainRecordWalk } from '../log/validation/walk-records.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { isCordoned } from '../metadata/config/cordoned.ts';
@@ -111,7 +111,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
 }
 
 function logEnvironment(parts: ReplicaParts): LogEnvironment {
-  const { clock, random, logger, checksum, compression } = parts.environment;
+  const { clock, random, logger, checksum, compression, checksAllInvariants } = parts.environment;
   return {
     clock,
     random,
@@ -124,5 +124,6 @@ function logEnvironment(parts: ReplicaParts): LogEnvironment {
     journalOf: (root) => parts.journals.journalOf(root),
     flushed: (ms) => parts.metrics.countFlush(ms),
     suspectLog: parts.suspectLog,
+    checksAllInvariants,
   };
 }

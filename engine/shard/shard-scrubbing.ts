@@ -1,6 +1,7 @@
 import { loggerOf } from '../base/logger.ts';
-import type { OffsetSpan, VerifySegment } from '../log/scrub/verification.ts';
+import type { VerifySegment } from '../log/scrub/verification.ts';
 import { verifyOnDisk } from '../log/scrub/verify-segment.ts';
+import type { OffsetSpan } from '../log/segments/corrupt-ranges.ts';
 import { apiKey } from '../protocol/generated/api-rows.js';
 import {
   encodeOffsetForLeaderEpochRequest,

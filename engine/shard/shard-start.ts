@@ -78,6 +78,8 @@ export interface ShardEnvironment {
   readonly expiryClock?: Clock;
   /** Wraps each request handler. Only test nodes set it. */
   readonly wrapHandler?: (handler: ApiHandler, services: BrokerServices) => ApiHandler;
+  /** See `LogEnvironment.checksAllInvariants`. */
+  readonly checksAllInvariants?: boolean;
   /** A monotonic clock that is the same for all threads; `clock` need not be. */
   readonly sharedMs: () => number;
   readonly random: Random;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
-import type { AbortedTransaction } from '#engine/log/indexes/transaction-index.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
+import type { AbortedTransaction } from '#engine/log/producers/aborted-transaction.ts';
 import { batchBaseOffset, batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { SeededRandom } from '../support/samples/seeded-random.ts';
 import { freshSeed } from '../support/samples/seeds.ts';

@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts';
 import type { TimestampMs } from '../../base/brands.ts';
 import { ByteRanges } from '../../base/byte-ranges.ts';
 import type { DiskError } from '../../base/disk.ts';
+import { logLimits } from '../../base/limits.ts';
 import { isDurable } from '../../base/log-config.ts';
 import {
   batchBaseOffset,
@@ -11,8 +12,7 @@ import {
   batchSizeBytes,
 } from '../../protocol/records/batch-view.ts';
 import { StoredHeader, storedLastOffset } from '../../protocol/records/old-batches.ts';
-import { closedError, type Finished, type LogFailure } from '../common/log-error.ts';
-import { makePartitionDirectory } from '../files/partition-metadata.ts';
+import { closedError, type Finished, type LogFailure, violationOf } from '../common/log-error.ts';
 import { pageOf } from '../indexes/index-pages.ts';
 import { maxOffsetDelta, type Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
@@ -73,7 +73,7 @@ export class Appender {
   /** Calls `done` when everything that is written now may be acknowledged. */
   whenCommittable(done: Finished): void {
     const state = this.#state;
-    if (state.committableOffset >= state.logEndOffset) done(null);
+    if (state.committableOffset >= state.offsets.logEndOffset) done(null);
     else this.#durable.whenDurable(done);
   }
 
@@ -84,12 +84,12 @@ export class Appender {
 
   stage(bytes: Uint8Array, at: number, length: number): void {
     const state = this.#state;
-    const header = this.#header.open(bytes, at, state.stagedEndOffset);
+    const header = this.#header.open(bytes, at, state.offsets.stagedEndOffset);
     const baseOffset = batchBaseOffset(header.bytes, header.at);
     const lastOffset = baseOffset + batchLastOffsetDelta(header.bytes, header.at);
     const maxTimestampMs = batchMaxTimestamp(header.bytes, header.at);
     assert(!state.isClosed, 'a batch is staged on a closed log');
-    assert(baseOffset >= state.stagedEndOffset, 'a batch is staged below the end of the log');
+    assert(baseOffset >= state.offsets.stagedEndOffset, 'a batch is staged below the end of the log');
     assert(
       batchSizeBytes(bytes, at) === length && lastOffset >= baseOffset,
       'a staged batch does not match its header',
@@ -105,18 +105,13 @@ export class Appender {
       indexes.transactions.append(aborted);
       segment.mayHaveAborts = true;
     }
-    segment.indexBatch(
-      indexes,
-      segment.stagedBytes,
-      length,
-      lastOffset,
-      maxTimestampMs,
-      state.config.indexIntervalBytes,
-    );
+    const interval = state.config.indexIntervalBytes;
+    segment.indexBatch(indexes, segment.stagedBytes, length, lastOffset, maxTimestampMs, interval);
     state.disk.health?.take(segment.stagedBytes, length);
     segment.stagedBytes += length;
-    state.stagedEndOffset = lastOffset + 1;
+    state.offsets.stage(lastOffset + 1);
     batches.add(bytes, at, length);
+    state.check();
   }
 
   write(done: Finished): void {
@@ -138,7 +133,9 @@ export class Appender {
   /** Whether `flush.messages` requires a flush before the callbacks are called. */
   #isFlushDue(): boolean {
     const state = this.#state;
-    return state.logEndOffset - state.flushedOffset >= state.config.flushMessages && !isDurable(state.config);
+    return (
+      state.offsets.logEndOffset - state.offsets.flushedOffset >= state.config.flushMessages && !isDurable(state.config)
+    );
   }
 
   /**
@@ -148,11 +145,11 @@ export class Appender {
   #writeFor(length: number, lastOffset: number, maxTimestampMs: number): SegmentWrite {
     const state = this.#state;
     let segment = state.activeSegment;
-    this.#gathering ??= new WriteGroup(state.stagedEndOffset, state.environment.clock.wallMs());
+    this.#gathering ??= new WriteGroup(state.offsets.stagedEndOffset, state.environment.clock.wallMs());
     const { writes, begunMs: nowMs } = this.#gathering;
-    if (segment === null) segment = rollSegment(state, state.stagedEndOffset, nowMs);
+    if (segment === null) segment = rollSegment(state, state.offsets.stagedEndOffset, nowMs);
     if (segment.mustRollFor(length, lastOffset, maxTimestampMs, nowMs, state.config)) {
-      segment = rollSegment(state, Math.max(state.stagedEndOffset, lastOffset - maxOffsetDelta), nowMs);
+      segment = rollSegment(state, Math.max(state.offsets.stagedEndOffset, lastOffset - maxOffsetDelta), nowMs);
     }
     segment.writtenMs = nowMs;
     if (writes.at(-1)?.segment !== segment)
@@ -170,17 +167,15 @@ export class Appender {
 
   #startWrite(): void {
     const state = this.#state;
-    if (state.failure !== null) this.#fail(state.failure);
+    const failure = state.check();
+    if (failure !== null) this.#fail(failure);
     else if (state.isClosed) this.#fail(closedError(state.directory));
-    else if (state.isDirectoryMade) this.#writeNext();
+    else if (state.files.isMade) this.#writeNext();
     else this.#makeDirectory();
   }
 
   #makeDirectory(): void {
-    makePartitionDirectory(this.#state, (error) => {
-      if (error !== null) this.#fail(error);
-      else this.#writeNext();
-    });
+    this.#state.files.make((error) => (error === null ? this.#writeNext() : this.#fail(error)));
   }
 
   #writeNext(): void {
@@ -193,10 +188,9 @@ export class Appender {
   /** If a power failure lost the first segment's directory entry but not the second's, the log would seem to begin later. */
   #syncDirectoryBefore(write: SegmentWrite): void {
     const { disk, directory } = this.#state;
-    disk.syncDirectory(directory, (error) => {
-      if (error === null) this.#write(write);
-      else this.#truncateAndFail(write.segment, error);
-    });
+    disk.syncDirectory(directory, (error) =>
+      error === null ? this.#write(write) : this.#truncateAndFail(write.segment, error),
+    );
   }
 
   /** Writes all of one segment's batches with a single vectored write. */
@@ -204,27 +198,35 @@ export class Appender {
     this.#state.disk.append(file, sizeBytes, batches, this.#onWritten);
   }
 
-  #completed(error: DiskError | null): void {
+  #completed(error: DiskError | null) {
     const state = this.#state;
     const { writes } = this.#inFlight!;
     const { segment, batches } = writes[this.#writeIndex];
-    if (error !== null) {
-      this.#truncateAndFail(segment, error);
-      return;
-    }
+    if (error !== null) return this.#truncateAndFail(segment, error);
     // This write created the file, so a flush that began earlier does not cover its directory entry.
-    if (segment.sizeBytes === 0) state.areNamesDirty = true;
+    if (segment.sizeBytes === 0) state.files.noteNames(true);
     for (const { bytes, at, length } of batches.ranges) {
-      state.tail.add(segment, state.logEndOffset, bytes, at, length);
+      state.tail.add(segment, state.offsets.logEndOffset, bytes, at, length);
       segment.sizeBytes += length;
-      state.logEndOffset = storedLastOffset(bytes, at) + 1;
+      state.offsets.write(storedLastOffset(bytes, at) + 1);
     }
-    state.appendedBytes += batches.totalBytes;
-    if (++this.#writeIndex < writes.length) this.#writeNext();
+    state.count(batches.totalBytes);
+    const violation = violationOf(state.check());
+    if (violation !== null) this.#fail(violation);
+    else if (++this.#writeIndex < writes.length) this.#writeNext();
     else {
       this.#trackIndexPage(segment);
       this.#commitWritten();
     }
+  }
+
+  /** Whether producers append faster than retention can delete. Appends then wait for retention (backpressure). */
+  get #outrunsRetention(): boolean {
+    const { retention } = this.#state.maintenance;
+    return (
+      retention !== null &&
+      (this.#state.segments.at(-logLimits.segmentsPerRetention)?.baseOffset ?? -1) >= retention.fromOffset
+    );
   }
 
   #trackIndexPage({ indexes }: Segment): void {
@@ -239,14 +241,17 @@ export class Appender {
     const group = this.#inFlight!;
     const hasRolled = state.segments.length > 1 && !state.segments[state.segments.length - 2].isFlushed;
     const isAll = this.#gathering === null;
-    assert(!isAll || state.logEndOffset === state.stagedEndOffset, 'what is written must be what was staged');
+    assert(
+      !isAll || state.offsets.logEndOffset === state.offsets.stagedEndOffset,
+      'what is written must be what was staged',
+    );
     this.#inFlight = null;
     state.writes.release();
     if (isDurable(state.config)) this.#durable.commit(group.fromOffset, group.writes);
     if (this.#isFlushDue()) this.#flusher.flush((error) => group.end(error));
     else {
       if (hasRolled) this.#flusher.flushSealed();
-      if (state.outrunsRetention) state.retention!.whenEnded.push(() => group.end(null));
+      if (this.#outrunsRetention) state.maintenance.retention!.whenEnded.push(() => group.end(null));
       else group.end(null);
     }
     const next = this.#gathering;
@@ -256,7 +261,7 @@ export class Appender {
   /** The file may contain part of the failed write, so it is truncated, and the directory goes offline. */
   #truncateAndFail(segment: Segment, error: DiskError): void {
     const state = this.#state;
-    state.failure = error;
+    state.fail(error);
     state.disk.truncate(segment.file, segment.sizeBytes, (truncateError) => {
       const truncation = truncateError === null ? 'truncated to the log end' : `not truncated (${truncateError.code})`;
       state.disk.fail(`append to ${segment.file.path} failed: ${error.reason}, ${truncation}`);
@@ -265,7 +270,7 @@ export class Appender {
   }
 
   #fail(error: LogFailure): void {
-    this.#state.failure ??= error;
+    this.#state.fail(error);
     const groups = [this.#inFlight, this.#gathering];
     this.#inFlight = null;
     this.#gathering = null;

@@ -2,9 +2,9 @@ import type { ByteRanges } from '../../base/byte-ranges.ts';
 import { Fifo } from '../../base/fifo.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 import type { LogConfig } from '../../base/log-config.ts';
+import { isDurable } from '../../base/log-config.ts';
 import type { Finished, LogFailure } from '../common/log-error.ts';
-import { isDurableMarkerStale, updateDurableMarker } from '../evidence/durable-marker.ts';
-import { storeJournalId } from '../journal/journal-id.ts';
+import { violationOf } from '../common/log-error.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import type { Flusher } from './flusher.ts';
@@ -50,7 +50,7 @@ export class Committer {
 
   /** The records below this offset are durable, or will be when the pending commits have completed. */
   get #coveredOffset(): number {
-    return Math.max(this.#pending.newest()?.endOffset ?? 0, this.#state.flushedOffset);
+    return Math.max(this.#pending.newest()?.endOffset ?? 0, this.#state.offsets.flushedOffset);
   }
 
   /** `writes` have just extended the log from `fromOffset`. Their memory is not used after this call. */
@@ -59,12 +59,12 @@ export class Committer {
     const isCovered = fromOffset <= this.#coveredOffset;
     const isSmall = writes.every(({ batches }) => batches.totalBytes < journalLimits.largeAppendBytes);
     const journal = isSmall ? (state.environment.journalOf?.(state.disk.root) ?? null) : null;
-    const { journalId } = state;
+    const journalId = state.journalId.value;
     const commit = this.#begin([]);
     const ended: Finished = (error) => this.#ended(commit, error);
-    let isJournaled = journal !== null && journalId !== null && isCovered;
+    let isJournaled = journal !== null && typeof journalId === 'number' && isCovered;
     for (const { segment, positionBytes, batches } of writes) {
-      isJournaled &&= journal!.tryAppend(journalId!, segment.file.path, positionBytes, batches, ended);
+      isJournaled &&= journal!.tryAppend(journalId as number, segment.file.path, positionBytes, batches, ended);
       if (isJournaled) commit.openCount += 1;
     }
     if (isJournaled) ended(null);
@@ -80,7 +80,7 @@ export class Committer {
   whenDurable(done: Finished): void {
     const state = this.#state;
     const newest = this.#pending.newest();
-    if (newest?.endOffset === state.logEndOffset) newest.waiting.push(done);
+    if (newest?.endOffset === state.offsets.logEndOffset) newest.waiting.push(done);
     else {
       const commit = this.#begin([done]);
       this.#flusher.flush((error) => this.#ended(commit, error));
@@ -88,8 +88,8 @@ export class Committer {
   }
 
   #begin(waiting: Finished[]): PendingCommit {
-    const { logEndOffset: endOffset, activeSegment: segment, config } = this.#state;
-    const commit = { endOffset, segment, config, waiting, openCount: 1 };
+    const { offsets, activeSegment: segment, config } = this.#state;
+    const commit = { endOffset: offsets.logEndOffset, segment, config, waiting, openCount: 1 };
     this.#pending.push(commit);
     return commit;
   }
@@ -100,39 +100,51 @@ export class Committer {
     commit.openCount -= 1;
     while (this.#pending.first?.openCount === 0) {
       const { endOffset, segment, config, waiting } = this.#pending.shift()!;
-      // After a truncation, the offsets belong to other records.
+      // After a truncation, these offsets belong to other records, which would be acknowledged without being durable.
       if (this.#failure === null && segment?.isGone === false) {
-        state.flushedOffset = Math.max(state.flushedOffset, endOffset);
+        state.offsets.flush(endOffset);
+        this.#failure = violationOf(state.check());
         // Under another config, later records may have been acknowledged from the page cache.
-        if (config === state.config && isDurableMarkerStale(state)) this.#updateMarker();
+        if (config === state.config && this.#isMarkerStale) this.#updateMarker();
       }
       for (const done of waiting) done(this.#failure);
     }
   }
 
-  #updateMarker(): void {
-    if (this.#isUpdatingMarker) return;
-    const state = this.#state;
-    this.#isUpdatingMarker = true;
-    updateDurableMarker(state, (error) => {
-      this.#isUpdatingMarker = false;
-      // The log stays durable, and the next commit tries again.
-      if (error !== null)
-        state.environment.logger.warn({ err: error, log: state.directory }, 'the durable marker was not updated');
-    });
+  /** Whether the marker disagrees with the topic's config. A log that may lack records does not get one yet. */
+  get #isMarkerStale(): boolean {
+    const { config, durableMarker, expectedEnd } = this.#state;
+    return isDurable(config)
+      ? durableMarker.value !== 'present' && expectedEnd.value === null
+      : durableMarker.value !== 'absent';
   }
 
-  #storeId(): void {
+  /** If this fails, the log stays durable, and the next commit tries again. */
+  #updateMarker(): void {
     const state = this.#state;
-    if (state.journalId !== null || this.#isStoringId) return;
+    if (this.#isUpdatingMarker) return;
+    this.#isUpdatingMarker = true;
+    state.durableMarker.adopt('uncertain');
+    const change = (done: Finished) => state.durableMarker.change(isDurable(state.config), done);
+    this.#update(change, 'the durable marker was not updated', () => (this.#isUpdatingMarker = false));
+  }
+
+  /** If this fails, flushes go on making the log durable, and the next one tries again. */
+  #storeId(): void {
+    const { journalId, environment } = this.#state;
+    if (typeof journalId.value === 'number' || this.#isStoringId) return;
     this.#isStoringId = true;
+    const store = (done: Finished) => journalId.store(environment.random, done);
+    this.#update(store, 'a log has no journal yet', () => (this.#isStoringId = false));
+  }
+
+  #update(task: (done: Finished) => void, warning: string, ended: () => void): void {
+    const state = this.#state;
     state.flushes.runUntilDone(
-      (finished) => (state.isClosed || state.failure !== null ? finished(null) : storeJournalId(state, finished)),
+      (finished) => (state.isClosed || state.check() !== null ? finished(null) : task(finished)),
       (error) => {
-        this.#isStoringId = false;
-        // Flushes go on making the log durable, and the next one tries again.
-        if (error !== null)
-          state.environment.logger.warn({ err: error, log: state.directory }, 'a log has no journal yet');
+        ended();
+        if (error !== null) state.environment.logger.warn({ err: error, log: state.directory }, warning);
       },
     );
   }

@@ -2,14 +2,23 @@ import { assert } from '../../base/assert.ts';
 import type { Disk } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { eachConcurrently, inOrder } from '../common/continuation.ts';
-import { closedError, type Finished, type LogFailure } from '../common/log-error.ts';
+import { closedError, type Finished, type LogFailure, violationOf } from '../common/log-error.ts';
 import { backgroundDiskOf } from '../files/background-disk.ts';
 import { ClosingDisk } from '../files/closing-disk.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { countActiveIndexes, writeActiveIndexes } from './active-indexes.ts';
 import { persistIndexes } from './index-files.ts';
-import { captureEndState, syncDirectory, writeEpochs, writeIndexTails, writeSnapshots } from './state-files.ts';
+import { captureEndState, writeEpochs, writeIndexTails, writeSnapshots } from './state-files.ts';
+
+/**
+ * What a flush covers, and how urgent it is. Requests that share a flush get the highest of their kinds.
+ * - sealed: only the sealed segments, in the background.
+ * - background: the whole log.
+ * - awaited: the whole log, while a request or a close waits.
+ */
+const flushKind = { sealed: 0, background: 1, awaited: 2 } as const;
+type FlushKind = (typeof flushKind)[keyof typeof flushKind];
 
 /**
  * Makes the log durable and moves the recovery point. Requests that come while a flush runs share the next one (group
@@ -19,11 +28,8 @@ export class Flusher {
   readonly #state: LogState;
   /** Callbacks for the next flush. */
   #waiting: Finished[] = [];
-  #isQueued = false;
-  /** Whether the next flush covers the whole log, and not just sealed segments. */
-  #wholeLog = false;
-  /** Whether a request or a close waits for the next flush. */
-  #isAwaited = false;
+  /** The flush that is queued, if any. */
+  #next: FlushKind | null = null;
   /** Whether this is the last flush before a close. It then also writes the state that the close would. */
   #isLast = false;
 
@@ -34,9 +40,7 @@ export class Flusher {
   /** Everything written before this call is durable when `done` is called. */
   flush(done: Finished, inBackground = false): void {
     this.#waiting.push(done);
-    this.#isAwaited ||= !inBackground;
-    this.#wholeLog = true;
-    this.#enqueue();
+    this.#enqueue(inBackground ? flushKind.background : flushKind.awaited);
   }
 
   /** Like `flush`, but leaves nothing for the following close to write. */
@@ -47,7 +51,7 @@ export class Flusher {
 
   /** Moves the recovery point to the start of the active segment, in the background. */
   flushSealed(): void {
-    this.#enqueue();
+    this.#enqueue(flushKind.sealed);
   }
 
   /** The active segment's offset index has begun a new page. */
@@ -62,30 +66,25 @@ export class Flusher {
     );
   }
 
-  #enqueue(): void {
-    if (this.#isQueued) return;
-    this.#isQueued = true;
-    this.#state.flushes.run(() => this.#begin());
+  #enqueue(kind: FlushKind): void {
+    const queued = this.#next;
+    if (queued === null || kind > queued) this.#next = kind;
+    if (queued === null) this.#state.flushes.run(() => this.#begin(this.#next!));
   }
 
-  #begin(): void {
+  #begin(kind: FlushKind): void {
     const waiting = this.#waiting;
-    const wholeLog = this.#wholeLog;
-    const isAwaited = this.#isAwaited;
     this.#waiting = [];
-    this.#wholeLog = this.#isAwaited = false;
-    this.#isQueued = false;
+    this.#next = null;
     const { clock, flushed } = this.#state.environment;
     const beganMs = clock.monotonicMs();
-    this.#run(wholeLog, isAwaited, (error, isPartial) => {
+    this.#run(kind, (error, isPartial) => {
       flushed?.(clock.monotonicMs() - beganMs);
       if (error !== null) this.#failed(error);
       if (error === null && isPartial) {
         // Retention may run in between: segments that it deletes need no flush.
         this.#waiting = [...waiting, ...this.#waiting];
-        this.#wholeLog ||= wholeLog;
-        this.#isAwaited ||= isAwaited;
-        this.#enqueue();
+        this.#enqueue(kind);
         this.#state.flushes.release();
         return;
       }
@@ -96,31 +95,26 @@ export class Flusher {
 
   #failed(error: LogFailure): void {
     const state = this.#state;
-    if (state.isClosed && state.disk.isOnline()) return;
-    state.failure ??= error;
+    if ((state.isClosed && state.disk.isOnline()) || violationOf(error) !== null) return;
+    state.fail(error);
     state.disk.fail(`flush of ${state.directory} failed: ${error.message}`);
   }
 
   /** `isPartial` reports that more segments remain than one flush covers. */
-  #run(wholeLog: boolean, isAwaited: boolean, done: (error: LogFailure | null, isPartial: boolean) => void): void {
+  #run(kind: FlushKind, done: (error: LogFailure | null, isPartial: boolean) => void) {
     const state = this.#state;
     // The log was closed, or its topic deleted, before this flush could run.
-    if (state.isClosed) {
-      done(closedError(state.directory), false);
-      return;
-    }
+    if (state.isClosed) return done(closedError(state.directory), false);
     const active = state.activeSegment;
-    if (state.failure !== null || active === null || !state.isDirectoryMade) {
-      done(state.failure, false);
-      return;
-    }
-    const end = wholeLog ? state.logEndOffset : Math.min(state.logEndOffset, active.baseOffset);
+    if (state.check() !== null || active === null || !state.files.isMade) return done(state.failure, false);
+    const wholeLog = kind !== flushKind.sealed;
+    const end = wholeLog ? state.offsets.logEndOffset : Math.min(state.offsets.logEndOffset, active.baseOffset);
     const dirty = state.segments.filter((segment) => !segment.isFlushed && segment.baseOffset < end);
     const rest = dirty.splice(wholeLog ? logLimits.segmentsPerFlush : countInBackground(dirty));
     const target = rest[0]?.baseOffset ?? end;
     const sealed: Segment[] = [];
     // An awaited flush uses the log's own disk, which the last one replaces below.
-    const background = isAwaited ? undefined : backgroundDiskOf(state);
+    const background = kind === flushKind.awaited ? undefined : backgroundDiskOf(state);
     const steps: ((next: Finished) => void)[] = [];
     // Producers may fill segments faster than these could be flushed one by one.
     steps.push((next) =>
@@ -135,26 +129,25 @@ export class Flusher {
     const isLast = this.#isLast && wholeLog && rest.length === 0;
     const closing = isLast ? ClosingDisk.over(disk, state.directory) : null;
     if (isLast) {
-      state.disk = closing ?? disk;
+      state.files.useDisk(closing ?? disk);
       captureEndState(state);
       steps.push((next) => writeIndexTails(state, next));
     }
     steps.push((next) => writeSnapshots(state, next, target, background));
     steps.push((next) => writeEpochs(state, next, background));
     // The directory sync comes last, so that it also covers the files created by sealing a segment.
-    steps.push((next) => syncDirectory(state, next, background));
+    steps.push((next) => state.files.syncNames(next, background));
     if (closing !== null) steps.push((next) => closing.finish(next));
     inOrder(steps, (error) => {
-      state.disk = disk;
+      state.files.useDisk(disk);
       if (error === null) {
         // Set only once the index files' directory entries are durable, because the recovery point may be published at
         // any time.
-        assert(target <= state.logEndOffset, 'only written records can be durable');
+        assert(target <= state.offsets.logEndOffset, 'only written records can be durable');
         for (const segment of sealed) segment.isFlushed = true;
-        state.flushedOffset = Math.max(state.flushedOffset, target);
-        state.lastFlushMs = state.environment.clock.wallMs();
+        state.noteFlush(target, state.environment.clock.wallMs());
       }
-      done(error, rest.length > 0);
+      done(error ?? violationOf(state.check()), rest.length > 0);
     });
   }
 }
@@ -187,11 +180,9 @@ function syncRecords(state: LogState, disk: Disk, segment: Segment, done: Finish
  * A growing segment is recovered batch by batch after a crash, so its indexes need not be durable. Other segments are
  * added to `sealed`.
  */
-function flushSegment(state: LogState, disk: Disk, segment: Segment, sealed: Segment[], done: Finished): void {
-  if (segment === state.activeSegment || segment.sizeBytes < segment.stagedBytes) {
-    syncRecords(state, disk, segment, done);
-    return;
-  }
+function flushSegment(state: LogState, disk: Disk, segment: Segment, sealed: Segment[], done: Finished) {
+  if (segment === state.activeSegment || segment.sizeBytes < segment.stagedBytes)
+    return syncRecords(state, disk, segment, done);
   inOrder(
     [
       (next) => syncRecords(state, disk, segment, next),
@@ -199,7 +190,7 @@ function flushSegment(state: LogState, disk: Disk, segment: Segment, sealed: Seg
       (next) => {
         sealed.push(segment);
         state.loadedIndexes.note(segment, state.environment.checksum);
-        state.areNamesDirty = true;
+        state.files.noteNames(true);
         next(null);
       },
     ],

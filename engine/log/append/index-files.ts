@@ -2,11 +2,9 @@ import type { Disk, DiskFile } from '../../base/disk.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
 import { fileSuffix } from '../files/file-names.ts';
-import type { EntryTable } from '../indexes/entry-table.ts';
 import type { Segment, SegmentIndexes } from '../segments/segment.ts';
+import { type NamedTable, sparseTables } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
-
-type NamedTable = readonly [suffix: string, table: EntryTable];
 
 /** Whether there are entries that are not in the files yet. */
 export function hasTail({ offsets, times, transactions }: SegmentIndexes): boolean {
@@ -17,36 +15,20 @@ export function hasTail({ offsets, times, transactions }: SegmentIndexes): boole
  * Writes the entries that a segment's index files do not have yet. `.index` and `.timeindex` always exist, even if
  * empty; `.txnindex` exists only if the segment may have aborted transactions. With `durable` the files are flushed as well.
  */
-export function persistIndexes(
-  state: LogState,
-  segment: Segment,
-  durable: boolean,
-  done: Finished,
-  disk = state.disk,
-): void {
+export function persistIndexes(state: LogState, segment: Segment, durable: boolean, done: Finished, disk = state.disk) {
   const indexes = segment.indexes;
   if (durable) segment.hasUnflushedIndexes = false;
-  if (indexes === null) {
-    if (durable) syncIndexes(disk, segment, done);
-    else done(null);
-    return;
-  }
-  const tables: NamedTable[] = [
-    [fileSuffix.offsetIndex, indexes.offsets.table],
-    [fileSuffix.timeIndex, indexes.times.table],
-  ];
+  if (indexes === null) return durable ? syncIndexes(disk, segment, done) : done(null);
+  const tables = sparseTables(indexes);
   if (segment.mayHaveAborts || indexes.transactions.table.count > 0)
     tables.push([fileSuffix.transactionIndex, indexes.transactions.table]);
-  eachInOrder(tables, (named, next) => persistTable(disk, segment, named, durable, next), done);
+  return eachInOrder(tables, (named, next) => persistTable(disk, segment, named, durable, next), done);
 }
 
-function persistTable(disk: Disk, segment: Segment, named: NamedTable, durable: boolean, done: Finished): void {
+function persistTable(disk: Disk, segment: Segment, named: NamedTable, durable: boolean, done: Finished) {
   const [suffix, table] = named;
   const isPersisted = table.persistedCount === table.count && (table.count > 0 || table.hasFile);
-  if (isPersisted && !durable) {
-    done(null);
-    return;
-  }
+  if (isPersisted && !durable) return done(null);
   const file = disk.file(segment.path(suffix));
   const tail = table.unpersisted();
   const count = table.count;

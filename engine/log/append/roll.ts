@@ -11,36 +11,26 @@ export function rollSegment(state: LogState, baseOffset: number, nowMs: number):
   const sealed = state.activeSegment;
   // Two segments with the same base offset would share a file.
   assert(baseOffset > (sealed?.baseOffset ?? -1), 'a segment must begin after the one before');
-  assert(baseOffset >= state.stagedEndOffset, 'a segment must begin at the end of the log, or later');
+  assert(baseOffset >= state.offsets.stagedEndOffset, 'a segment must begin at the end of the log, or later');
   if (sealed !== null) {
     sealed.sealTimeIndex(sealed.indexes!);
     state.producers.mapEndOffset = baseOffset;
-    takeSnapshot(state, baseOffset);
+    state.snapshots.take(state.producers, baseOffset);
   }
   const segment = newSegment(state, baseOffset, nowMs);
-  state.segments.push(segment);
+  state.replaceSegments(state.segments.length, 0, segment);
   return segment;
 }
 
 /** An empty segment. */
 export function newSegment(state: LogState, baseOffset: number, nowMs: number): Segment {
-  const path = state.path(offsetFileName(baseOffset, fileSuffix.log));
+  const path = state.files.path(offsetFileName(baseOffset, fileSuffix.log));
   const segment = new Segment(state.directory, state.disk.file(path), baseOffset, nowMs);
   segment.indexes = emptyIndexes(baseOffset);
   segment.appendedBefore = state.appendedBytes;
   segment.rollJitterMs = rollJitterMs(state);
-  state.areNamesDirty = true;
+  state.files.noteNames(true);
   return segment;
-}
-
-/** Captures the producer state, to be written later as the snapshot at `endOffset`. */
-export function takeSnapshot(state: LogState, endOffset: number): void {
-  const newest = state.snapshotOffsets.at(-1) ?? -1;
-  // A snapshot of an incomplete state would keep every later replay from reading the skipped batches once they are
-  // repaired.
-  if (endOffset <= newest || state.producers.hasSkippedBatches) return;
-  state.pendingSnapshots.push({ endOffset, producers: state.producers.beginSnapshot() });
-  state.snapshotOffsets.push(endOffset);
 }
 
 function rollJitterMs(state: LogState): number {

@@ -1,31 +1,23 @@
 /**
  * Writes a log's small files: index tails, producer snapshots and leader epochs. Their directory entries are not
- * durable until `syncDirectory`, which is called once after all of them.
+ * durable until `syncNames`, which is called once after all of them.
  */
+
 import type { Disk } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { eachConcurrently, eachInOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
 import { fileSuffix, leaderEpochFileName, offsetFileName } from '../files/file-names.ts';
-import type { LogState, PendingSnapshot } from '../state/log-state.ts';
+import type { PendingSnapshot } from '../producers/producer-snapshots.ts';
+import type { LogState } from '../state/log-state.ts';
 import { hasTail, persistIndexes } from './index-files.ts';
-import { takeSnapshot } from './roll.ts';
-
-/** Syncs the log's directory if its entries have changed. */
-export function syncDirectory(state: LogState, done: Finished, disk = state.disk): void {
-  if (!state.areNamesDirty) {
-    done(null);
-    return;
-  }
-  state.areNamesDirty = false;
-  disk.syncDirectory(state.directory, done);
-}
 
 /** Adds the last index entry and takes a producer snapshot at the end of the log, for the next start. */
 export function captureEndState(state: LogState): void {
   const active = state.activeSegment!;
   active.indexes?.times.maybeAppend(active.maxTimestampMs, active.offsetOfMaxTimestamp);
-  if (state.producers.mapEndOffset <= state.logEndOffset) takeSnapshot(state, state.logEndOffset);
+  if (state.producers.mapEndOffset <= state.offsets.logEndOffset)
+    state.snapshots.take(state.producers, state.offsets.logEndOffset);
 }
 
 /**
@@ -36,55 +28,44 @@ export function writeIndexTails(state: LogState, done: Finished): void {
   const unwritten = state.segments.filter(
     ({ indexes, hasUnflushedIndexes }) => hasUnflushedIndexes || (indexes !== null && hasTail(indexes)),
   );
-  if (unwritten.length > 0) state.areNamesDirty = true;
+  if (unwritten.length > 0) state.files.noteNames(true);
   eachInOrder(state.segments, (each, next) => persistIndexes(state, each, unwritten.includes(each), next), done);
 }
 
 /** Writes the producer snapshots that were taken when new segments began, if they end at or below `upToOffset`. */
-export function writeSnapshots(
-  state: LogState,
-  done: Finished,
-  upToOffset = Number.POSITIVE_INFINITY,
-  disk = state.disk,
-) {
-  const snapshots = state.pendingSnapshots.filter(({ endOffset }) => endOffset <= upToOffset);
-  state.pendingSnapshots = state.pendingSnapshots.filter(({ endOffset }) => endOffset > upToOffset);
+export function writeSnapshots(state: LogState, done: Finished, upToOffset = Number.MAX_VALUE, disk = state.disk) {
+  const snapshots = state.snapshots.takePending(upToOffset);
   if (snapshots.length === 0) return done(null);
   return eachConcurrently(
     snapshots,
     logLimits.segmentsAtOnce,
     (snapshot, next) => writeSnapshot(state, disk, snapshot, next),
     (error) => {
-      state.areNamesDirty = true;
+      state.files.noteNames(true);
       // Leave the snapshots for the next flush.
-      if (error !== null) state.pendingSnapshots = [...snapshots, ...state.pendingSnapshots];
+      if (error !== null) state.snapshots.add([], snapshots);
       done(error);
     },
   );
 }
 
 /** Encodes a few thousand producers in each turn, so that other work of the thread continues in between. */
-function writeSnapshot(state: LogState, disk: Disk, snapshot: PendingSnapshot, done: Finished): void {
+function writeSnapshot(state: LogState, disk: Disk, snapshot: PendingSnapshot, done: Finished) {
   const { endOffset, producers } = snapshot;
   const { checksum, clock } = state.environment;
-  if (!producers.encode(logLimits.producersPerSlice)) {
-    clock.schedule(0, () => writeSnapshot(state, disk, snapshot, done));
-    return;
-  }
-  const path = state.path(offsetFileName(endOffset, fileSuffix.snapshot));
-  disk.replaceFile(path, producers.finish(checksum), done, false);
+  const resume = (): void => writeSnapshot(state, disk, snapshot, done);
+  if (!producers.encode(logLimits.producersPerSlice)) return void clock.schedule(0, resume);
+  const path = state.files.path(offsetFileName(endOffset, fileSuffix.snapshot));
+  return disk.replaceFile(path, producers.finish(checksum), done, false);
 }
 
-export function writeEpochs(state: LogState, done: Finished, disk = state.disk): void {
+export function writeEpochs(state: LogState, done: Finished, disk = state.disk) {
   // Rebuilt epochs begin after such a segment, so the next start would take their file for proof of its deletion.
-  if (!state.epochs.isDirty || state.segments[0]?.mayBeDeleted === true) {
-    done(null);
-    return;
-  }
-  state.epochs.isDirty = false;
+  if (!state.epochs.isDirty || state.segments[0]?.mayBeDeleted === true) return done(null);
+  state.epochs.setDirty(false);
   const written: Finished = (error) => {
-    state.areNamesDirty = true;
+    state.files.noteNames(true);
     done(error);
   };
-  disk.replaceFile(state.path(leaderEpochFileName), state.epochs.toFile(), written, false);
+  return disk.replaceFile(state.files.path(leaderEpochFileName), state.epochs.toFile(), written, false);
 }

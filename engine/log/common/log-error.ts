@@ -7,9 +7,10 @@ import { ReasonedError } from '../../base/reasoned-error.ts';
  * - gone: the segment of a read was deleted or truncated; locate the offset again.
  * - corrupt: bytes on disk are not what this process wrote.
  * - damaged: the log lacks records that it held when it was closed.
+ * - invariant: the log's state in memory is inconsistent, which is a bug. Nothing more is written.
  * - other-topic: the directory belongs to a topic with another id.
  */
-export type LogErrorReason = 'closed' | 'gone' | 'corrupt' | 'damaged' | 'other-topic';
+export type LogErrorReason = 'closed' | 'gone' | 'corrupt' | 'damaged' | 'invariant' | 'other-topic';
 
 export class LogError extends ReasonedError<LogErrorReason> {
   override readonly name = 'LogError';
@@ -17,6 +18,11 @@ export class LogError extends ReasonedError<LogErrorReason> {
 
 export function closedError(logDirectory: string): LogError {
   return new LogError('closed', `the log ${logDirectory} is closed`);
+}
+
+/** The failure if it is a violated invariant, which concerns one log and not its disk. */
+export function violationOf(failure: LogFailure | null): LogError | null {
+  return failure instanceof LogError && failure.reason === 'invariant' ? failure : null;
 }
 
 /** Whether the contents of one file could not be read. That says nothing about the rest of its directory. */

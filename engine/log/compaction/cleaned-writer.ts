@@ -3,7 +3,7 @@ import { cleanerLimits } from '../../base/partition-limits.ts';
 import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch-view.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import type { EntryTable } from '../indexes/entry-table.ts';
-import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import { dataSuffixes, emptyIndexes, Segment, type SegmentIndexes } from '../segments/segment.ts';
 import { asPromise } from './batch-reader.ts';
 import { CleaningError } from './cleaning-error.ts';

@@ -1,4 +1,4 @@
-import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import type { ProducerKey } from '../producers/producer-key.ts';
 
 /** A sealed segment that is to be cleaned. */

@@ -6,17 +6,12 @@ import {
   truncatedEpoch,
 } from '../../base/compaction-state.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
-import { closedError, type Finished } from '../common/log-error.ts';
-import { storeExpectedEnd } from '../evidence/expected-end.ts';
+import type { Finished } from '../common/log-error.ts';
 import { deletedDirectoryName, randomDirectoryId, strayDirectoryName } from '../files/file-names.ts';
 import { StrayLog } from '../recovery/stray-log.ts';
 import { truncateWholeLog } from '../recovery/truncation.ts';
-import {
-  compactionOf,
-  type OldCopy,
-  storeCompactionCheckpoint,
-  storeCompactionState,
-} from '../state/compaction-checkpoint.ts';
+import type { CompactionCheckpoint, OldCopy } from '../state/compaction-checkpoint.ts';
+import { compactionOf, storeCompactionState } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
 
 type Task = (finish: Finished) => void;
@@ -48,17 +43,17 @@ export class CompactedCopy {
   }
 
   takeOver(source: CompactionState, done: Finished): void {
-    this.#whileOpen((finish) => storeCompactionState(this.#state, this.#afterCopying(source), finish), done);
+    this.#state.whileOpen((finish) => storeCompactionState(this.#state, this.#afterCopying(source), finish), done);
   }
 
   #afterCopying(source: CompactionState): CompactionState {
-    const { logStartOffset, logEndOffset } = this.#state;
+    const { logStartOffset, logEndOffset } = this.#state.offsets;
     return afterCopying(this.state, source, logEndOffset, logEndOffset === logStartOffset);
   }
 
   /** For a future log, which is an exact copy. */
   store(next: CompactionState, done: Finished): void {
-    this.#whileOpen((finish) => storeCompactionState(this.#state, next, finish), done);
+    this.#state.whileOpen((finish) => storeCompactionState(this.#state, next, finish), done);
   }
 
   /**
@@ -68,37 +63,27 @@ export class CompactedCopy {
   setAside(done: Finished): void {
     const state = this.#state;
     const begin = (next: Finished): void => {
-      const { logEndOffset: endOffset, epochs, compaction, environment } = state;
-      const old = {
-        id: randomDirectoryId(environment.random),
-        endOffset,
-        lastEpoch: epochs.epochForOffset(endOffset - 1),
-        sizeBytes: state.segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-      };
-      const oldCopies = [...compaction.oldCopies, old];
-      storeCompactionCheckpoint(
-        state,
-        { state: afterEmptying(compaction.state), oldCopies, isSettingAside: true },
-        next,
-      );
+      const { offsets, epochs, compaction, environment, sizeBytes } = state;
+      const endOffset = offsets.logEndOffset;
+      const id = randomDirectoryId(environment.random);
+      const old = { id, endOffset, lastEpoch: epochs.epochForOffset(endOffset - 1), sizeBytes };
+      const oldCopies = [...compaction.value.oldCopies, old];
+      this.#store({ state: afterEmptying(compaction.value.state), oldCopies, isSettingAside: true }, next);
     };
-    const expect = (next: Finished) => storeExpectedEnd(state, state.logEndOffset, state.highWatermark, next);
+    const expect = (next: Finished) =>
+      state.expectedEnd.raise(state.offsets.logEndOffset, state.offsets.highWatermark, next);
     const move = (next: Finished): void => {
-      const stray = new StrayLog(state, () => 'oldCopy', state.compaction.oldCopies.at(-1)!.id);
-      truncateWholeLog(state, state.logStartOffset, next, stray);
+      const stray = new StrayLog(state, () => 'oldCopy', state.compaction.value.oldCopies.at(-1)!.id);
+      truncateWholeLog(state, state.offsets.logStartOffset, next, stray);
     };
     this.#exclusively(
-      (finish) => inOrder(state.compaction.isSettingAside ? [move] : [expect, begin, move], finish),
+      (finish) => inOrder(state.compaction.value.isSettingAside ? [move] : [expect, begin, move], finish),
       done,
     );
   }
 
   endSettingAside(done: Finished): void {
-    const state = this.#state;
-    this.#whileOpen(
-      (finish) => storeCompactionCheckpoint(state, { ...state.compaction, isSettingAside: false }, finish),
-      done,
-    );
+    this.#state.whileOpen((finish) => this.#store({ isSettingAside: false }, finish), done);
   }
 
   directoryOf({ id }: OldCopy): string {
@@ -107,8 +92,8 @@ export class CompactedCopy {
 
   /** Whether this log continues the history of the old copy, which then has no record that a consumer needs. */
   supersedes({ endOffset, lastEpoch }: OldCopy): boolean {
-    const { epochs, logStartOffset, logEndOffset } = this.#state;
-    const end = epochs.endOffsetFor(lastEpoch, logEndOffset);
+    const { logStartOffset, logEndOffset } = this.#state.offsets;
+    const end = this.#state.epochs.endOffsetFor(lastEpoch, logEndOffset);
     const { compactedOffset, lossOffset } = this.state;
     // Without the records that replaced them, the old copy's values are the latest that remain.
     const isComplete = logEndOffset >= compactedOffset && lossOffset <= endOffset;
@@ -120,11 +105,11 @@ export class CompactedCopy {
     const state = this.#state;
     const forget = (next: Finished): void => {
       const ids = [...deleted, ...kept].map(({ id }) => id);
-      const oldCopies = state.compaction.oldCopies.filter(({ id }) => !ids.includes(id));
-      storeCompactionCheckpoint(state, { ...state.compaction, oldCopies }, next);
+      const oldCopies = state.compaction.value.oldCopies.filter(({ id }) => !ids.includes(id));
+      this.#store({ oldCopies }, next);
     };
     const deleteAll = (next: Finished) => eachInOrder(deleted, (old, each) => this.#delete(old, each), next);
-    inOrder([deleteAll, (next) => this.#whileOpen(forget, next)], done);
+    inOrder([deleteAll, (next) => this.#state.whileOpen(forget, next)], done);
   }
 
   /** The new name makes the next start finish an interrupted deletion. */
@@ -137,11 +122,7 @@ export class CompactedCopy {
     });
   }
 
-  #whileOpen(task: Task, done: Finished): void {
-    const state = this.#state;
-    state.flushes.runUntilDone(
-      (finish) => (state.isClosed ? finish(closedError(state.directory)) : task(finish)),
-      done,
-    );
+  #store(changes: Partial<CompactionCheckpoint>, done: Finished): void {
+    this.#state.compaction.store(changes, this.#state.environment.checksum, done);
   }
 }

@@ -36,9 +36,11 @@ const nothingToDo: CleaningPlan = {
  */
 export function planCleaning(state: LogState, nowMs: number, done: LogDone<CleaningPlan>) {
   const sealed = state.segments.slice(0, -1);
-  if (state.isClosed || sealed.length === 0 || state.corruption?.isEmpty === false) return done(null, nothingToDo);
-  const isOutside = state.cleanedOffset < state.localLogStartOffset || state.cleanedOffset > state.logEndOffset;
-  const firstDirtyOffset = isOutside ? state.localLogStartOffset : state.cleanedOffset;
+  if (state.isClosed || sealed.length === 0 || state.maintenance.corruption?.isEmpty === false)
+    return done(null, nothingToDo);
+  const isOutside =
+    state.offsets.cleanedOffset < state.localLogStartOffset || state.offsets.cleanedOffset > state.offsets.logEndOffset;
+  const firstDirtyOffset = isOutside ? state.localLogStartOffset : state.offsets.cleanedOffset;
   const dirty = sealed.filter((_, index) => state.segments[index + 1].baseOffset > firstDirtyOffset);
   return loadTimes(state, dirty, nowMs, (error) => {
     if (error !== null) return done(error, nothingToDo);
@@ -78,7 +80,7 @@ function planOf(
   );
   const youngOffset = young?.baseOffset ?? Number.POSITIVE_INFINITY;
   const bound = Math.min(state.lastStableOffset, state.recoveryPoint, youngOffset, state.activeSegment!.baseOffset);
-  const at = segmentIndexFor(state.segments, Math.min(bound, state.keptOffset));
+  const at = segmentIndexFor(state.segments, Math.min(bound, state.offsets.keptOffset));
   const firstUncleanableOffset = state.segments[Math.max(0, at)].baseOffset;
   let cleanBytes = 0;
   let cleanableBytes = 0;
@@ -94,7 +96,7 @@ function planOf(
   const dirtyRatio = cleanableBytes === 0 ? 0 : cleanableBytes / (cleanBytes + cleanableBytes);
   const isDue = dirtyRatio > minCleanableDirtyRatio || (isOld && cleanableBytes > 0);
   const ripeMs = young === undefined ? Number.POSITIVE_INFINITY : largestTimestampMs(young) + minCompactionLagMs;
-  const freedMs = state.keptOffset < bound ? nowMs + keptCheckIntervalMs : Number.POSITIVE_INFINITY;
+  const freedMs = state.offsets.keptOffset < bound ? nowMs + keptCheckIntervalMs : Number.POSITIVE_INFINITY;
   // A flush in progress makes more segments cleanable without a new record.
   const flushedMs = state.recoveryPoint < state.activeSegment!.baseOffset ? nowMs : Number.POSITIVE_INFINITY;
   const nextCheckMs = Math.max(nowMs + 1, Math.min(ripeMs, freedMs, flushedMs, oldestMs + maxCompactionLagMs));

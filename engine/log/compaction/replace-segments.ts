@@ -2,16 +2,13 @@ import { assert } from '../../base/assert.ts';
 import { afterCleaning, type CleaningEffect } from '../../base/compaction-state.ts';
 import { DiskError } from '../../base/disk.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
-import { type Finished, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
+import { type Finished, type LogDone, LogError, type LogFailure, violationOf } from '../common/log-error.ts';
 import { finishSwaps, removeSwap } from '../files/directory-files.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
-import { expectGaps } from '../files/partition-metadata.ts';
-import type { EntryTable } from '../indexes/entry-table.ts';
-import { revokeJournalEntries } from '../journal/journal-id.ts';
 import { maxTransactionBytes } from '../lookup/index-loader.ts';
-import { retireSegments } from '../retention/retention.ts';
-import { dataSuffixes, emptyIndexes, Segment } from '../segments/segment.ts';
-import { compactionOf, storeCompactionState } from '../state/compaction-checkpoint.ts';
+import { retireSegments } from '../retention/segment-deletion.ts';
+import { dataSuffixes, emptyIndexes, Segment, sparseTables } from '../segments/segment.ts';
+import { compactionOf, storeCompactionState } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
 import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
 
@@ -28,15 +25,15 @@ export function replaceSegments(
   effect: CleaningEffect,
   done: LogDone<ReplaceVerdict>,
 ) {
-  if (!state.mayBeCleaned) return done(null, 'stop');
+  if (state.check() !== null || !state.mayBeCleaned) return done(null, 'stop');
   const first = state.segments.findIndex((segment) => segment.baseOffset === cleaned.baseOffset);
   if (first < 0 || !areSourcesPresent(state, cleaned, first))
     return done(null, isAnySourcePresent(state, cleaned) ? 'stop' : 'gone');
   const endOffset = state.segments[first + cleaned.sources.length].baseOffset;
-  assert(endOffset <= state.highWatermark, 'only committed records may be compacted');
+  assert(endOffset <= state.offsets.highWatermark, 'only committed records may be compacted');
   // The effect is stored first, or a crash could leave a log that does not tell its followers of a purge.
   const store = (next: Finished) => storeCompactionState(state, afterCleaning(compactionOf(state), effect), next);
-  return inOrder([(next) => expectGaps(state, next), store], (error) =>
+  return inOrder([(next) => state.files.expectGaps(next), store], (error) =>
     error === null ? swapInSegment(state, cleaned, first, done) : done(error, 'stop'),
   );
 }
@@ -45,7 +42,7 @@ export function replaceSegments(
 export function swapInSegment(state: LogState, cleaned: CleanedSegment, first: number, done: LogDone<ReplaceVerdict>) {
   const segment = segmentOf(state, cleaned);
   const suffixes = dataSuffixes.filter((suffix) => suffix !== fileSuffix.transactionIndex || cleaned.hasAborts);
-  return loadCleaned(state, segment, suffixes, (error) => {
+  return loadCleaned(state, segment, (error) => {
     if (error === null) swap(state, segment, first, cleaned.sources.length, suffixes, done);
     else state.disk.close(segment.file, () => done(error, 'stop'));
   });
@@ -64,23 +61,26 @@ function swap(
   const ended: Finished = (error) => {
     if (error === null) state.loadedIndexes.note(segment, state.environment.checksum);
     else failed(state, segment, error);
-    done(error, 'replaced');
+    done(error ?? violationOf(state.check()), 'replaced');
   };
-  inOrder([(next) => revokeJournalEntries(state, next), (next) => eachInOrder(suffixes, toSwap, next)], (error) => {
-    if (error instanceof DiskError && error.code === 'ENOENT') {
-      // Another program has removed a file. The old segments are untouched, so the directory need not go offline.
-      const close = (next: Finished) => state.disk.close(segment.file, next);
-      return inOrder([close, (next) => removeSwap(state, segment.baseOffset, next)], (undoError) =>
-        undoError === null ? done(error, 'stop') : ended(undoError),
-      );
-    }
-    if (error !== null) return ended(error);
-    state.removalCount += 1;
-    // A file that vanishes from now on is repaired like any other file of the log.
-    const names = suffixes.map((suffix) => offsetFileName(segment.baseOffset, suffix));
-    const retire = (next: Finished) => retireSegments(state, state.segments.splice(first, count, segment), next);
-    return inOrder([retire, (next) => finishSwaps(state, names, next)], ended);
-  });
+  inOrder(
+    [(next) => state.journalId.revoke(state.segments, next), (next) => eachInOrder(suffixes, toSwap, next)],
+    (error) => {
+      if (error instanceof DiskError && error.code === 'ENOENT') {
+        // Another program has removed a file. The old segments are untouched, so the directory need not go offline.
+        const close = (next: Finished) => state.disk.close(segment.file, next);
+        return inOrder([close, (next) => removeSwap(state.files, segment.baseOffset, next)], (undoError) =>
+          undoError === null ? done(error, 'stop') : ended(undoError),
+        );
+      }
+      if (error !== null) return ended(error);
+      state.count(0, 1);
+      // A file that vanishes from now on is repaired like any other file of the log.
+      const names = suffixes.map((suffix) => offsetFileName(segment.baseOffset, suffix));
+      const retire = (next: Finished) => retireSegments(state, state.replaceSegments(first, count, segment), next);
+      return inOrder([retire, (next) => finishSwaps(state.files, names, next)], ended);
+    },
+  );
 }
 
 /** Whether the segments that were cleaned are still in the log, next to each other, and none of them is active. */
@@ -99,7 +99,7 @@ function isAnySourcePresent({ segments }: LogState, { sources }: CleanedSegment)
 function segmentOf(state: LogState, cleaned: CleanedSegment): Segment {
   const name = offsetFileName(cleaned.baseOffset, fileSuffix.log) + fileSuffix.cleaned;
   const nowMs = state.environment.clock.wallMs();
-  const segment = new Segment(state.directory, state.disk.file(state.path(name)), cleaned.baseOffset, nowMs);
+  const segment = new Segment(state.directory, state.disk.file(state.files.path(name)), cleaned.baseOffset, nowMs);
   segment.sizeBytes = cleaned.sizeBytes;
   segment.stagedBytes = cleaned.sizeBytes;
   segment.warmFromBytes = cleaned.sizeBytes;
@@ -111,19 +111,16 @@ function segmentOf(state: LogState, cleaned: CleanedSegment): Segment {
 }
 
 /** The indexes cannot be found while files are being renamed, so they are loaded beforehand. */
-function loadCleaned(state: LogState, segment: Segment, suffixes: readonly string[], done: Finished): void {
+function loadCleaned(state: LogState, segment: Segment, done: Finished): void {
   const indexes = emptyIndexes(segment.baseOffset);
-  const tables: Readonly<Record<string, EntryTable>> = {
-    [fileSuffix.offsetIndex]: indexes.offsets.table,
-    [fileSuffix.timeIndex]: indexes.times.table,
-    [fileSuffix.transactionIndex]: indexes.transactions.table,
-  };
+  const tables = sparseTables(indexes);
+  if (segment.mayHaveAborts) tables.push([fileSuffix.transactionIndex, indexes.transactions.table]);
   eachInOrder(
-    suffixes.filter((suffix) => suffix !== fileSuffix.log),
-    (suffix, next) => {
+    tables,
+    ([suffix, table], next) => {
       const path = segment.path(suffix) + fileSuffix.cleaned;
       state.disk.readFile(path, maxTransactionBytes(segment), (error, bytes) => {
-        if (error === null) tables[suffix].adopt(bytes);
+        if (error === null) table.adopt(bytes);
         next(error);
       });
     },
@@ -137,6 +134,6 @@ function loadCleaned(state: LogState, segment: Segment, suffixes: readonly strin
 
 /** A partial rename leaves the file names inconsistent. They are repaired when the log is next opened. */
 function failed(state: LogState, segment: Segment, error: LogFailure): void {
-  state.failure ??= error;
+  state.fail(error);
   state.disk.fail(`${segment.file.path} could not be swapped in: ${error.message}`);
 }

@@ -1,13 +1,14 @@
 import { type CleaningEffect, purgeLimit } from '../../base/compaction-state.ts';
 import { eachInOrder } from '../common/continuation.ts';
 import { isBadSector, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
-import type { AbortedTransaction } from '../indexes/transaction-index.ts';
 import { collectAborted } from '../lookup/aborted-transactions.ts';
 import { requiredEndOffset } from '../lookup/gaps.ts';
 import { loadIndexes } from '../lookup/index-loader.ts';
+import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import type { ProducerKey } from '../producers/producer-key.ts';
-import { compactionOf } from '../state/compaction-checkpoint.ts';
-import type { ActiveCleaning, LogState } from '../state/log-state.ts';
+import { compactionOf } from '../state/compaction-history.ts';
+import type { LogState } from '../state/log-state.ts';
+import type { ActiveCleaning } from '../state/maintenance.ts';
 import type {
   CleaningJob,
   CleaningJobs,
@@ -31,12 +32,10 @@ export function runCleaning(
   settings: CleaningSettings,
   jobs: CleaningJobs,
   done: (report: CleaningReport) => void,
-): void {
-  if (state.cleaning !== null || !state.mayBeCleaned) {
-    done(emptyReport('stopped', 'the log cannot be cleaned now'));
-    return;
-  }
-  new RunningCleaning(state, plan, settings, jobs, done).start();
+) {
+  if (state.maintenance.cleaning !== null || !state.mayBeCleaned)
+    return done(emptyReport('stopped', 'the log cannot be cleaned now'));
+  return new RunningCleaning(state, plan, settings, jobs, done).start();
 }
 
 function statusOf(error: LogFailure): CleaningReport['status'] {
@@ -77,7 +76,7 @@ class RunningCleaning implements ActiveCleaning {
 
   start(): void {
     const state = this.#state;
-    state.cleaning = this;
+    state.maintenance.beginCleaning(this);
     const from = state.segments[0].baseOffset;
     const { firstUncleanableOffset } = this.#plan;
     const begin: LogDone<readonly AbortedTransaction[]> = (error, aborted) => {
@@ -124,11 +123,11 @@ class RunningCleaning implements ActiveCleaning {
   }
 
   #effectOf(cleaned: CompactedSegment): CleaningEffect {
-    const { highWatermark, epochs } = this.#state;
+    const { offsets, epochs } = this.#state;
     const { purgedTombstoneOffset: purged, purgedMarkerOffset, mappedOffset, hasOpenTransaction } = cleaned;
     const cleanOffset = this.#plan.firstDirtyOffset;
     // The outcome of such a transaction has decided which records stay. Its marker lies below the high watermark.
-    const compactedOffset = Math.max(hasOpenTransaction ? highWatermark : mappedOffset, cleanOffset);
+    const compactedOffset = Math.max(hasOpenTransaction ? offsets.highWatermark : mappedOffset, cleanOffset);
     return {
       // `withoutHistoryFrom` may have set the offset above tombstones that remain, and their purge must still show.
       purgedTombstoneOffset: purged === 0 ? 0 : Math.max(purged, this.#earlierPurgeOffset + 1),
@@ -141,9 +140,9 @@ class RunningCleaning implements ActiveCleaning {
 
   #end(report: CleaningReport): void {
     const state = this.#state;
-    state.cleaning = null;
-    if (report.status === 'cleaned') state.cleanedOffset = Math.min(report.cleanedOffset, state.logEndOffset);
-    for (const run of this.whenEnded) run();
+    if (report.status === 'cleaned') state.offsets.clean(report.cleanedOffset);
+    state.check();
+    state.maintenance.endCleaning();
     const hasFailed = report.status === 'stopped' && this.#failure !== '';
     this.#done(hasFailed ? { ...report, status: 'failed', detail: this.#failure } : report);
   }
@@ -175,7 +174,7 @@ function requestOf(state: LogState, plan: CleaningPlan, settings: CleaningSettin
     deleteRetentionMs,
     // Older records may be in tiered storage, which is never compacted.
     purgeLimitOffset: state.config.isTiered ? 0 : limit,
-    epochStartOffsets: new Set(epochStarts.filter((offset) => offset > state.logStartOffset)),
+    epochStartOffsets: new Set(epochStarts.filter((offset) => offset > state.offsets.logStartOffset)),
     segmentBytes,
     segmentIndexBytes,
     indexIntervalBytes,

@@ -5,7 +5,7 @@ import {
   batchLastOffset,
   batchRecordCount,
 } from '../../protocol/records/batch-view.ts';
-import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import { readEndTransactionMarker } from '../producers/control-record.ts';
 import { type ProducerKey, readProducerKey } from '../producers/producer-key.ts';
 import { CleaningError } from './cleaning-error.ts';

@@ -99,6 +99,16 @@ export class LeaderEpochs {
     this.#changed();
   }
 
+  replaceWith(entries: readonly EpochStart[], isDirty: boolean): void {
+    this.#entries = [...entries];
+    this.#changed();
+    this.isDirty = isDirty;
+  }
+
+  setDirty(isDirty: boolean): void {
+    this.isDirty = isDirty;
+  }
+
   #changed(): void {
     const last = this.#entries.at(-1);
     this.#latestEpoch = last?.epoch ?? -1;
@@ -117,14 +127,8 @@ export class LeaderEpochs {
     for (let i = 1; i < entries.length; i++) {
       if (entries[i].epoch <= entries[i - 1].epoch || entries[i].startOffset < entries[i - 1].startOffset) return null;
     }
-    return LeaderEpochs.of(entries);
-  }
-
-  static of(entries: readonly EpochStart[]): LeaderEpochs {
     const epochs = new LeaderEpochs();
-    epochs.#entries = [...entries];
-    epochs.#changed();
-    epochs.isDirty = false;
+    epochs.replaceWith(entries, false);
     return epochs;
   }
 }

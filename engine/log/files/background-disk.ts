@@ -1,5 +1,5 @@
 import type { Disk, DiskFile, Done } from '../../base/disk.ts';
-import type { LogState } from '../state/log-state.ts';
+import type { LogConfig } from '../../base/log-config.ts';
 import { DiskView } from './disk-view.ts';
 
 class BackgroundDisk extends DiskView {
@@ -28,6 +28,6 @@ class BackgroundDisk extends DiskView {
  * The disk for a log's flushes and deletions that no request waits for. With `flush.messages` there are none, because the
  * flush of the next append would have to wait for them.
  */
-export function backgroundDiskOf({ disk, config }: LogState): Disk {
+export function backgroundDiskOf({ disk, config }: { readonly disk: Disk; readonly config: LogConfig }): Disk {
   return config.flushMessages >= Number.MAX_SAFE_INTEGER ? new BackgroundDisk(disk) : disk;
 }

@@ -25,34 +25,25 @@ export class ClosingDisk extends DiskView {
     this.#writeFiles = writeFiles;
   }
 
-  override write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>): void {
+  override write(file: DiskFile, positionBytes: number, buffers: readonly Uint8Array[], done: Done<number>) {
     const name = this.#nameOf(file.path);
-    if (name === null || name.endsWith(fileSuffix.log)) {
-      super.write(file, positionBytes, buffers, done);
-      return;
-    }
+    if (name === null || name.endsWith(fileSuffix.log)) return super.write(file, positionBytes, buffers, done);
     const bytes = joinedBytes(buffers);
     this.#writes.push({ name, positionBytes, bytes, isDurable: false });
     done(null, bytes.length);
   }
 
-  override sync(file: DiskFile, done: Done<void>): void {
+  override sync(file: DiskFile, done: Done<void>) {
     const name = this.#nameOf(file.path);
     const at = this.#writes.findIndex((write) => write.name === name);
-    if (at < 0) {
-      super.sync(file, done);
-      return;
-    }
+    if (at < 0) return super.sync(file, done);
     this.#writes[at] = { ...this.#writes[at], isDurable: true };
     done(null, nothing);
   }
 
-  override replaceFile(path: string, bytes: Uint8Array, done: Done<void>, syncsDirectory = true): void {
+  override replaceFile(path: string, bytes: Uint8Array, done: Done<void>, syncsDirectory = true) {
     const name = this.#nameOf(path);
-    if (name === null || syncsDirectory) {
-      super.replaceFile(path, bytes, done, syncsDirectory);
-      return;
-    }
+    if (name === null || syncsDirectory) return super.replaceFile(path, bytes, done, syncsDirectory);
     this.#writes.push({ name, positionBytes: -1, bytes, isDurable: true });
     done(null, nothing);
   }

@@ -1,8 +1,8 @@
 import type { DirectoryEntry } from '../../base/disk.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
-import type { LogState } from '../state/log-state.ts';
 import { fileSuffix, offsetFileName, type ParsedFileName, parseOffsetFileName } from './file-names.ts';
+import type { PartitionFiles } from './partition-files.ts';
 
 /** The files in a partition's directory, sorted by kind. */
 export interface DirectoryFiles {
@@ -111,74 +111,93 @@ function isLeftover(name: string): boolean {
  * Removes leftovers. An incomplete swap must not come back among newer files after a crash, and an index must not
  * outlive the `.deleted` file that explains it.
  */
-export function removeLeftovers(state: LogState, names: readonly string[], done: Finished): void {
+export function removeLeftovers(directory: Readonly<PartitionFiles>, names: readonly string[], done: Finished): void {
   const deleted = names.filter((name) => name.endsWith(fileSuffix.deleted));
   const others = names.filter((name) => !name.endsWith(fileSuffix.deleted));
   inOrder(
     [
-      (next) => removeNames(state, others, next),
+      (next) => removeNames(directory, others, next),
       (next) => {
         if (others.every((name) => name.endsWith(fileSuffix.temporary))) next(null);
-        else state.disk.syncDirectory(state.directory, next);
+        else directory.sync(next);
       },
-      (next) => removeNames(state, deleted, next),
+      (next) => removeNames(directory, deleted, next),
     ],
     done,
   );
 }
 
-function removeNames(state: LogState, names: readonly string[], done: Finished): void {
-  eachInOrder(names, (name, next) => state.disk.remove(state.path(name), next), done);
+function removeNames(directory: Readonly<PartitionFiles>, names: readonly string[], done: Finished): void {
+  eachInOrder(names, (name, next) => directory.disk.remove(directory.path(name), next), done);
+}
+
+export function removeSnapshots(
+  directory: Readonly<PartitionFiles>,
+  endOffsets: readonly number[],
+  done: Finished,
+): void {
+  const names = endOffsets.map((offset) => offsetFileName(offset, fileSuffix.snapshot));
+  removeNames(directory, names, done);
 }
 
 /** Durably removes the indexes of a segment. */
-export function removeIndexes(state: LogState, baseOffset: number, done: Finished): void {
-  removeLeftovers(state, indexNames(baseOffset), done);
+export function removeIndexes(directory: Readonly<PartitionFiles>, baseOffset: number, done: Finished): void {
+  removeLeftovers(directory, indexNames(baseOffset), done);
 }
 
 /**
  * Removes the files of one segment, and with `andSnapshot` the producers' snapshot at its base offset. The `.log` file
  * is renamed first and removed last, so that a crash leaves no indexes that look like those of a lost segment.
  */
-export function removeSegmentFiles(state: LogState, baseOffset: number, andSnapshot: boolean, done: Finished): void {
+export function removeSegmentFiles(
+  directory: Readonly<PartitionFiles>,
+  baseOffset: number,
+  andSnapshot: boolean,
+  done: Finished,
+): void {
   const log = offsetFileName(baseOffset, fileSuffix.log);
   const snapshots = andSnapshot ? [offsetFileName(baseOffset, fileSuffix.snapshot)] : [];
-  state.disk.rename(state.path(log), state.path(log + fileSuffix.deleted), (error) => {
+  directory.disk.rename(directory.path(log), directory.path(log + fileSuffix.deleted), (error) => {
     if (error !== null && error.code !== 'ENOENT') done(error);
-    else if (!state.isDirectoryMade) done(null);
-    else removeLeftovers(state, [...indexNames(baseOffset), ...snapshots, log + fileSuffix.deleted], done);
+    else if (!directory.isMade) done(null);
+    else removeLeftovers(directory, [...indexNames(baseOffset), ...snapshots, log + fileSuffix.deleted], done);
   });
 }
 
 /** Performs the remaining steps of swapping a cleaned segment in for those in `replaced`. */
-export function completeSwap(state: LogState, baseOffset: number, replaced: readonly number[], done: Finished): void {
+export function completeSwap(
+  directory: Readonly<PartitionFiles>,
+  baseOffset: number,
+  replaced: readonly number[],
+  done: Finished,
+): void {
   const names = segmentSuffixes.map((suffix) => offsetFileName(baseOffset, suffix));
   inOrder(
     [
-      (next) => eachInOrder(replaced, (offset, each) => removeSegmentFiles(state, offset, false, each), next),
-      (next) => state.disk.syncDirectory(state.directory, next),
-      (next) => finishSwaps(state, names, next),
+      (next) => eachInOrder(replaced, (offset, each) => removeSegmentFiles(directory, offset, false, each), next),
+      (next) => directory.sync(next),
+      (next) => finishSwaps(directory, names, next),
     ],
     done,
   );
 }
 
 /** Renames `.swap` files to their final names, the `.log` first. Missing files have already been renamed. */
-export function finishSwaps(state: LogState, names: readonly string[], done: Finished): void {
+export function finishSwaps(directory: Readonly<PartitionFiles>, names: readonly string[], done: Finished): void {
   eachInOrder(
     names,
     (name, next) => {
-      const path = state.path(name);
-      state.disk.rename(path + fileSuffix.swap, path, (error) => next(error?.code === 'ENOENT' ? null : error));
+      const path = directory.path(name);
+      directory.disk.rename(path + fileSuffix.swap, path, (error) => next(error?.code === 'ENOENT' ? null : error));
     },
     done,
   );
 }
 
 /** Removes a segment's `.swap` files. */
-export function removeSwap(state: LogState, baseOffset: number, done: Finished): void {
+export function removeSwap(directory: Readonly<PartitionFiles>, baseOffset: number, done: Finished): void {
   const names = segmentSuffixes.map((suffix) => offsetFileName(baseOffset, suffix) + fileSuffix.swap);
-  removeLeftovers(state, names, done);
+  removeLeftovers(directory, names, done);
 }
 
 export function withoutSwap(name: string): string {

@@ -1,8 +1,4 @@
 import type { Uuid } from '../../base/brands.ts';
-import { inOrder } from '../common/continuation.ts';
-import type { Finished } from '../common/log-error.ts';
-import type { LogState } from '../state/log-state.ts';
-import { partitionMetadataFileName } from './file-names.ts';
 import { encodeText, splitAsciiLines } from './text-lines.ts';
 
 export interface PartitionMetadata {
@@ -46,43 +42,3 @@ export function hasFlippedBit(bytes: Uint8Array, topicId: Uuid): boolean {
 export const partitionMetadataMaxBytes = 256;
 const lineFeed = 0x0a;
 const carriageReturn = 0x0d;
-
-/** Creates `topic-N` with its `partition.metadata`, which ties it to the topic's id before it has any records. */
-export function makePartitionDirectory(state: LogState, done: Finished): void {
-  state.hasNoGaps = true;
-  inOrder(
-    [(next) => state.disk.makeDirectory(state.directory, next), (next) => writePartitionMetadata(state, next)],
-    (error) => {
-      if (error === null) state.isDirectoryMade = true;
-      else state.disk.fail(`cannot create ${state.directory}: ${error.message}`);
-      done(error);
-    },
-  );
-}
-
-/** Durably replaces a small file in the log's directory, which a log without records may not have yet. */
-export function replaceLogFile(state: LogState, name: string, bytes: Uint8Array, done: Finished): void {
-  inOrder(
-    [
-      (next) => (state.isDirectoryMade ? next(null) : makePartitionDirectory(state, next)),
-      (next) => state.disk.replaceFile(state.path(name), bytes, next),
-    ],
-    done,
-  );
-}
-
-export function writePartitionMetadata(state: LogState, done: Finished): void {
-  const { topicId, hasNoGaps } = state;
-  const metadata = formatPartitionMetadata({ version: 0, topicId, hasNoGaps });
-  state.disk.replaceFile(state.path(partitionMetadataFileName), metadata, done);
-}
-
-/** To be called before a compaction takes effect, because it may leave gaps. */
-export function expectGaps(state: LogState, done: Finished): void {
-  if (!state.hasNoGaps) {
-    done(null);
-    return;
-  }
-  state.hasNoGaps = false;
-  writePartitionMetadata(state, done);
-}

@@ -18,12 +18,9 @@ export class PreloadedDisk extends DiskView {
     for (const entry of entries) this.#known.set(`${directory}/${entry.name}`, entry);
   }
 
-  override read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
+  override read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>) {
     const bytes = this.#known.get(file.path)?.bytes ?? null;
-    if (bytes === null) {
-      super.read(file, positionBytes, into, recent, done);
-      return;
-    }
+    if (bytes === null) return super.read(file, positionBytes, into, recent, done);
     const part = bytes.subarray(positionBytes, positionBytes + into.length);
     into.set(part);
     done(null, part.length);
@@ -42,11 +39,8 @@ export class PreloadedDisk extends DiskView {
     else done(null, entry.bytes.slice());
   }
 
-  override remove(path: string, done: Done<void>): void {
-    if (!this.#known.has(path) && !this.#isUnknown(path)) {
-      done(null, nothing);
-      return;
-    }
+  override remove(path: string, done: Done<void>) {
+    if (!this.#known.has(path) && !this.#isUnknown(path)) return done(null, nothing);
     this.#known.set(path, null);
     super.remove(path, done);
   }

@@ -1,18 +1,10 @@
 import { readInt16, readInt64, writeInt64 } from '../../protocol/records/big-endian.ts';
-import { type ProducerKey, readProducerKey, writeProducerKey } from '../producers/producer-key.ts';
+import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
+import { readProducerKey, writeProducerKey } from '../producers/producer-key.ts';
 import { EntryTable } from './entry-table.ts';
 
 const entryBytes = 34;
 const at = { version: 0, producerId: 2, firstOffset: 10, lastOffset: 18, lastStableOffset: 26 } as const;
-
-/** A transaction that was aborted in a segment, as read_committed consumers need it. */
-export interface AbortedTransaction {
-  readonly producerId: ProducerKey;
-  readonly firstOffset: number;
-  readonly lastOffset: number;
-  /** The log's last stable offset once this transaction was complete. */
-  readonly lastStableOffset: number;
-}
 
 /**
  * A segment's `.txnindex`, with one entry for each transaction whose abort marker lies in the segment, in the order of

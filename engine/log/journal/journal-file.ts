@@ -1,4 +1,5 @@
 /** Creates and reads the file of a journal. */
+
 import type { Checksum } from '../../base/codec.ts';
 import type { Disk } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
@@ -6,7 +7,7 @@ import { completed, promised } from '../../base/promised.ts';
 import type { Random } from '../../base/random.ts';
 import { inOrder } from '../common/continuation.ts';
 import { parseOffsetFileName, randomDirectoryId } from '../files/file-names.ts';
-import { TolerantReader } from '../recovery/loss-evidence.ts';
+import { TolerantReader } from '../segments/tolerant-reader.ts';
 import { entriesOf, FrameBuilder, FrameChecksum, findFrames, type JournalEntry } from './frames.ts';
 
 const prefix = 'millrace-journal-';

@@ -1,7 +1,6 @@
-import { captureEndState, syncDirectory, writeEpochs, writeIndexTails, writeSnapshots } from '../append/state-files.ts';
+import { captureEndState, writeEpochs, writeIndexTails, writeSnapshots } from '../append/state-files.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
-import type { Finished, LogDone } from '../common/log-error.ts';
-import { deletedDirectoryName } from '../files/file-names.ts';
+import type { Finished } from '../common/log-error.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /**
@@ -10,17 +9,18 @@ import type { LogState } from '../state/log-state.ts';
  */
 export function closeLog(state: LogState, done: Finished) {
   if (state.isClosed) return done(null);
-  state.isClosed = true;
+  state.check();
+  state.enter('closed');
   const steps: ((next: Finished) => void)[] = [];
-  if (state.failure === null && state.isDirectoryMade && state.activeSegment !== null) {
+  if (state.failure === null && state.files.isMade && state.activeSegment !== null) {
     captureEndState(state);
     // If nothing is written here, no sync is needed.
-    state.areNamesDirty = false;
+    state.files.noteNames(false);
     steps.push(
       (next) => writeIndexTails(state, next),
       (next) => writeSnapshots(state, next),
       (next) => writeEpochs(state, next),
-      (next) => syncDirectory(state, next),
+      (next) => state.files.syncNames(next),
     );
   }
   return inOrder(steps, (error) => closeFiles(state, (closeError) => done(error ?? closeError)));
@@ -46,18 +46,10 @@ export function closeFiles(state: LogState, done: Finished) {
   );
 }
 
-/**
- * Retires the log permanently by renaming its directory for later deletion. Returns the new name, or null if there was
- * no directory. Runs with `writes` and `flushes` held.
- */
-export function retireDirectory(state: LogState, uuidHex: string, done: LogDone<string | null>) {
+/** Retires the log permanently by renaming its directory for later deletion. Runs with `writes` and `flushes` held. */
+export function retireDirectory(state: LogState, name: string, done: Finished): void {
   const wasClosed = state.isClosed;
-  state.isClosed = true;
-  const name = deletedDirectoryName(state.topic, state.partition, uuidHex);
-  const rename = () => {
-    if (!state.isDirectoryMade) return done(null, null);
-    return state.disk.rename(state.directory, name, (error) => done(error, name));
-  };
-  if (wasClosed) return rename();
-  return closeFiles(state, (error) => (error === null ? rename() : done(error, null)));
+  state.enter('closed');
+  const rename = (next: Finished) => (state.files.isMade ? state.disk.rename(state.directory, name, next) : next(null));
+  inOrder([(next) => (wasClosed ? next(null) : closeFiles(state, next)), rename], done);
 }

@@ -7,37 +7,23 @@ import { countActiveIndexes } from '../append/active-indexes.ts';
 import { hasTail } from '../append/index-files.ts';
 import type { Finished } from '../common/log-error.ts';
 import type { EpochStart } from '../epochs/epoch-checkpoint.ts';
-import { LeaderEpochs } from '../epochs/leader-epochs.ts';
+import type { PartitionFiles } from '../files/partition-files.ts';
 import type { TableData } from '../indexes/entry-table.ts';
 import { ProducerSnapshotEncoder } from '../producers/producer-snapshot.ts';
 import type { ProducersData } from '../producers/producer-state.ts';
 import { emptyIndexes, Segment } from '../segments/segment.ts';
+import type { OffsetValues } from '../state/log-offsets.ts';
 import type { LogState } from '../state/log-state.ts';
 import { closeFiles } from './close.ts';
 
-const logFields = [
-  'logStartOffset',
-  'highestTieredOffset',
-  'logEndOffset',
-  'stagedEndOffset',
-  'highWatermark',
-  'flushedOffset',
-  'cleanedOffset',
-  'compaction',
-  'lastFlushMs',
-  'appendedBytes',
-  'removalCount',
-  'isDirectoryMade',
-  'hasNoGaps',
-  'journalId',
-  'hasJournalIdFile',
-  'durableMarker',
-  'areNamesDirty',
-  'snapshotOffsets',
+const logFields = ['lastFlushMs', 'appendedBytes', 'removalCount', 'hadBrokenEnd'] as const;
+const stateFiles = [
   'expectedEnd',
-  'hadBrokenEnd',
   'uncleanEpochs',
   'recoveredStrays',
+  'durableMarker',
+  'journalId',
+  'compaction',
 ] as const;
 
 const segmentFields = [
@@ -70,28 +56,40 @@ interface SegmentData {
   readonly indexes: Readonly<Record<'offsets' | 'times' | 'transactions', TableData>> | null;
 }
 
+type EncodedSnapshot = { readonly endOffset: number; readonly bytes: Uint8Array };
+
 export interface LogData {
   readonly fields: Pick<LogState, (typeof logFields)[number]>;
+  readonly offsets: OffsetValues;
+  readonly files: Pick<PartitionFiles, 'status' | 'areNamesDirty'>;
+  readonly values: { readonly [Name in (typeof stateFiles)[number]]: LogState[Name]['value'] };
   readonly segments: readonly SegmentData[];
   readonly epochs: { readonly entries: readonly EpochStart[]; readonly isDirty: boolean };
   readonly producers: ProducersData;
-  readonly pendingSnapshots: readonly { readonly endOffset: number; readonly bytes: Uint8Array }[];
+  readonly snapshots: { readonly offsets: readonly number[]; readonly pending: readonly EncodedSnapshot[] };
 }
 
 /** Ends the use of an idle log on this thread. Another thread may use its files once `closed` has been called. */
 export function exportLog(state: LogState, closed: Finished): LogData {
-  assert(state.stagedEndOffset === state.logEndOffset && state.failure === null, 'only an idle log can be exported');
+  assert(
+    state.offsets.stagedEndOffset === state.offsets.logEndOffset && state.failure === null,
+    'only an idle log can be exported',
+  );
+  const pending = state.snapshots.pending.map(({ endOffset, producers }) => {
+    producers.encode(Number.POSITIVE_INFINITY);
+    return { endOffset, bytes: producers.finish(state.environment.checksum) };
+  });
   const data: LogData = {
     fields: pick(state, logFields),
+    offsets: { ...state.offsets },
+    files: pick(state.files, ['status', 'areNamesDirty']),
+    values: Object.fromEntries(stateFiles.map((name) => [name, state[name].value])) as LogData['values'],
     segments: state.segments.map((segment) => exportSegment(segment, segment === state.activeSegment)),
     epochs: { entries: state.epochs.entries(), isDirty: state.epochs.isDirty },
     producers: state.producers.export(),
-    pendingSnapshots: state.pendingSnapshots.map(({ endOffset, producers }) => {
-      producers.encode(Number.POSITIVE_INFINITY);
-      return { endOffset, bytes: producers.finish(state.environment.checksum) };
-    }),
+    snapshots: { offsets: state.snapshots.offsets, pending },
   };
-  state.isClosed = true;
+  state.enter('closed');
   closeFiles(state, closed);
   return data;
 }
@@ -100,15 +98,19 @@ export function exportLog(state: LogState, closed: Finished): LogData {
 export function importLog(state: LogState, data: LogData): void {
   assert(state.segments.length === 0, 'a log is imported into an empty state');
   Object.assign(state, data.fields);
-  state.segments = data.segments.map((segment) => importSegment(state, segment));
+  state.offsets.resume(data.offsets);
+  state.files.found(data.files.status);
+  state.files.noteNames(data.files.areNamesDirty);
+  for (const name of stateFiles) state[name].adopt(data.values[name] as never);
+  for (const segment of data.segments) state.replaceSegments(state.segments.length, 0, importSegment(state, segment));
   countActiveIndexes(state);
-  state.epochs = LeaderEpochs.of(data.epochs.entries);
-  state.epochs.isDirty = data.epochs.isDirty;
+  state.epochs.replaceWith(data.epochs.entries, data.epochs.isDirty);
   state.producers.import(data.producers);
-  state.pendingSnapshots = data.pendingSnapshots.map(({ endOffset, bytes }) => ({
+  const pending = data.snapshots.pending.map(({ endOffset, bytes }) => ({
     endOffset,
     producers: new ProducerSnapshotEncoder(bytes),
   }));
+  state.snapshots.add(data.snapshots.offsets, pending);
 }
 
 function exportSegment(segment: Segment, isActive: boolean): SegmentData {

@@ -1,8 +1,7 @@
 import { assert } from '../../base/assert.ts';
-import { rollSegment, takeSnapshot } from '../append/roll.ts';
+import { rollSegment } from '../append/roll.ts';
 import { inOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
-import { storeUncleanEpochs } from '../evidence/unclean-epochs.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /**
@@ -10,26 +9,24 @@ import type { LogState } from '../state/log-state.ts';
  * whose records are deleted), and how far the log was cleaned. It begins a new segment and stores the producers' state
  * there as a snapshot, so that it survives a crash. Runs with `writes` and `flushes` held.
  */
-export function takeOver(state: LogState, from: LogState, done: Finished): void {
-  const hasNothingStaged = state.stagedEndOffset === from.logEndOffset && from.stagedEndOffset === from.logEndOffset;
+export function takeOver(state: LogState, from: LogState, done: Finished) {
+  const { logEndOffset } = from.offsets;
+  const ends = [state.offsets.logEndOffset, state.offsets.stagedEndOffset, from.offsets.stagedEndOffset];
   assert(
-    hasNothingStaged && state.logEndOffset === from.logEndOffset,
+    ends.every((offset) => offset === logEndOffset),
     'a future log must be complete before it takes over',
   );
-  state.producers = from.producers;
-  state.cleanedOffset = from.cleanedOffset;
+  state.shareProducers(from.producers);
+  state.offsets.clean(from.offsets.cleanedOffset);
   inheritState(state, from);
-  if (state.logEndOffset > 0) takeSnapshot(state, state.logEndOffset);
-  if (state.activeSegment === null || state.activeSegment.sizeBytes === 0) {
-    storeUncleanEpochs(state, done);
-    return;
-  }
-  const { file } = rollSegment(state, state.logEndOffset, state.environment.clock.wallMs());
+  if (logEndOffset > 0) state.snapshots.take(state.producers, logEndOffset);
+  if (state.activeSegment === null || state.activeSegment.sizeBytes === 0) return state.uncleanEpochs.store(done);
+  const { file } = rollSegment(state, logEndOffset, state.environment.clock.wallMs());
   inOrder(
     [
       (next) => state.disk.write(file, 0, [new Uint8Array(0)], next),
-      (next) => state.disk.syncDirectory(state.directory, next),
-      (next) => storeUncleanEpochs(state, next),
+      (next) => state.files.sync(next),
+      (next) => state.uncleanEpochs.store(next),
     ],
     done,
   );
@@ -37,21 +34,18 @@ export function takeOver(state: LogState, from: LogState, done: Finished): void 
 
 /** Copies the state that can change without an append. */
 export function inheritState(state: LogState, from: LogState): void {
-  state.epochs = from.epochs;
-  state.epochs.isDirty = true;
-  state.expectedEnd = from.expectedEnd && { ...from.expectedEnd, loss: 'suspected' };
-  state.uncleanEpochs = from.uncleanEpochs;
-  state.highestTieredOffset = from.highestTieredOffset;
-  state.highWatermark = Math.max(state.highWatermark, from.highWatermark);
+  const expectedEnd = from.expectedEnd.value;
+  state.epochs.replaceWith(from.epochs.entries(), true);
+  state.expectedEnd.adopt(expectedEnd && { ...expectedEnd, loss: 'suspected' });
+  state.uncleanEpochs.adopt(from.uncleanEpochs.value);
+  state.offsets.tier(from.offsets.highestTieredOffset);
+  state.offsets.commit(from.offsets.highWatermark);
 }
 
 /** Renames the log's directory. Runs with `writes` and `flushes` held. */
 export function renameDirectory(state: LogState, directory: string, done: Finished): void {
-  state.disk.rename(state.directory, directory, (error) => {
-    if (error === null) {
-      state.directory = directory;
-      for (const segment of state.segments) segment.directory = directory;
-    }
+  state.files.rename(directory, (error) => {
+    for (const segment of state.segments) segment.directory = state.directory;
     done(error);
   });
 }

@@ -1,6 +1,6 @@
 import { repeat } from '../../base/repeat.ts';
 import type { LogDone } from '../common/log-error.ts';
-import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import { segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { loadIndexes } from './index-loader.ts';

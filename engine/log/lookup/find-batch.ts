@@ -3,7 +3,7 @@
 import { batchBaseOffset, batchLastOffset } from '../../protocol/records/batch-view.ts';
 import { type LogDone, LogError } from '../common/log-error.ts';
 import type { OffsetIndex } from '../indexes/offset-index.ts';
-import { type BatchVisitor, scanOrFail } from '../segments/batch-scanner.ts';
+import { type BatchVisitor, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { findPosition } from './index-lookup.ts';
@@ -26,7 +26,7 @@ export function corruptAt(segment: Segment, positionBytes: number): LogError {
 
 /** The end of the segment, or the start of the next range that is known to be corrupt. */
 export function readLimit(state: LogState, segment: Segment, positionBytes: number): number {
-  return state.corruption?.readLimit(segment, positionBytes) ?? segment.sizeBytes;
+  return state.maintenance.corruption?.readLimit(segment, positionBytes) ?? segment.sizeBytes;
 }
 
 /** Finds the first batch whose last offset is at or after `offset`. */
@@ -49,20 +49,10 @@ export function findBatch(
 }
 
 function scanFor(state: LogState, segment: Segment, indexedBytes: number, offset: number, done: LogDone<FoundBatch>) {
-  const afterCorruptBytes = state.corruption?.searchStart(segment, offset) ?? 0;
+  const afterCorruptBytes = state.maintenance.corruption?.searchStart(segment, offset) ?? 0;
   const fromBytes = Math.max(indexedBytes, afterCorruptBytes);
-  const { file, baseOffset: fromOffset } = segment;
   const [buffer, toBytes] = [takeLookupBuffer(), readLimit(state, segment, fromBytes)];
-  const request = {
-    file,
-    fromBytes,
-    toBytes,
-    fromOffset,
-    baseOffset: fromOffset,
-    checksum: null,
-    chunkBytes: buffer.length,
-    buffer,
-  };
+  const request = { ...scanRequest(segment, fromBytes, buffer.length), toBytes, buffer };
   let found = noBatch;
   let expectedOffset = fromBytes === 0 ? segment.baseOffset : Number.POSITIVE_INFINITY;
   const visit: BatchVisitor = (bytes, at, sizeBytes, positionBytes) => {
@@ -91,7 +81,7 @@ export function offsetAt(
 ) {
   if (positionBytes >= readLimit(state, segment, positionBytes)) {
     const following = state.segments[segmentIndexFor(state.segments, segment.baseOffset) + 1];
-    return done(null, following?.baseOffset ?? state.logEndOffset);
+    return done(null, following?.baseOffset ?? state.offsets.logEndOffset);
   }
   if (known.length >= offsetBytes) return done(null, batchBaseOffset(known, 0));
   const gone = () => new LogError('gone', `${segment.file.path} is gone`);

@@ -14,7 +14,8 @@ export class MissingRecordsError extends LogError {
 }
 
 /** The base offset of the next segment, or the log end offset. */
-export function endOffsetOf({ segments, logEndOffset }: LogState, { baseOffset }: Segment): number {
+export function endOffsetOf({ segments, offsets }: LogState, { baseOffset }: Segment): number {
+  const { logEndOffset } = offsets;
   return Math.min(segments[segmentIndexFor(segments, baseOffset) + 1]?.baseOffset ?? logEndOffset, logEndOffset);
 }
 
@@ -25,9 +26,10 @@ export function endOffsetOf({ segments, logEndOffset }: LogState, { baseOffset }
 export function requiredEndOffset(state: LogState, segment: Segment): number {
   if (segment === state.activeSegment) return 0;
   const endOffset = endOffsetOf(state, segment);
-  const isContiguous = state.hasNoGaps && !state.config.cleanupCompact && endOffset > state.cleanedOffset;
+  const isContiguous =
+    state.files.status === 'gapless' && !state.config.cleanupCompact && endOffset > state.offsets.cleanedOffset;
   const required = isContiguous ? endOffset : segment.knownEndOffset;
-  return required > state.logStartOffset ? required : 0;
+  return required > state.offsets.logStartOffset ? required : 0;
 }
 
 /** The error for a segment that has no batch from `offset` on, although it must; otherwise null. */

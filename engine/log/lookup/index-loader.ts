@@ -5,12 +5,18 @@ import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch
 import { hasBatchHeader, StoredHeader } from '../../protocol/records/old-batches.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { type Finished, isBadSector, isUnusableFile, LogError } from '../common/log-error.ts';
-import { fileSuffix } from '../files/file-names.ts';
-import type { EntryTable } from '../indexes/entry-table.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import type { OffsetIndex } from '../indexes/offset-index.ts';
 import { TimeIndex, timeIndexEntryBytes } from '../indexes/time-index.ts';
 import { type BatchVisitor, scanBatches, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
-import { emptyIndexes, type Segment, type SegmentIndexes, segmentIndexFor } from '../segments/segment.ts';
+import {
+  emptyIndexes,
+  type NamedTable,
+  type Segment,
+  type SegmentIndexes,
+  segmentIndexFor,
+  sparseTables,
+} from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /**
@@ -28,19 +34,10 @@ export function loadIndexes(state: LogState, segment: Segment, done: Finished): 
 
 function loadFiles(state: LogState, segment: Segment, done: Finished): void {
   const loaded = emptyIndexes(segment.baseOffset);
-  const maxBytes = logLimits.indexFileBytes;
   let isSound = true;
-  const load = (suffix: string, table: EntryTable, next: Finished) =>
-    state.disk.readFile(segment.path(suffix), maxBytes, (error, bytes) => {
-      if (error === null && bytes.length % table.entryBytes === 0) table.adopt(bytes);
-      else if (error === null || isUnusableFile(error)) isSound = false;
-      else return next(error);
-      return next(null);
-    });
   inOrder(
     [
-      (next) => load(fileSuffix.offsetIndex, loaded.offsets.table, next),
-      (next) => load(fileSuffix.timeIndex, loaded.times.table, next),
+      (next) => readIndexes(state, segment, loaded, () => (isSound = false), next),
       (next) => loadTransactions(state, segment, loaded, next),
     ],
     (error) => {
@@ -57,18 +54,22 @@ function loadFiles(state: LogState, segment: Segment, done: Finished): void {
 /** Sets `knownEndOffset` of a sealed segment from its index files, before recovery replaces them. */
 export function loadKnownEndOffset(state: LogState, segment: Segment, done: Finished): void {
   const loaded = emptyIndexes(segment.baseOffset);
-  const load = (suffix: string, table: EntryTable) => (next: Finished) =>
-    state.disk.readFile(segment.path(suffix), logLimits.indexFileBytes, (error, bytes) => {
-      if (error === null && bytes.length % table.entryBytes === 0) table.adopt(bytes);
-      next(error === null || isUnusableFile(error) ? null : error);
+  const note: Finished = (error) => {
+    noteEndOffset(state, segment, loaded);
+    done(error);
+  };
+  readIndexes(state, segment, loaded, () => {}, note);
+}
+
+/** Reads the offset and time index. Calls `unsound` for one that is missing or ends inside an entry. */
+function readIndexes(state: LogState, segment: Segment, into: SegmentIndexes, unsound: () => void, done: Finished) {
+  const read = ([suffix, table]: NamedTable, next: Finished) =>
+    state.files.read(offsetFileName(segment.baseOffset, suffix), logLimits.indexFileBytes, next, (bytes) => {
+      if (bytes !== null && bytes.length % table.entryBytes === 0) table.adopt(bytes);
+      else unsound();
+      next(null);
     });
-  inOrder(
-    [load(fileSuffix.offsetIndex, loaded.offsets.table), load(fileSuffix.timeIndex, loaded.times.table)],
-    (error) => {
-      noteEndOffset(state, segment, loaded);
-      done(error);
-    },
-  );
+  eachInOrder(sparseTables(into), read, done);
 }
 
 function noteEndOffset({ segments }: LogState, segment: Segment, { offsets, times }: SegmentIndexes): void {
@@ -112,11 +113,8 @@ function keepAsEvidence(state: LogState, segment: Segment, loaded: SegmentIndexe
   return install(state, segment, loaded);
 }
 
-function loadTransactions(state: LogState, segment: Segment, loaded: SegmentIndexes, next: Finished): void {
-  if (!segment.mayHaveAborts) {
-    next(null);
-    return;
-  }
+function loadTransactions(state: LogState, segment: Segment, loaded: SegmentIndexes, next: Finished) {
+  if (!segment.mayHaveAborts) return next(null);
   state.disk.readFile(segment.path(fileSuffix.transactionIndex), maxTransactionBytes(segment), (error, bytes) => {
     if (error !== null && !isUnusableFile(error)) return next(error);
     const { transactions } = loaded;
@@ -149,23 +147,23 @@ function rebuild(state: LogState, segment: Segment, loaded: SegmentIndexes, done
   const fresh: SegmentIndexes = { ...emptyIndexes(segment.baseOffset), transactions: loaded.transactions };
   segment.bytesSinceIndexEntry = 0;
   const request = scanRequest(segment, 0, logLimits.scanChunkBytes);
-  scanOrFail(
-    state.disk,
-    request,
-    (bytes, at, length, positionBytes) => {
-      const lastOffset = batchLastOffset(bytes, at);
-      const interval = state.config.indexIntervalBytes;
-      segment.indexBatch(fresh, positionBytes, length, lastOffset, batchMaxTimestamp(bytes, at), interval);
-      return true;
-    },
-    (error) => {
-      if (error !== null) return done(error);
-      segment.sealTimeIndex(fresh);
-      return replaceIndexFiles(state, segment, fresh, (replaceError) =>
-        done(replaceError ?? install(state, segment, fresh)),
-      );
-    },
-  );
+  const interval = state.config.indexIntervalBytes;
+  const visit: BatchVisitor = (bytes, at, length, positionBytes) => {
+    segment.indexBatch(
+      fresh,
+      positionBytes,
+      length,
+      batchLastOffset(bytes, at),
+      batchMaxTimestamp(bytes, at),
+      interval,
+    );
+    return true;
+  };
+  scanOrFail(state.disk, request, visit, (error) => {
+    if (error !== null) return done(error);
+    segment.sealTimeIndex(fresh);
+    return replaceIndexFiles(state, segment, fresh, (failure) => done(failure ?? install(state, segment, fresh)));
+  });
 }
 
 /** Sealing writes a time index entry, so a sealed segment must have one if any record has a timestamp. */
@@ -182,12 +180,8 @@ function areSane(state: LogState, segment: Segment, loaded: SegmentIndexes): boo
  * verified after a crash. Those of the active segment are rewritten from the start.
  */
 function replaceIndexFiles(state: LogState, segment: Segment, fresh: SegmentIndexes, done: Finished) {
-  const tables = [
-    [fileSuffix.offsetIndex, fresh.offsets.table],
-    [fileSuffix.timeIndex, fresh.times.table],
-  ] as const;
   eachInOrder(
-    tables,
+    sparseTables(fresh),
     ([suffix, table], next) => {
       if (segment === state.activeSegment) return state.disk.remove(segment.path(suffix), next);
       return state.disk.replaceFile(segment.path(suffix), table.unpersisted(), (error) => {
@@ -205,10 +199,7 @@ function install(state: LogState, segment: Segment, loaded: SegmentIndexes): nul
   segment.indexes = loaded;
   const times = loaded.times;
   const last = times.table.count - 1;
-  if (last >= 0 && times.timestampAt(last) > segment.maxTimestampMs) {
-    segment.maxTimestampMs = times.timestampAt(last);
-    segment.offsetOfMaxTimestamp = times.offsetAt(last);
-  }
+  if (last >= 0) segment.noteTimestamp(times.timestampAt(last), times.offsetAt(last));
   if (segment !== state.activeSegment && !segment.isGone) state.loadedIndexes.note(segment, state.environment.checksum);
   return null;
 }

@@ -38,7 +38,7 @@ export function confirmLargestTimestamp(state: LogState, segment: Segment, until
   const confirm = (next: Finished) => {
     if (segment.timeCheck === 'confirmed') return next(null);
     if (segment.sizeBytes > 0 && largestTimestampMs(segment) > untilMs) return next(null);
-    if (state.corruption?.of(segment).length)
+    if (state.maintenance.corruption?.of(segment).length)
       return next(new LogError('corrupt', `${segment.file.path} awaits repair`));
     return loadIndexes(state, segment, (error) => {
       if (error !== null) return next(error);
@@ -66,10 +66,7 @@ function confirmFrom(state: LogState, segment: Segment, fromBytes: number, done:
     const timestampMs = batchMaxTimestamp(bytes, at);
     endOffset = batchLastOffset(bytes, at) + 1;
     isFound ||= timestampMs === indexedMs;
-    if (timestampMs > segment.maxTimestampMs) {
-      segment.maxTimestampMs = timestampMs;
-      segment.offsetOfMaxTimestamp = endOffset - 1;
-    }
+    segment.noteTimestamp(timestampMs, endOffset - 1);
     return true;
   };
   const request = scanRequest(segment, fromBytes, logLimits.scanChunkBytes, state.environment.checksum);

@@ -11,7 +11,7 @@ import {
   batchProducerEpoch,
   noSequence,
 } from '../../protocol/records/batch-view.ts';
-import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import type { AbortedTransaction } from './aborted-transaction.ts';
 import { readEndTransactionMarker } from './control-record.ts';
 import { ProducerBudget } from './producer-budget.ts';
 import { isSequenceAfter, noEpoch, noOffset, type ProducerEntry, sequenceAfter } from './producer-entry.ts';

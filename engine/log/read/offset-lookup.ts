@@ -13,13 +13,14 @@ import { isLegacyBatch, StoredHeader } from '../../protocol/records/old-batches.
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { upgradeLegacyBatch } from '../../protocol/records/upgrade-legacy-batch.ts';
 import { type Finished, type LogDone, LogError } from '../common/log-error.ts';
-import { findBatch } from '../lookup/find-batch.ts';
+import { corruptAt, findBatch } from '../lookup/find-batch.ts';
 import { missingRecords } from '../lookup/gaps.ts';
 import { loadIndexes, loadMaxTimestamp } from '../lookup/index-loader.ts';
 import { findEntry, findPosition } from '../lookup/index-lookup.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
-import type { Segment, SegmentIndexes } from '../segments/segment.ts';
-import type { LogEnvironment, LogState } from '../state/log-state.ts';
+import type { Segment } from '../segments/segment.ts';
+import type { LogEnvironment } from '../state/log-environment.ts';
+import type { LogState } from '../state/log-state.ts';
 
 /** Special timestamps of ListOffsets, which name a position in the log. */
 export const lookupTimestamp = {
@@ -53,9 +54,9 @@ export const noSuchOffset: OffsetAndTimestamp = { offset: -1, timestampMs: -1, l
 export function lookUpOffset(state: LogState, timestampMs: number, done: LogDone<OffsetAndTimestamp>) {
   switch (timestampMs) {
     case lookupTimestamp.latest:
-      return done(null, { offset: state.logEndOffset, timestampMs: -1, leaderEpoch: state.epochs.latestEpoch });
+      return done(null, { offset: state.offsets.logEndOffset, timestampMs: -1, leaderEpoch: state.epochs.latestEpoch });
     case lookupTimestamp.earliest:
-      return done(null, resultAt(state, state.logStartOffset, -1));
+      return done(null, resultAt(state, state.offsets.logStartOffset, -1));
     case lookupTimestamp.earliestLocal:
       return done(null, resultAt(state, state.localLogStartOffset, -1));
     case lookupTimestamp.latestTiered:
@@ -70,7 +71,7 @@ export function lookUpOffset(state: LogState, timestampMs: number, done: LogDone
 
 function resultAt(state: LogState, offset: number, timestampMs: number): OffsetAndTimestamp {
   // Epochs are known from the log start on.
-  const leaderEpoch = state.epochs.epochForOffset(Math.max(offset, state.logStartOffset));
+  const leaderEpoch = state.epochs.epochForOffset(Math.max(offset, state.offsets.logStartOffset));
   return { offset, timestampMs, leaderEpoch };
 }
 
@@ -87,11 +88,12 @@ function lookUpMaxTimestamp(state: LogState, done: LogDone<OffsetAndTimestamp>, 
     if (error !== null) return done(error, noSuchOffset);
     // If no record has a timestamp, return the first record.
     if (segment === null) return lookUpTimestamp(state, -1, done);
-    return findInSegment(state, segment, timestampMs, state.logStartOffset, (findError, found) => {
+    return findInSegment(state, segment, timestampMs, (findError, found) => {
       if (findError !== null || found !== null) return done(findError, found ?? noSuchOffset);
-      if (!skipsDeleted && segment.baseOffset < state.logStartOffset) return lookUpMaxTimestamp(state, done, true);
+      if (!skipsDeleted && segment.baseOffset < state.offsets.logStartOffset)
+        return lookUpMaxTimestamp(state, done, true);
       // Compaction has removed the record itself, and no other record has its timestamp.
-      return done(null, resultAt(state, Math.max(offset, state.logStartOffset), timestampMs));
+      return done(null, resultAt(state, Math.max(offset, state.offsets.logStartOffset), timestampMs));
     });
   });
 }
@@ -103,7 +105,7 @@ function findLatest(state: LogState, skipsDeleted: boolean, done: LogDone<Latest
   repeat((again) => {
     const segment = segments[index++];
     if (segment === undefined) return done(null, best);
-    const find = skipsDeleted && segment.baseOffset < state.logStartOffset ? latestRemaining : latestOf;
+    const find = skipsDeleted && segment.baseOffset < state.offsets.logStartOffset ? latestRemaining : latestOf;
     return find(state, segment, (error, latest) => {
       if (error !== null) return done(error, best);
       if (latest.timestampMs > best.timestampMs) best = latest;
@@ -118,14 +120,14 @@ function latestOf(state: LogState, segment: Segment, done: LogDone<Latest>) {
     // The known maximum covers all staged batches, which must not be visible before they are written.
     const isWritten = segment.sizeBytes === segment.stagedBytes;
     if (error !== null || isWritten || indexes === null) return done(error, { segment, timestampMs, offset });
-    return latestWritten(state, segment, indexes, done);
+    return latestWritten(state, segment, done);
   });
 }
 
 /** Finds the max timestamp of a segment's records from the log start offset on. */
 function latestRemaining(state: LogState, segment: Segment, respond: LogDone<Latest>) {
   const done = segment.held(respond);
-  const startOffset = state.logStartOffset;
+  const startOffset = state.offsets.logStartOffset;
   let best: Latest = { segment, timestampMs: -1, offset: -1 };
   /** The batch that has both deleted and remaining records. */
   let split: { readonly positionBytes: number; readonly sizeBytes: number } | null = null;
@@ -153,17 +155,13 @@ function latestRemaining(state: LogState, segment: Segment, respond: LogDone<Lat
 }
 
 /** Finds the max timestamp of the written batches, by scanning from their last index entries. */
-function latestWritten(
-  state: LogState,
-  segment: Segment,
-  { offsets, times }: SegmentIndexes,
-  respond: LogDone<Latest>,
-) {
+function latestWritten(state: LogState, segment: Segment, respond: LogDone<Latest>) {
+  const { offsets, times } = segment.indexes!;
   const done = segment.held(respond);
-  const entry = times.indexBefore(state.logEndOffset);
+  const entry = times.indexBefore(state.offsets.logEndOffset);
   let timestampMs = entry < 0 ? -1 : times.timestampAt(entry);
   let offset = entry < 0 ? -1 : times.offsetAt(entry);
-  const fromOffset = times.table.isEvicted(entry) ? offset : state.logEndOffset - 1;
+  const fromOffset = times.table.isEvicted(entry) ? offset : state.offsets.logEndOffset - 1;
   const request = scanRequest(segment, offsets.positionFor(fromOffset), logLimits.lookupChunkBytes);
   const visit: BatchVisitor = (bytes, start) => {
     if (batchMaxTimestamp(bytes, start) > timestampMs) {
@@ -192,7 +190,7 @@ function lookUpTimestamp(state: LogState, timestampMs: number, done: LogDone<Off
       const missing = segment.sizeBytes === 0 && segment.maxTimestampMs < 0 ? missingRecords(state, segment, 0) : null;
       if (missing !== null) return done(missing, noSuchOffset);
       if (segment.maxTimestampMs < timestampMs) return again();
-      return findInSegment(state, segment, timestampMs, state.logStartOffset, (findError, found) => {
+      return findInSegment(state, segment, timestampMs, (findError, found) => {
         if (findError !== null || found !== null) return done(findError, found ?? noSuchOffset);
         return checkEnd(state, segment, (endError) => (endError === null ? again() : done(endError, noSuchOffset)));
       });
@@ -203,40 +201,23 @@ function lookUpTimestamp(state: LogState, timestampMs: number, done: LogDone<Off
 /** Fails if the batch with the segment's greatest timestamp was lost with the end of its file. */
 function checkEnd(state: LogState, segment: Segment, done: Finished) {
   const { indexes, offsetOfMaxTimestamp: offset } = segment;
-  const missing = offset < state.logStartOffset ? null : missingRecords(state, segment, offset);
+  const missing = offset < state.offsets.logStartOffset ? null : missingRecords(state, segment, offset);
   if (missing === null || indexes === null || segment.isGone) return done(null);
   return findBatch(state, segment, indexes.offsets, offset, (error, batch) =>
     done(error ?? (batch.sizeBytes === 0 ? missing : null)),
   );
 }
 
-/** The first record of a segment, at `startOffset` or after, with a timestamp at or after the one given. */
-function findInSegment(
-  state: LogState,
-  segment: Segment,
-  timestampMs: number,
-  startOffset: number,
-  respond: LogDone<OffsetAndTimestamp | null>,
-) {
+/** The first record of a segment, from the log start offset on, with a timestamp at or after the one given. */
+function findInSegment(state: LogState, segment: Segment, timestampMs: number, respond: LogDone<Match>) {
   const done = segment.held(respond);
-  const scan = (indexedBytes: number): void => {
-    let fromBytes = indexedBytes;
-    repeat((again) => {
-      findByHeader(state, segment, fromBytes, timestampMs, startOffset, (error, positionBytes, sizeBytes) => {
-        if (error !== null || sizeBytes === 0) return done(error, null);
-        fromBytes = positionBytes + sizeBytes;
-        return findInBatch(state, segment, positionBytes, sizeBytes, timestampMs, startOffset, (batchError, found) => {
-          if (batchError !== null || found !== null) return done(batchError, found);
-          return again();
-        });
-      });
-    });
-  };
+  const startOffset = state.offsets.logStartOffset;
   loadIndexes(state, segment, (loadError) => {
     if (loadError !== null) return done(loadError, null);
     if (segment.isGone || segment.indexes === null) return done(new LogError('gone', segment.file.path), null);
     const { offsets, times } = segment.indexes;
     const search = () => times.indexFor(timestampMs);
+    const scan = (fromBytes: number) => scanForTime(state, segment, { fromBytes, timestampMs, startOffset }, done);
     return findEntry(state, segment, times, search, (entry) => {
       const indexed = entry < 0 ? segment.baseOffset : times.offsetAt(entry);
       findPosition(state, segment, offsets, Math.max(indexed, startOffset), scan);
@@ -244,60 +225,44 @@ function findInSegment(
   });
 }
 
-function findByHeader(
-  state: LogState,
-  segment: Segment,
-  fromBytes: number,
-  timestampMs: number,
-  startOffset: number,
-  done: (error: Parameters<Finished>[0], positionBytes: number, sizeBytes: number) => void,
-) {
-  let position = -1;
-  let size = 0;
-  const request = scanRequest(segment, fromBytes, logLimits.lookupChunkBytes);
-  scanOrFail(
-    state.disk,
-    request,
-    (bytes, start, length, positionBytes) => {
-      if (batchMaxTimestamp(bytes, start) < timestampMs || batchLastOffset(bytes, start) < startOffset) return true;
-      position = positionBytes;
-      size = length;
-      return false;
-    },
-    (error) => done(error, position, size),
-  );
-}
+type Match = OffsetAndTimestamp | null;
+type TimeScan = Readonly<Record<'fromBytes' | 'timestampMs' | 'startOffset', number>>;
 
-/** Searches the records of one batch. */
-function findInBatch(
-  state: LogState,
-  segment: Segment,
-  positionBytes: number,
-  sizeBytes: number,
-  timestampMs: number,
-  startOffset: number,
-  done: LogDone<OffsetAndTimestamp | null>,
-) {
-  readBatch(state, segment, positionBytes, sizeBytes, (error, batch) => {
-    if (error !== null) return done(error, null);
-    const found = findTimeInBatch(state.environment, batch, timestampMs, startOffset);
-    return done(null, found === null ? null : resultAt(state, found.offset, found.timestampMs));
+/** A batch whose header matches may have no matching record left, so the scan then continues after it. */
+function scanForTime(state: LogState, segment: Segment, scan: TimeScan, done: LogDone<Match>): void {
+  const { timestampMs, startOffset } = scan;
+  let { fromBytes } = scan;
+  repeat((again) => {
+    let sizeBytes = 0;
+    const visit: BatchVisitor = (bytes, at, length, positionBytes) => {
+      if (batchMaxTimestamp(bytes, at) < timestampMs || batchLastOffset(bytes, at) < startOffset) return true;
+      [fromBytes, sizeBytes] = [positionBytes, length];
+      return false;
+    };
+    scanOrFail(state.disk, scanRequest(segment, fromBytes, logLimits.lookupChunkBytes), visit, (scanError) => {
+      if (scanError !== null || sizeBytes === 0) return done(scanError, null);
+      return readBatch(state, segment, fromBytes, sizeBytes, (error, batch) => {
+        if (error !== null) return done(error, null);
+        const found = findTimeInBatch(state.environment, batch, timestampMs, startOffset);
+        fromBytes += sizeBytes;
+        return found === null ? again() : done(null, resultAt(state, found.offset, found.timestampMs));
+      });
+    });
   });
 }
 
 /** Reads only the beginning of a very large batch. */
 function readBatch(
-  state: LogState,
+  { disk }: LogState,
   segment: Segment,
-  positionBytes: number,
+  atBytes: number,
   sizeBytes: number,
   done: LogDone<Uint8Array>,
 ) {
   const batch = new Uint8Array(Math.min(sizeBytes, logLimits.lookupBatchBytes));
-  state.disk.read(segment.file, positionBytes, batch, false, (error, read) => {
-    if (error !== null || read === batch.length) return done(error, batch);
-    return done(new LogError('corrupt', `${segment.file.path} at ${positionBytes}`), batch);
-  });
+  disk.read(segment.file, atBytes, batch, false, (error, read) =>
+    done(error ?? (read < batch.length ? corruptAt(segment, atBytes) : null), batch),
+  );
 }
 
 export type RecordCodecs = Pick<LogEnvironment, 'checksum' | 'compression'>;
@@ -337,22 +302,12 @@ export function maxTimeInBatch(codecs: RecordCodecs, batch: Uint8Array, startOff
 function openRecords({ checksum, compression }: RecordCodecs, batch: Uint8Array): RecordCursor | null {
   const cursor = new RecordCursor();
   try {
-    if (isLegacyBatch(batch, 0)) {
-      cursor.openBatch(upgradeLegacyBatch(batch, 0, 0, checksum, compression, logLimits.lookupBatchBytes), 0);
-      return cursor;
-    }
-    const codec = batchCodec(batch, 0);
-    if (codec === compressionCodec.none) {
-      cursor.openBatch(batch, 0);
-      return cursor;
-    }
-    if (codec > compressionCodec.zstd) return null;
-    const records = batch.subarray(batchHeaderBytes);
-    cursor.openInflated(
-      batch,
-      0,
-      compression.decompress(codec as CompressionCodec, records, logLimits.lookupBatchBytes),
-    );
+    const codec = batchCodec(batch, 0) as CompressionCodec;
+    const maxBytes = logLimits.lookupBatchBytes;
+    if (isLegacyBatch(batch, 0)) cursor.openBatch(upgradeLegacyBatch(batch, 0, 0, checksum, compression, maxBytes), 0);
+    else if (codec === compressionCodec.none) cursor.openBatch(batch, 0);
+    else if (codec > compressionCodec.zstd) return null;
+    else cursor.openInflated(batch, 0, compression.decompress(codec, batch.subarray(batchHeaderBytes), maxBytes));
     return cursor;
   } catch (error) {
     if (error instanceof CompressionError) return null;

@@ -41,6 +41,15 @@ export interface ReadResult {
   readonly requiredBytes: number;
 }
 
+/** The arguments of a `locate` that needs the files. */
+interface Search {
+  readonly offset: number;
+  readonly maxBytes: number;
+  readonly bound: number;
+  readonly minOneBatch: boolean;
+  readonly done: LogDone<ReadLocation>;
+}
+
 export const verifiedBytes = 1024 * 1024;
 
 const outOfRange: ReadLocation = emptyLocation('out-of-range');
@@ -67,10 +76,10 @@ export class LogReader {
   locate(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean, done: LogDone<ReadLocation>) {
     const state = this.#state;
     if (state.isClosed) return done(closedError(state.directory), outOfRange);
-    if (offset < state.localLogStartOffset || offset > state.logEndOffset) return done(null, outOfRange);
-    const bound = Math.min(upToOffset, state.logEndOffset);
+    if (offset < state.localLogStartOffset || offset > state.offsets.logEndOffset) return done(null, outOfRange);
+    const bound = Math.min(upToOffset, state.offsets.logEndOffset);
     if (offset >= bound) return done(null, nothing);
-    const known = state.corruption?.containing(offset);
+    const known = state.maintenance.corruption?.containing(offset);
     if (known !== undefined) {
       const offsets = `offsets ${known.firstOffset} to ${known.nextOffset - 1} of ${state.directory}`;
       return done(new LogError('corrupt', offsets), nothing);
@@ -79,26 +88,16 @@ export class LogReader {
     // In a log that has been quiet, the file is searched, which notices a damaged header before sendfile sends it.
     const isFresh = recent !== null && state.environment.clock.wallMs() - recent.segment.writtenMs <= 2 * tailExpiryMs;
     if (isFresh) return done(null, locationOf(recent, offset, maxBytes, bound));
-    const positions = state.positions;
-    if (positions.find(offset)) {
-      return this.#finishLocate(
-        positions.segment!,
-        positions.positionBytes,
-        0,
-        offset,
-        maxBytes,
-        bound,
-        minOneBatch,
-        done,
-      );
-    }
-    return this.#search(offset, segmentIndexFor(state.segments, offset), maxBytes, bound, minOneBatch, done);
+    const { positions } = state;
+    const search = { offset, maxBytes, bound, minOneBatch, done };
+    if (positions.find(offset)) return this.#finishLocate(search, positions.segment!, positions.positionBytes, 0);
+    return this.#search(search, segmentIndexFor(state.segments, offset));
   }
 
   /** See `LogTail.select`. A log that is known to be corrupt is read from its files, which reports the corruption. */
   selectTail(offset: number, maxBytes: number, upToOffset: number, minOneBatch: boolean): TailRange | null {
-    const { isClosed, corruption, tail } = this.#state;
-    return isClosed || corruption !== null ? null : tail.select(offset, maxBytes, upToOffset, minOneBatch);
+    const { isClosed, maintenance, tail } = this.#state;
+    return isClosed || maintenance.corruption !== null ? null : tail.select(offset, maxBytes, upToOffset, minOneBatch);
   }
 
   /**
@@ -107,7 +106,7 @@ export class LogReader {
    */
   bytesBetween(offset: number, upToOffset: number): number {
     const state = this.#state;
-    const bound = Math.min(upToOffset, state.logEndOffset);
+    const bound = Math.min(upToOffset, state.offsets.logEndOffset);
     if (offset >= bound) return 0;
     const exact = state.tail.bytesBetween(offset, bound);
     if (exact >= 0) return Math.max(exact, 1);
@@ -145,10 +144,8 @@ export class LogReader {
         return done(new LogError('corrupt', where), noResult);
       }
       // Positions from the tail say nothing about the file, so its headers are checked.
-      if (tail === null && read === location.lengthBytes && location.endOffset >= 0) {
-        state.positions.remember(location.endOffset, segment, location.positionBytes + read);
-        return done(null, { lengthBytes: read, nextOffset: location.endOffset, requiredBytes: 0 });
-      }
+      if (tail === null && read === location.lengthBytes && location.endOffset >= 0)
+        return this.#endRead(location, read, location.endOffset, done);
       return this.#wholeBatches(location, segment, into, read, done);
     });
   }
@@ -208,13 +205,8 @@ export class LogReader {
     });
   }
 
-  #endRead(
-    { segment, positionBytes }: ReadLocation,
-    lengthBytes: number,
-    nextOffset: number,
-    done: LogDone<ReadResult>,
-  ) {
-    this.#state.positions.remember(nextOffset, segment!, positionBytes + lengthBytes);
+  #endRead(location: ReadLocation, lengthBytes: number, nextOffset: number, done: LogDone<ReadResult>) {
+    this.#state.positions.remember(nextOffset, location.segment!, location.positionBytes + lengthBytes);
     done(null, { lengthBytes, nextOffset, requiredBytes: 0 });
   }
 
@@ -227,21 +219,15 @@ export class LogReader {
       return read < headerBytes ? done(null, { ...noResult, requiredBytes: headerBytes }) : corrupt();
     }
     const size = batchSizeBytes(bytes, 0);
-    if (size < minBatchBytes(bytes, 0) || size > rest || storedLastOffset(bytes, 0) >= this.#state.logEndOffset)
+    if (size < minBatchBytes(bytes, 0) || size > rest || storedLastOffset(bytes, 0) >= this.#state.offsets.logEndOffset)
       return corrupt();
     if (size <= read) return done(null, noResult);
     return done(null, { ...noResult, requiredBytes: size });
   }
 
   /** Finds the offset with the index, then batch by batch. If cleaning left a gap, it continues in the next segment. */
-  #search(
-    offset: number,
-    segmentAt: number,
-    maxBytes: number,
-    bound: number,
-    minOneBatch: boolean,
-    done: LogDone<ReadLocation>,
-  ) {
+  #search(search: Search, segmentAt: number) {
+    const { offset, maxBytes, bound, minOneBatch, done } = search;
     const state = this.#state;
     const segment = state.segments[Math.max(0, segmentAt)];
     if (segment === undefined || segment.baseOffset >= bound) return done(null, nothing);
@@ -254,41 +240,23 @@ export class LogReader {
       findBatch(state, segment, segment.indexes.offsets, offset, (error, batch) => {
         if (segment.isGone) return again();
         if (error !== null) return done(error, nothing);
-        if (batch.sizeBytes > 0)
-          return this.#finishLocate(
-            segment,
-            batch.positionBytes,
-            batch.sizeBytes,
-            offset,
-            maxBytes,
-            bound,
-            minOneBatch,
-            done,
-          );
+        if (batch.sizeBytes > 0) return this.#finishLocate(search, segment, batch.positionBytes, batch.sizeBytes);
         const next = state.segments.indexOf(segment) + 1;
         if (next >= state.segments.length) return done(null, nothing);
         const missing = missingRecords(state, segment, offset);
         if (missing !== null) return done(missing, nothing);
         // This log's cleaner has not made the gap, so the other replicas are asked about it.
-        if (offset >= state.cleanedOffset && !segment.wasGapReported) {
+        if (offset >= state.offsets.cleanedOffset && !segment.wasGapReported) {
           segment.wasGapReported = true;
           state.suspect(segment.baseOffset);
         }
-        return this.#search(offset, next, maxBytes, bound, minOneBatch, done);
+        return this.#search(search, next);
       });
     });
   }
 
-  #finishLocate(
-    from: Segment,
-    position: number,
-    firstBatchBytes: number,
-    offset: number,
-    maxBytes: number,
-    bound: number,
-    minOneBatch: boolean,
-    done: LogDone<ReadLocation>,
-  ) {
+  #finishLocate(search: Search, from: Segment, position: number, firstBatchBytes: number) {
+    const { offset, maxBytes, bound, minOneBatch, done } = search;
     const state = this.#state;
     let segment = from;
     let positionBytes = position;
@@ -297,7 +265,7 @@ export class LogReader {
       while (next < state.segments.length && state.segments[next].sizeBytes === 0) next++;
       if (next === 0 || next >= state.segments.length) return done(null, nothing);
       if (state.segments[next].baseOffset > offset)
-        return this.#search(offset, segmentIndexFor(state.segments, offset), maxBytes, bound, minOneBatch, done);
+        return this.#search(search, segmentIndexFor(state.segments, offset));
       segment = state.segments[next];
       positionBytes = 0;
       state.positions.remember(offset, segment, 0);
@@ -337,7 +305,7 @@ export class LogReader {
   #positionEstimate(offset: number, segmentAt: number, isEnd = false): number {
     const state = this.#state;
     const segment = state.segments[segmentAt];
-    if (offset >= state.logEndOffset) return segment.sizeBytes;
+    if (offset >= state.offsets.logEndOffset) return segment.sizeBytes;
     const known = this.#knownPosition(offset, segment);
     if (known >= 0) return known;
     const offsets = segment.indexes?.offsets;

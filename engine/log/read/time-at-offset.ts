@@ -33,7 +33,7 @@ interface FoundBatch {
  * may therefore never commit an offset beyond them.
  */
 export function timeAtOffset(state: LogState, offset: number, bound: number, done: LogDone<number>): void {
-  const search = { from: Math.max(offset, state.logStartOffset), bound, skipped: 0 };
+  const search = { from: Math.max(offset, state.offsets.logStartOffset), bound, skipped: 0 };
   repeat((again) => {
     nextBatch(state, search, (error, batch) => {
       if (typeof batch === 'number') return done(error, batch);

@@ -4,7 +4,6 @@
 
 import { logLimits } from '../../base/limits.ts';
 import { createFirstSegment } from '../append/first-segment.ts';
-import { takeSnapshot } from '../append/roll.ts';
 import { inOrder } from '../common/continuation.ts';
 import { type Finished, isUnusableFile, type LogDone, LogError } from '../common/log-error.ts';
 import type { EpochStart } from '../epochs/epoch-checkpoint.ts';
@@ -30,15 +29,13 @@ export interface LogBeginning {
  * either the complete starting state or none of it. A corrupt snapshot changes nothing. Runs with `writes` and
  * `flushes` held.
  */
-export function beginLog(state: LogState, beginning: LogBeginning, done: Finished): void {
+export function beginLog(state: LogState, beginning: LogBeginning, done: Finished) {
   const { localLogStartOffset: offset, producerSnapshot } = beginning;
   const { checksum } = state.environment;
   const producers =
     producerSnapshot === null ? new ProducerTable() : decodeProducerSnapshot(producerSnapshot, checksum);
-  if (producers === null) {
-    done(new LogError('corrupt', `the producer snapshot for ${state.directory} at offset ${offset} is damaged`));
-    return;
-  }
+  if (producers === null)
+    return done(new LogError('corrupt', `the producer snapshot for ${state.directory} at offset ${offset} is damaged`));
   const logStartOffset = state.config.isTiered ? Math.min(beginning.logStartOffset, offset) : offset;
   const removeRecords = (next: Finished): void => clearLog(state, logStartOffset, offset, next);
   const takeState = (next: Finished): void => {
@@ -47,10 +44,8 @@ export function beginLog(state: LogState, beginning: LogBeginning, done: Finishe
     }
     state.epochs.truncateFromStart(logStartOffset);
     state.producers.load(producers, offset);
-    takeSnapshot(state, offset);
-    state.logEndOffset = offset;
-    state.stagedEndOffset = offset;
-    state.highWatermark = offset;
+    state.snapshots.take(state.producers, offset);
+    state.offsets.restartAt(logStartOffset, offset);
     createFirstSegment(state, next);
   };
   inOrder([removeRecords, takeState], done);
@@ -58,9 +53,14 @@ export function beginLog(state: LogState, beginning: LogBeginning, done: Finishe
 
 /** Reads what a future log needs in order to start at the same offset as this log. */
 export function readBeginning(state: LogState, done: LogDone<LogBeginning>): void {
-  const { logStartOffset, localLogStartOffset } = state;
-  const bare = { logStartOffset, localLogStartOffset, epochs: [...state.epochs.entries()], producerSnapshot: null };
-  const path = state.path(offsetFileName(localLogStartOffset, fileSuffix.snapshot));
+  const { offsets, localLogStartOffset } = state;
+  const bare = {
+    logStartOffset: offsets.logStartOffset,
+    localLogStartOffset,
+    epochs: [...state.epochs.entries()],
+    producerSnapshot: null,
+  };
+  const path = state.files.path(offsetFileName(localLogStartOffset, fileSuffix.snapshot));
   state.disk.readFile(path, logLimits.snapshotFileBytes, (error, bytes) => {
     if (state.localLogStartOffset !== localLogStartOffset) done(new LogError('gone', `${path} is gone`), bare);
     else if (error !== null) done(isUnusableFile(error) ? null : error, bare);

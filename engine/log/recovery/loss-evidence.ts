@@ -1,14 +1,14 @@
 /** Finds signs that a log was longer than the intact batches that recovery has read. */
-import type { Disk, DiskError, DiskFile, Done } from '../../base/disk.ts';
+
+import type { Disk } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { repeat } from '../../base/repeat.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchSizeBytes, magicV2 } from '../../protocol/records/batch-view.ts';
-import { isBadSector, type LogDone } from '../common/log-error.ts';
+import { type Finished, isBadSector, type LogDone } from '../common/log-error.ts';
 import { fileSuffix } from '../files/file-names.ts';
-import { scanBatches, scanRequest } from '../segments/batch-scanner.ts';
+import { type ScanDone, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import { maxOffsetDelta, type Segment } from '../segments/segment.ts';
-import { blockBytes } from '../segments/segment-window.ts';
 import type { LogState } from '../state/log-state.ts';
 import type { SegmentSuffix } from './stray-log.ts';
 
@@ -16,45 +16,6 @@ const magicPosition = 16;
 const indexEntryBytes = 8;
 /** Records may contain anything, so the search gives up after this many headers whose checksum fails. */
 const maxFalseHeaders = 64;
-/** More failures than this suggest a failing device, whose bytes may be readable later. */
-const maxUnreadableBlocks = 256;
-
-/** Reads a bad sector as zeros, so that it counts as a corrupt batch and the batches around it are still found. */
-export class TolerantReader implements Pick<Disk, 'read'> {
-  private readonly disk: Disk;
-  private unreadableCount = 0;
-
-  constructor(disk: Disk) {
-    this.disk = disk;
-  }
-
-  read(file: DiskFile, positionBytes: number, into: Uint8Array, recent: boolean, done: Done<number>): void {
-    this.disk.read(file, positionBytes, into, recent, (error, read) => {
-      if (this.tolerates(error)) this.readBlocks(file, positionBytes, into, done);
-      else done(error, read);
-    });
-  }
-
-  private tolerates(error: DiskError | null): boolean {
-    return isBadSector(error) && this.disk.isOnline() && this.unreadableCount < maxUnreadableBlocks;
-  }
-
-  private readBlocks(file: DiskFile, positionBytes: number, into: Uint8Array, done: Done<number>): void {
-    let at = 0;
-    repeat((again) => {
-      const block = into.subarray(at, at + blockBytes - ((positionBytes + at) % blockBytes));
-      if (block.length === 0) return done(null, at);
-      return this.disk.read(file, positionBytes + at, block, false, (error, read) => {
-        if (this.tolerates(error)) {
-          this.unreadableCount++;
-          block.fill(0);
-        } else if (error !== null || read < block.length) return done(error, at + read);
-        at += block.length;
-        return again();
-      });
-    });
-  }
-}
 
 /** The first intact batch that begins after `fromBytes`, or null. If the search gives up, it reports its last guess. */
 export function findIntactBatch(
@@ -122,4 +83,20 @@ export function isIndexedBeyond(state: LogState, segment: Segment, endBytes: num
       disk.close(file, (closeError) => done(closeError, isBeyond));
     });
   });
+}
+
+/**
+ * Completes a scan of durable records while a log is opened. A corrupt or unreadable batch does not take the log offline, but is
+ * logged so that the operator knows what is missing.
+ */
+export function warnIfBroken(state: LogState, segment: Segment, missing: string, done: Finished): ScanDone {
+  return (error, endBytes, outcome) => {
+    if (error !== null && !isBadSector(error)) return done(error);
+    if (outcome !== 'end') {
+      const { logger } = state.environment;
+      logger.warn({ segment: segment.file.path, endBytes }, `${missing} after a corrupt batch are unknown`);
+      state.suspect(segment.baseOffset);
+    }
+    return done(null);
+  };
 }

@@ -31,7 +31,7 @@ export function findMissingSegments(state: LogState, evidence: SegmentEvidence, 
   const check = (baseOffset: number, next: Finished): void =>
     isMissing(state, baseOffset, evidence, (error, isLost) => {
       if (error !== null) return next(error);
-      if (!isLost) return removeIndexes(state, baseOffset, next);
+      if (!isLost) return removeIndexes(state.files, baseOffset, next);
       addMissing(state, baseOffset, evidence);
       return next(null);
     });
@@ -54,15 +54,15 @@ export function findMissingSegments(state: LogState, evidence: SegmentEvidence, 
 function checkStart(state: LogState, evidence: SegmentEvidence): void {
   // Tiering may have been disabled while the log was closed.
   if (state.config.isTiered || state.config.deletesTierOnDisable) return;
-  const startOffset = evidence.isStartInDoubt ? state.logStartOffset : recordedStart(state);
+  const startOffset = evidence.isStartInDoubt ? state.offsets.logStartOffset : recordedStart(state);
   if (startOffset >= (state.segments[0]?.baseOffset ?? 0) || mayHaveDeletedFirst(state, evidence)) return;
   addMissing(state, startOffset, evidence);
   state.segments[0].mayBeDeleted = evidence.isStartInDoubt;
 }
 
 /** The first leader epoch begins at the log start offset, and its file may be more recent than the checkpoint. */
-function recordedStart({ logStartOffset, epochs }: LogState): number {
-  return Math.max(logStartOffset, epochs.entries()[0]?.startOffset ?? Number.POSITIVE_INFINITY);
+function recordedStart({ offsets, epochs }: LogState): number {
+  return Math.max(offsets.logStartOffset, epochs.entries()[0]?.startOffset ?? Number.POSITIVE_INFINITY);
 }
 
 /** Apache Kafka and earlier releases record the log start offset only some time after retention has raised it. */
@@ -76,7 +76,7 @@ function mayHaveDeletedFirst({ config, segments }: LogState, { names, cleanShutd
 function isMissing(state: LogState, baseOffset: number, evidence: SegmentEvidence, done: LogDone<boolean>) {
   const at = segmentIndexFor(state.segments, baseOffset);
   const [previous, following] = [state.segments[at], state.segments[at + 1]];
-  if (following === undefined || following.baseOffset <= state.logStartOffset) return done(null, false);
+  if (following === undefined || following.baseOffset <= state.offsets.logStartOffset) return done(null, false);
   if (previous === undefined) {
     // The name of a log's first segment is durable before a second one is written, so only retention explains this.
     const wasRenamed = evidence.names.has(offsetFileName(baseOffset, fileSuffix.log + fileSuffix.deleted));
@@ -101,7 +101,7 @@ function addMissing(state: LogState, baseOffset: number, { names }: SegmentEvide
   segment.timeCheck = 'unchecked';
   segment.mayHaveAborts = names.has(offsetFileName(baseOffset, fileSuffix.transactionIndex));
   segment.knownEndOffset = state.segments[at].baseOffset;
-  state.segments.splice(at, 0, segment);
+  state.replaceSegments(at, 0, segment);
 }
 
 /** Starts the repair of the empty segments that once had records. */
@@ -123,13 +123,10 @@ function reportEmpty(state: LogState, done: Finished): void {
  * Starts the repair of files that have vanished from an open log. Reads do not notice that while a file is open. It
  * takes no lock, so that the log stays idle; a file that is being renamed at worst causes a needless verification.
  */
-export function findVanishedFiles(state: LogState, done: () => void): void {
+export function findVanishedFiles(state: LogState, done: () => void) {
   const written = state.segments.filter(({ sizeBytes }) => sizeBytes > 0);
   const withAborts = new Set(written.filter(({ mayHaveAborts, isFlushed }) => mayHaveAborts && isFlushed));
-  if (written.length === 0 || state.isClosed || state.cleaning !== null) {
-    done();
-    return;
-  }
+  if (written.length === 0 || state.isClosed || state.maintenance.cleaning !== null) return done();
   state.disk.list(state.directory, (error, entries) => {
     if (error !== null && error.code !== 'ENOENT') {
       if (state.disk.isOnline()) state.environment.logger.warn({ err: error }, 'the files of a log cannot be listed');

@@ -4,18 +4,19 @@ import { repeat } from '../../base/repeat.ts';
 import { batchBaseOffset, batchLastOffset } from '../../protocol/records/batch-view.ts';
 import { persistIndexes } from '../append/index-files.ts';
 import { endsOfRestores, forgetRestored } from '../append/restored-producers.ts';
-import { takeSnapshot } from '../append/roll.ts';
 import { writeSnapshots } from '../append/state-files.ts';
-import { eachInOrder, inOrder } from '../common/continuation.ts';
-import { type Finished, isUnusableFile } from '../common/log-error.ts';
+import { eachInOrder } from '../common/continuation.ts';
+import type { Finished } from '../common/log-error.ts';
+import { removeSnapshots } from '../files/directory-files.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import { TransactionIndex } from '../indexes/transaction-index.ts';
 import { endOffsetOf, missingRecords } from '../lookup/gaps.ts';
 import { loadIndexes } from '../lookup/index-loader.ts';
 import { decodeProducerSnapshot } from '../producers/producer-snapshot.ts';
-import { scanBatches, scanRequest, warnIfBroken } from '../segments/batch-scanner.ts';
+import { scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
+import { warnIfBroken } from './loss-evidence.ts';
 
 /**
  * Restores the state of the producers up to the log end: first from the newest intact snapshot at or below
@@ -39,32 +40,33 @@ export function restoreProducers(state: LogState, trustedOffset: number, done: F
  * the log keeps the producers that it had. Runs with `writes` and `flushes` held and nothing staged.
  */
 export function restoreProducersAgain(state: LogState, done: Finished): void {
-  assert(state.stagedEndOffset === state.logEndOffset, 'producers are restored while batches are staged');
+  assert(
+    state.offsets.stagedEndOffset === state.offsets.logEndOffset,
+    'producers are restored while batches are staged',
+  );
   const known = state.producers.export();
-  state.heldStableOffset = state.lastStableOffset;
-  inOrder(
-    [(next) => writeSnapshots(state, next), (next) => restoreProducers(state, state.logEndOffset, next)],
+  state.holdStableOffset(
+    [(next) => writeSnapshots(state, next), (next) => restoreProducers(state, state.offsets.logEndOffset, next)],
     (error) => {
       if (error !== null) state.producers.import(known);
-      state.heldStableOffset = Number.POSITIVE_INFINITY;
       done(error);
     },
   );
 }
 
 function loadSnapshot(state: LogState, trustedOffset: number, done: Finished): void {
-  const candidates = state.snapshotOffsets.filter((offset) => offset <= trustedOffset);
+  const candidates = state.snapshots.offsets.filter((offset) => offset <= trustedOffset);
   state.producers.clear(state.localLogStartOffset);
   repeat((again) => {
     const offset = candidates.pop();
     if (offset === undefined) return done(null);
-    const path = state.path(offsetFileName(offset, fileSuffix.snapshot));
-    return state.disk.readFile(path, logLimits.snapshotFileBytes, (error, bytes) => {
-      if (error !== null && !isUnusableFile(error)) return done(error);
-      const producers = error === null ? decodeProducerSnapshot(bytes, state.environment.checksum) : null;
+    const name = offsetFileName(offset, fileSuffix.snapshot);
+    return state.files.read(name, logLimits.snapshotFileBytes, done, (bytes) => {
+      const producers = bytes && decodeProducerSnapshot(bytes, state.environment.checksum);
       if (producers === null) {
+        const path = state.files.path(name);
         state.environment.logger.warn({ path }, 'producer snapshot not usable, the log is replayed instead');
-        state.snapshotOffsets = state.snapshotOffsets.filter((other) => other !== offset);
+        state.snapshots.forget((other) => other === offset);
         return state.disk.remove(path, (removeError) => (removeError !== null ? done(removeError) : again()));
       }
       state.producers.load(producers, offset);
@@ -76,10 +78,11 @@ function loadSnapshot(state: LogState, trustedOffset: number, done: Finished): v
 function replay(state: LogState, done: Finished) {
   const from = Math.max(state.producers.mapEndOffset, state.localLogStartOffset);
   const finish: Finished = (error) => {
-    if (state.producers.mapEndOffset < state.logEndOffset) state.producers.mapEndOffset = state.logEndOffset;
+    if (state.producers.mapEndOffset < state.offsets.logEndOffset)
+      state.producers.mapEndOffset = state.offsets.logEndOffset;
     done(error);
   };
-  if (from >= state.logEndOffset) return finish(null);
+  if (from >= state.offsets.logEndOffset) return finish(null);
   const first = Math.max(0, segmentIndexFor(state.segments, from));
   return eachInOrder(state.segments.slice(first), (segment, next) => replaySegment(state, segment, from, next), finish);
 }
@@ -87,7 +90,7 @@ function replay(state: LogState, done: Finished) {
 function replaySegment(state: LogState, segment: Segment, from: number, done: Finished): void {
   if (segment === state.activeSegment && segment.baseOffset > from) {
     state.producers.mapEndOffset = Math.max(state.producers.mapEndOffset, segment.baseOffset);
-    takeSnapshot(state, segment.baseOffset);
+    state.snapshots.take(state.producers, segment.baseOffset);
   }
   // A segment that was not recovered already has its aborted transactions in its index file.
   const isIndexed = segment.mayHaveAborts && segment.indexes === null;
@@ -106,7 +109,7 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
       nextOffset = batchLastOffset(bytes, at) + 1;
       if (restoreEnds.includes(batchBaseOffset(bytes, at))) forgetRestored(state);
       const aborted = state.producers.apply(bytes, at);
-      state.producers.highWatermarkMoved(state.highWatermark);
+      state.producers.highWatermarkMoved(state.offsets.highWatermark);
       if (aborted !== null && !isIndexed) found.append(aborted);
       return true;
     },
@@ -136,15 +139,9 @@ function recordAborted(state: LogState, segment: Segment, found: TransactionInde
  */
 export function removeStraySnapshots(state: LogState, trustedOffset: number, done: Finished): void {
   const bases = new Set(state.segments.map((segment) => segment.baseOffset));
-  const usable = state.snapshotOffsets.filter((offset) => offset <= trustedOffset);
-  const newest = usable.at(-1) ?? -1;
-  const kept = new Set(usable.filter((offset) => offset === newest || bases.has(offset)));
-  const strays = state.snapshotOffsets.filter((offset) => !kept.has(offset));
-  state.snapshotOffsets = [...kept];
-  state.pendingSnapshots = state.pendingSnapshots.filter((snapshot) => kept.has(snapshot.endOffset));
-  eachInOrder(
-    strays,
-    (offset, next) => state.disk.remove(state.path(offsetFileName(offset, fileSuffix.snapshot)), next),
-    done,
+  const newest = state.snapshots.offsets.findLast((offset) => offset <= trustedOffset);
+  const strays = state.snapshots.forget(
+    (offset) => offset > trustedOffset || (offset !== newest && !bases.has(offset)),
   );
+  removeSnapshots(state.files, strays, done);
 }

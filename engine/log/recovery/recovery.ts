@@ -10,22 +10,15 @@ import {
 import { persistIndexes } from '../append/index-files.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { type Finished, type LogDone, LogError } from '../common/log-error.ts';
-import { storeExpectedEnd } from '../evidence/expected-end.ts';
 import { maxRecoveredStrays } from '../evidence/recovered-strays.ts';
 import { removeSegmentFiles } from '../files/directory-files.ts';
 import { fileSuffix } from '../files/file-names.ts';
-import { revokeJournalEntries } from '../journal/journal-id.ts';
 import { loadFirstTimestamp, loadIndexes, loadKnownEndOffset } from '../lookup/index-loader.ts';
-import {
-  type BatchVisitor,
-  type ScanOutcome,
-  scanBatches,
-  scanRequest,
-  warnIfBroken,
-} from '../segments/batch-scanner.ts';
+import { type BatchVisitor, type ScanOutcome, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import { emptyIndexes, type Segment } from '../segments/segment.ts';
+import { TolerantReader } from '../segments/tolerant-reader.ts';
 import type { LogState } from '../state/log-state.ts';
-import { findIntactBatch, isIndexedBeyond, TolerantReader } from './loss-evidence.ts';
+import { findIntactBatch, isIndexedBeyond, warnIfBroken } from './loss-evidence.ts';
 import { StrayLog } from './stray-log.ts';
 
 /**
@@ -65,9 +58,10 @@ export function recoverSegments(
   { replicaCount = 0, isAfterSystemCrash = false, recoveryPoint }: RecoveryOptions,
   done: Finished,
 ): void {
-  const mayWait = replicaCount > 1 && state.recoveredStrays.length < maxRecoveredStrays;
-  const mayHaveHoles = mayWait && isAfterSystemCrash && state.durableMarker === 'absent';
-  const reason = () => (mayHaveHoles && state.logEndOffset >= recoveryPoint ? 'powerFailure' : 'mayBeCommitted');
+  const mayWait = replicaCount > 1 && state.recoveredStrays.value.length < maxRecoveredStrays;
+  const mayHaveHoles = mayWait && isAfterSystemCrash && state.durableMarker.value === 'absent';
+  const reason = () =>
+    mayHaveHoles && state.offsets.logEndOffset >= recoveryPoint ? 'powerFailure' : 'mayBeCommitted';
   const stray = replicaCount > 0 ? new StrayLog(state, reason) : null;
   const reader = stray === null ? state.disk : new TolerantReader(state.disk);
   const recovery = { state, hasOtherReplicas: replicaCount > 1, reader, stray };
@@ -78,7 +72,7 @@ export function recoverSegments(
     const recovered: LogDone<boolean> = (error, isWhole) => {
       if (error !== null) return done(error);
       // Compaction explains no gap that the indexes contradict. A sole replica keeps the later segments all the same.
-      const isShort = recovery.hasOtherReplicas && state.logEndOffset < segment.knownEndOffset;
+      const isShort = recovery.hasOtherReplicas && state.offsets.logEndOffset < segment.knownEndOffset;
       segment.knownEndOffset = 0;
       if (!isWhole || isShort || !continuesWith(state, at, writer)) return removeFrom(recovery, at, done);
       return persistSealedIndexes(state, segment, (putError) => (putError === null ? again() : done(putError)));
@@ -93,7 +87,9 @@ export function recoverSegments(
 function continuesWith(state: LogState, next: number, writer: LogWriter): boolean {
   const later = state.segments[next];
   // An overlapping segment is one whose deletion a crash undid, after the log had continued in the previous segment.
-  return later !== undefined && later.baseOffset >= state.logEndOffset && !isFollowedByLoss(state, next, writer);
+  return (
+    later !== undefined && later.baseOffset >= state.offsets.logEndOffset && !isFollowedByLoss(state, next, writer)
+  );
 }
 
 /**
@@ -108,13 +104,13 @@ function persistSealedIndexes(state: LogState, segment: Segment, done: Finished)
 
 function removeFrom(recovery: Recovery, at: number, done: Finished) {
   const { state } = recovery;
-  const removed = state.segments.splice(at);
+  const removed = state.replaceSegments(at, state.segments.length);
   // An overlapping segment was already deleted once.
-  const isLoss = removed.length > 0 && removed[0].baseOffset >= state.logEndOffset;
+  const isLoss = removed.length > 0 && removed[0].baseOffset >= state.offsets.logEndOffset;
   inOrder(
     [
       (next) => (isLoss ? expectEnd(recovery, removed.at(-1)!.baseOffset, next) : next(null)),
-      (next) => (isLoss ? revokeJournalEntries(state, next) : next(null)),
+      (next) => (isLoss ? state.journalId.revoke(state.segments, next) : next(null)),
       (next) => removeDurably(state, removed, next, isLoss ? recovery.stray : null),
     ],
     done,
@@ -122,7 +118,7 @@ function removeFrom(recovery: Recovery, at: number, done: Finished) {
 }
 
 function expectEnd({ state, hasOtherReplicas }: Recovery, offset: number, done: Finished): void {
-  if (hasOtherReplicas) storeExpectedEnd(state, offset, 0, done);
+  if (hasOtherReplicas) state.expectedEnd.raise(offset, 0, done);
   else done(null);
 }
 
@@ -134,24 +130,20 @@ function expectEnd({ state, hasOtherReplicas }: Recovery, offset: number, done: 
  */
 function isFollowedByLoss(state: LogState, next: number, writer: LogWriter): boolean {
   const later = state.segments[next];
-  if (later === undefined || later.baseOffset <= state.logEndOffset) return false;
-  const mayBeCompacted = state.config.cleanupCompact || later.baseOffset <= state.cleanedOffset || writer === 'unknown';
+  if (later === undefined || later.baseOffset <= state.offsets.logEndOffset) return false;
+  const mayBeCompacted =
+    state.config.cleanupCompact || later.baseOffset <= state.offsets.cleanedOffset || writer === 'unknown';
   // An empty segment has no records to lose.
   if (writer !== 'gapless' && mayBeCompacted && later.sizeBytes > 0) return false;
   state.environment.logger.warn(
-    { segment: later.file.path, endOffset: state.logEndOffset },
+    { segment: later.file.path, endOffset: state.offsets.logEndOffset },
     'log truncated at a gap before this segment',
   );
   return true;
 }
 
 /** Removes segments so that a crash does not bring them back among segments that are written later. */
-export function removeDurably(
-  state: LogState,
-  segments: readonly Segment[],
-  done: Finished,
-  stray: StrayLog | null = null,
-) {
+export function removeDurably(state: LogState, segments: Segment[], done: Finished, stray: StrayLog | null = null) {
   if (segments.length === 0) return done(null);
   for (const segment of segments) state.loadedIndexes.forget(segment);
   return inOrder(
@@ -160,8 +152,12 @@ export function removeDurably(
       (next) =>
         stray === null ? next(null) : eachInOrder(segments, (each, eachNext) => stray.move(each, eachNext), next),
       (next) =>
-        eachInOrder(segments, (each, eachNext) => removeSegmentFiles(state, each.baseOffset, true, eachNext), next),
-      (next) => state.disk.syncDirectory(state.directory, next),
+        eachInOrder(
+          segments,
+          (each, eachNext) => removeSegmentFiles(state.files, each.baseOffset, true, eachNext),
+          next,
+        ),
+      (next) => state.files.sync(next),
     ],
     done,
   );
@@ -196,7 +192,7 @@ function recoverSegment(recovery: Recovery, segment: Segment, done: LogDone<bool
   const request = scanRequest(segment, 0, logLimits.recoveryChunkBytes, state.environment.checksum);
   scanBatches(reader, request, visit, (error, endBytes, outcome) => {
     const finish = () => {
-      state.logEndOffset = endOffset;
+      state.offsets.recover(endOffset);
       if (segment !== state.activeSegment) segment.sealTimeIndex(indexes);
       inOrder(
         [
@@ -219,12 +215,7 @@ function recoverSegment(recovery: Recovery, segment: Segment, done: LogDone<bool
 }
 
 /** Reports -1 if no intact batch begins at the position. */
-function baseOffsetAt(
-  { state, reader }: Recovery,
-  segment: Segment,
-  positionBytes: number,
-  done: LogDone<number>,
-): void {
+function baseOffsetAt({ state, reader }: Recovery, segment: Segment, positionBytes: number, done: LogDone<number>) {
   let baseOffset = -1;
   const visit: BatchVisitor = (bytes, at) => {
     baseOffset = batchBaseOffset(bytes, at);
@@ -250,7 +241,7 @@ function checkIndex(recovery: Recovery, segment: Segment, endBytes: number, done
   const { state } = recovery;
   if (!recovery.hasOtherReplicas) return done(null);
   return isIndexedBeyond(state, segment, endBytes, (error, isBeyond) =>
-    error === null && isBeyond ? expectEnd(recovery, state.logEndOffset + 1, done) : done(error),
+    error === null && isBeyond ? expectEnd(recovery, state.offsets.logEndOffset + 1, done) : done(error),
   );
 }
 
@@ -262,7 +253,7 @@ function truncateSegment(recovery: Recovery, segment: Segment, endBytes: number,
       { segment: segment.file.path, outcome, endBytes, lostBytes: segment.sizeBytes - endBytes },
       'log truncated at the first corrupt or incomplete batch',
     );
-    state.hadBrokenEnd = true;
+    state.noteBrokenEnd();
     segment.sizeBytes = endBytes;
     segment.stagedBytes = endBytes;
     state.disk.truncate(segment.file, endBytes, next);
@@ -272,7 +263,7 @@ function truncateSegment(recovery: Recovery, segment: Segment, endBytes: number,
     [
       (next) => setAsideRest(recovery, segment, endBytes, next),
       // After the crash of a shard, the journals of the others may still have entries for these bytes.
-      (next) => (outcome === 'corrupt' ? revokeJournalEntries(state, next) : next(null)),
+      (next) => (outcome === 'corrupt' ? state.journalId.revoke(state.segments, next) : next(null)),
       truncate,
       (next) => state.disk.sync(segment.file, next),
     ],
@@ -323,30 +314,23 @@ export function findEnd(state: LogState, highWatermark: number, done: LogDone<bo
       lastBytes = positionBytes;
       minEndOffset = Math.max(minEndOffset, endOffset);
       endOffset = batchLastOffset(bytes, at) + 1;
-      if (batchMaxTimestamp(bytes, at) > segment.maxTimestampMs) {
-        segment.maxTimestampMs = batchMaxTimestamp(bytes, at);
-        segment.offsetOfMaxTimestamp = endOffset - 1;
-      }
+      segment.noteTimestamp(batchMaxTimestamp(bytes, at), endOffset - 1);
       return true;
     };
-    return scanBatches(
-      state.disk,
-      scanRequest(segment, fromBytes, logLimits.scanChunkBytes),
-      visit,
-      (error, endBytes, outcome) => {
-        if (error !== null || outcome !== 'end') return done(error, false);
-        // No later batch can confirm the last batch's offsets, so use the snapshot and checkpoint written at close.
-        const isClosedThere = state.snapshotOffsets.at(-1) === highWatermark && highWatermark > minEndOffset;
-        state.logEndOffset = isClosedThere ? Math.min(endOffset, highWatermark) : endOffset;
-        segment.bytesSinceIndexEntry = endBytes - fromBytes;
-        if (segment.sizeBytes === 0) return done(null, true);
-        return loadFirstTimestamp(state, segment, (readError) => {
-          const isConfirmed = [highWatermark, state.snapshotOffsets.at(-1)].includes(state.logEndOffset);
-          if (readError !== null || isConfirmed) done(readError, true);
-          else verifyLastBatch(state, lastBytes, done);
-        });
-      },
-    );
+    const request = scanRequest(segment, fromBytes, logLimits.scanChunkBytes);
+    return scanBatches(state.disk, request, visit, (error, endBytes, outcome) => {
+      if (error !== null || outcome !== 'end') return done(error, false);
+      // No later batch can confirm the last batch's offsets, so use the snapshot and checkpoint written at close.
+      const isClosedThere = state.snapshots.offsets.at(-1) === highWatermark && highWatermark > minEndOffset;
+      state.offsets.recover(isClosedThere ? Math.min(endOffset, highWatermark) : endOffset);
+      segment.bytesSinceIndexEntry = endBytes - fromBytes;
+      if (segment.sizeBytes === 0) return done(null, true);
+      return loadFirstTimestamp(state, segment, (readError) => {
+        const isConfirmed = [highWatermark, state.snapshots.offsets.at(-1)].includes(state.offsets.logEndOffset);
+        if (readError !== null || isConfirmed) done(readError, true);
+        else verifyLastBatch(state, lastBytes, done);
+      });
+    });
   });
 }
 
@@ -372,7 +356,7 @@ export function rebuildEpochs(state: LogState, done: Finished): void {
       scanBatches(state.disk, scanRequest(segment, 0, logLimits.scanChunkBytes), visit, ended);
     },
     (error) => {
-      state.epochs.isDirty = true;
+      state.epochs.setDirty(true);
       done(error);
     },
   );

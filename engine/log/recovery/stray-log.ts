@@ -3,7 +3,6 @@ import { logLimits } from '../../base/limits.ts';
 import { repeat } from '../../base/repeat.ts';
 import { inOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
-import { storeRecoveredStrays } from '../evidence/recovered-strays.ts';
 import {
   fileSuffix,
   offsetFileName,
@@ -104,17 +103,17 @@ export class StrayLog {
 
   private create(done: Finished) {
     if (this.directory !== undefined) return done(null);
-    const { disk, environment, topic, partition, topicId, directory: log } = this.state;
+    const { disk, environment, topic, partition, files, directory: log } = this.state;
     const [id, reason] = [this.id ?? randomDirectoryId(environment.random), this.reason()];
     const stray = strayDirectoryName(topic, partition, id);
     this.directory = stray;
     const level = reason === 'mayBeCommitted' ? 'warn' : 'info';
     environment.logger[level]({ directory: disk.root, log, stray }, strayMessages[reason]);
-    const waiting = [...this.state.recoveredStrays, { id, isOfLastCrash: true }];
-    const metadata = formatPartitionMetadata({ version: 0, topicId, hasNoGaps: false });
+    const waiting = [...this.state.recoveredStrays.value, { id, isOfLastCrash: true }];
+    const metadata = formatPartitionMetadata({ version: 0, topicId: files.topicId, hasNoGaps: false });
     return inOrder(
       [
-        (next) => (reason === 'powerFailure' ? storeRecoveredStrays(this.state, waiting, next) : next(null)),
+        (next) => (reason === 'powerFailure' ? this.state.recoveredStrays.store(waiting, next) : next(null)),
         (next) => disk.makeDirectory(stray, next),
         (next) => disk.replaceFile(`${stray}/${partitionMetadataFileName}`, metadata, next),
       ],

@@ -4,64 +4,66 @@ import { logLimits } from '../../base/limits.ts';
 import { batchBaseOffset, batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch-view.ts';
 import { writeActiveIndexes } from '../append/active-indexes.ts';
 import { ensureFirstSegment, needsFirstSegment } from '../append/first-segment.ts';
-import { syncDirectory, writeSnapshots } from '../append/state-files.ts';
+import { writeSnapshots } from '../append/state-files.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import type { Finished, LogDone } from '../common/log-error.ts';
-import { removeIndexes, removeSegmentFiles } from '../files/directory-files.ts';
-import { fileSuffix, offsetFileName } from '../files/file-names.ts';
-import { revokeJournalEntries } from '../journal/journal-id.ts';
+import { removeIndexes, removeSegmentFiles, removeSnapshots } from '../files/directory-files.ts';
+import { fileSuffix } from '../files/file-names.ts';
 import { loadFirstTimestamp, loadIndexes } from '../lookup/index-loader.ts';
 import { findEntry, findPosition } from '../lookup/index-lookup.ts';
-import { scanBatches, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
+import { type BatchVisitor, scanBatches, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
 import type { Segment, SegmentIndexes } from '../segments/segment.ts';
-import { storeTruncation } from '../state/compaction-checkpoint.ts';
+import { TolerantReader } from '../segments/tolerant-reader.ts';
+import { storeTruncation } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
-import { TolerantReader } from './loss-evidence.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
 import type { StrayLog } from './stray-log.ts';
+
+/** Where removed records are kept, if anywhere. */
+type Stray = StrayLog | null;
+type SegmentIndex = SegmentIndexes[keyof SegmentIndexes];
 
 /**
  * Removes every batch with records at or after `offset`, so that the log ends with the last remaining batch. Runs with
  * `writes` and `flushes` held and nothing staged. The removed batches are kept in `stray`, if there is one.
  */
-export function truncateLog(state: LogState, offset: number, done: Finished, stray: StrayLog | null = null) {
-  assert(state.stagedEndOffset === state.logEndOffset, 'a log is truncated while batches are staged');
-  if (offset >= state.logEndOffset) {
+export function truncateLog(state: LogState, offset: number, done: Finished, stray: Stray = null) {
+  assert(state.offsets.stagedEndOffset === state.offsets.logEndOffset, 'a log is truncated while batches are staged');
+  if (offset >= state.offsets.logEndOffset) {
     // An epoch without records still has an entry, which may conflict with the new leader's history.
-    state.epochs.truncateFromEnd(state.logEndOffset);
+    state.epochs.truncateFromEnd(state.offsets.logEndOffset);
     return done(null);
   }
   return inOrder(
     [
       (next) => storeTruncation(state, offset, next),
-      (next) => revokeJournalEntries(state, next),
+      (next) => state.journalId.revoke(state.segments, next),
       (next) => removeFrom(state, offset, next, stray),
     ],
     done,
   );
 }
 
-function removeFrom(state: LogState, offset: number, done: Finished, stray: StrayLog | null) {
-  state.cleanedOffset = Math.min(state.cleanedOffset, offset);
-  state.highestTieredOffset = Math.min(state.highestTieredOffset, offset - 1);
+function removeFrom(state: LogState, offset: number, done: Finished, stray: Stray) {
+  state.offsets.clean(Math.min(state.offsets.cleanedOffset, offset));
+  state.offsets.tier(Math.min(state.offsets.highestTieredOffset, offset - 1));
   // Only tiered storage has the producer state at such an offset. The empty log keeps its start offset and rebuilds the
   // rest.
   if (offset < state.localLogStartOffset)
-    return truncateWholeLog(state, Math.min(offset, state.logStartOffset), done, stray);
+    return truncateWholeLog(state, Math.min(offset, state.offsets.logStartOffset), done, stray);
   const first = state.segments[0];
-  if (first === undefined || first.baseOffset > offset || offset <= state.logStartOffset) {
+  if (first === undefined || first.baseOffset > offset || offset <= state.offsets.logStartOffset) {
     return truncateWholeLog(state, offset, done, stray);
   }
-  state.heldStableOffset = state.lastStableOffset;
   state.tail.clear();
   const keep = state.segments.findLastIndex((segment) => segment.baseOffset <= offset) + 1;
-  const removed = state.segments.splice(keep);
+  const removed = state.replaceSegments(keep, state.segments.length);
   for (const segment of removed) segment.isGone = true;
   const last = state.segments[keep - 1];
-  return inOrder(
+  return state.holdStableOffset(
     [
       (next) => writeSnapshots(state, next),
-      (next) => syncDirectory(state, next),
+      (next) => state.files.syncNames(next),
       (next) => eachInOrder(removed.reverse(), (segment, each) => dropDurably(state, segment, stray, each), next),
       (next) => {
         state.loadedIndexes.forget(last);
@@ -72,58 +74,43 @@ function removeFrom(state: LogState, offset: number, done: Finished, stray: Stra
       (next) => truncateSegment(state, last, offset, stray, next),
       (next) => refreshTimestamps(state, state.activeSegment!, next),
       (next) => {
-        endAt(state, state.logEndOffset);
-        state.epochs.truncateFromEnd(state.logEndOffset);
-        removeStraySnapshots(state, state.logEndOffset, next);
+        state.files.noteNames(true);
+        state.epochs.truncateFromEnd(state.offsets.logEndOffset);
+        removeStraySnapshots(state, state.offsets.logEndOffset, next);
       },
       (next) => syncRemovals(state, next),
-      (next) => restoreProducers(state, state.logEndOffset, next),
+      (next) => restoreProducers(state, state.offsets.logEndOffset, next),
       (next) => writeActiveIndexes(state, next),
     ],
-    (error) => {
-      state.heldStableOffset = Number.POSITIVE_INFINITY;
-      done(error);
-    },
-  );
-}
-
-/** Removes every record; the next one gets `offset`, also after a crash. */
-export function truncateWholeLog(state: LogState, offset: number, done: Finished, stray: StrayLog | null = null) {
-  inOrder([(next) => clearLog(state, offset, offset, next, stray), (next) => ensureFirstSegment(state, next)], done);
-}
-
-/** Leaves a log without segments at `offset`. The caller must create the first one, at `baseOffset`. */
-export function clearLog(
-  state: LogState,
-  offset: number,
-  baseOffset: number,
-  done: Finished,
-  stray: StrayLog | null = null,
-) {
-  assert(state.stagedEndOffset === state.logEndOffset, 'a log is truncated while batches are staged');
-  inOrder(
-    [(next) => revokeJournalEntries(state, next), (next) => removeAll(state, offset, baseOffset, next, stray)],
     done,
   );
 }
 
-function removeAll(state: LogState, offset: number, baseOffset: number, done: Finished, stray: StrayLog | null) {
-  const removed = state.segments;
+/** Removes every record; the next one gets `offset`, also after a crash. */
+export function truncateWholeLog(state: LogState, offset: number, done: Finished, stray: Stray = null) {
+  inOrder([(next) => clearLog(state, offset, offset, next, stray), (next) => ensureFirstSegment(state, next)], done);
+}
+
+/** Leaves a log without segments at `offset`. The caller must create the first one, at `baseOffset`. */
+export function clearLog(state: LogState, offset: number, baseOffset: number, done: Finished, stray: Stray = null) {
+  assert(state.offsets.stagedEndOffset === state.offsets.logEndOffset, 'a log is truncated while batches are staged');
+  inOrder(
+    [
+      (next) => state.journalId.revoke(state.segments, next),
+      (next) => removeAll(state, offset, baseOffset, next, stray),
+    ],
+    done,
+  );
+}
+
+function removeAll(state: LogState, offset: number, baseOffset: number, done: Finished, stray: Stray) {
+  const removed = state.replaceSegments(0, state.segments.length);
   for (const segment of removed) segment.isGone = true;
-  const snapshots = state.snapshotOffsets;
-  state.segments = [];
-  state.snapshotOffsets = [];
-  state.pendingSnapshots = [];
+  const snapshots = state.snapshots.forget(() => true);
   state.forgetPositions();
   state.epochs.clear();
   state.producers.clear(offset);
-  state.logEndOffset = offset;
-  state.stagedEndOffset = offset;
-  state.logStartOffset = offset;
-  state.highestTieredOffset = -1;
-  state.highWatermark = offset;
-  state.flushedOffset = Math.min(state.flushedOffset, offset);
-  state.cleanedOffset = Math.min(state.cleanedOffset, offset);
+  state.offsets.restartAt(offset);
   // If a file already shows the offset, it stays, so that the offset is on disk at every moment.
   const kept =
     needsFirstSegment(state) && stray === null ? removed.findIndex((each) => each.baseOffset === baseOffset) : -1;
@@ -134,12 +121,7 @@ function removeAll(state: LogState, offset: number, baseOffset: number, done: Fi
     [
       (next) => eachInOrder(dropped, (segment, each) => dropSegment(state, segment, stray, each), next),
       (next) => (kept < 0 ? next(null) : emptySegment(state, removed[kept], next)),
-      (next) =>
-        eachInOrder(
-          snapshots,
-          (end, each) => state.disk.remove(state.path(offsetFileName(end, fileSuffix.snapshot)), each),
-          next,
-        ),
+      (next) => removeSnapshots(state.files, snapshots, next),
       (next) => syncRemovals(state, next),
     ],
     done,
@@ -148,16 +130,8 @@ function removeAll(state: LogState, offset: number, baseOffset: number, done: Fi
 
 /** Segments that were removed must not come back after a crash among those that are written later. */
 function syncRemovals(state: LogState, done: Finished) {
-  if (!state.isDirectoryMade) return done(null);
-  return state.disk.syncDirectory(state.directory, done);
-}
-
-function endAt(state: LogState, offset: number) {
-  state.logEndOffset = offset;
-  state.stagedEndOffset = offset;
-  state.highWatermark = Math.min(state.highWatermark, offset);
-  state.flushedOffset = Math.min(state.flushedOffset, offset);
-  state.areNamesDirty = true;
+  if (!state.files.isMade) return done(null);
+  return state.files.sync(done);
 }
 
 function closeSegment(state: LogState, segment: Segment, done: Finished) {
@@ -171,19 +145,19 @@ function emptySegment(state: LogState, segment: Segment, done: Finished) {
   inOrder(
     [
       (next) => closeSegment(state, segment, next),
-      (next) => removeIndexes(state, segment.baseOffset, next),
+      (next) => removeIndexes(state.files, segment.baseOffset, next),
       (next) => state.disk.replaceFile(segment.file.path, new Uint8Array(0), next),
     ],
     done,
   );
 }
 
-function dropSegment(state: LogState, segment: Segment, stray: StrayLog | null, done: Finished) {
+function dropSegment(state: LogState, segment: Segment, stray: Stray, done: Finished) {
   inOrder(
     [
       (next) => closeSegment(state, segment, next),
       (next) => (stray === null ? next(null) : stray.move(segment, next)),
-      (next) => removeSegmentFiles(state, segment.baseOffset, false, next),
+      (next) => removeSegmentFiles(state.files, segment.baseOffset, false, next),
     ],
     done,
   );
@@ -193,7 +167,7 @@ function dropSegment(state: LogState, segment: Segment, stray: StrayLog | null, 
  * Segments are removed newest first, each durably before the next. Recovery does not verify records below the recovery
  * point, so it would miss a hole among them.
  */
-function dropDurably(state: LogState, segment: Segment, stray: StrayLog | null, done: Finished) {
+function dropDurably(state: LogState, segment: Segment, stray: Stray, done: Finished) {
   inOrder([(next) => dropSegment(state, segment, stray, next), (next) => syncRemovals(state, next)], done);
 }
 
@@ -204,7 +178,7 @@ interface TruncationPoint {
   readonly endOffset: number;
 }
 
-function truncateSegment(state: LogState, segment: Segment, offset: number, stray: StrayLog | null, done: Finished) {
+function truncateSegment(state: LogState, segment: Segment, offset: number, stray: Stray, done: Finished) {
   findTruncationPoint(state, segment, offset, (error, point) => {
     if (error !== null) return done(error);
     if (point === null || stray === null) return truncateAt(state, segment, offset, point, done);
@@ -217,9 +191,11 @@ function truncateSegment(state: LogState, segment: Segment, offset: number, stra
 
 function truncateAt(state: LogState, segment: Segment, offset: number, point: TruncationPoint | null, done: Finished) {
   const left = segment.truncateTo(point?.positionBytes ?? segment.sizeBytes);
-  state.segments[state.segments.length - 1] = left;
+  state.replaceSegments(-1, 1, left);
   // End the log at its last remaining batch, since a gap after that batch may be due to a corrupt base offset.
-  state.logEndOffset = point === null ? offset : Math.max(state.logStartOffset, Math.min(offset, point.endOffset));
+  state.offsets.truncate(
+    point === null ? offset : Math.max(state.offsets.logStartOffset, Math.min(offset, point.endOffset)),
+  );
   return point === null ? done(null) : segment.whenFree(() => truncateFiles(state, left, offset, done));
 }
 
@@ -264,36 +240,23 @@ function findTruncationPoint(
 
 function truncateFiles(state: LogState, segment: Segment, offset: number, done: Finished) {
   const { offsets, times, transactions } = segment.indexes!;
-  const truncate = (suffix: string, index: SegmentIndexes[keyof SegmentIndexes], next: Finished) => () =>
+  const truncate = (suffix: string, index: SegmentIndex, next: Finished) =>
     truncateIndex(state, segment.path(suffix), index, offset, next);
+  const [lastOffset, lastTime] = [() => offsets.indexFor(offset - 1), () => times.indexBefore(offset)];
   inOrder(
     [
       (next) => state.disk.truncate(segment.file, segment.sizeBytes, next),
       // Sync now, because retention may roll a new segment before this one is written to again.
       (next) => state.disk.sync(segment.file, next),
-      (next) =>
-        findEntry(
-          state,
-          segment,
-          offsets,
-          () => offsets.indexFor(offset - 1),
-          truncate(fileSuffix.offsetIndex, offsets, next),
-        ),
-      (next) =>
-        findEntry(state, segment, times, () => times.indexBefore(offset), truncate(fileSuffix.timeIndex, times, next)),
-      (next) => truncate(fileSuffix.transactionIndex, transactions, next)(),
+      (next) => findEntry(state, segment, offsets, lastOffset, () => truncate(fileSuffix.offsetIndex, offsets, next)),
+      (next) => findEntry(state, segment, times, lastTime, () => truncate(fileSuffix.timeIndex, times, next)),
+      (next) => truncate(fileSuffix.transactionIndex, transactions, next),
     ],
     done,
   );
 }
 
-function truncateIndex(
-  state: LogState,
-  path: string,
-  index: SegmentIndexes[keyof SegmentIndexes],
-  offset: number,
-  done: Finished,
-) {
+function truncateIndex(state: LogState, path: string, index: SegmentIndex, offset: number, done: Finished) {
   const { table } = index;
   const before = table.persistedCount;
   index.truncateTo(offset);
@@ -321,21 +284,12 @@ function refreshTimestamps(state: LogState, segment: Segment, done: Finished) {
   const fromBytes = Math.min(offsets.positionFor(fromOffset), lastPosition);
   segment.firstTimestampMs = -1;
   const request = scanRequest(segment, fromBytes, logLimits.scanChunkBytes);
-  scanBatches(
-    state.disk,
-    request,
-    (bytes, at) => {
-      const lastOffset = batchLastOffset(bytes, at);
-      if (batchMaxTimestamp(bytes, at) > segment.maxTimestampMs) {
-        segment.maxTimestampMs = batchMaxTimestamp(bytes, at);
-        segment.offsetOfMaxTimestamp = lastOffset;
-      }
-      return true;
-    },
-    (error) => {
-      segment.bytesSinceIndexEntry = segment.sizeBytes - lastPosition;
-      if (error !== null || segment.sizeBytes === 0) return done(error);
-      return loadFirstTimestamp(state, segment, done);
-    },
-  );
+  const visit: BatchVisitor = (bytes, at) => {
+    segment.noteTimestamp(batchMaxTimestamp(bytes, at), batchLastOffset(bytes, at));
+    return true;
+  };
+  scanBatches(state.disk, request, visit, (error) => {
+    segment.bytesSinceIndexEntry = segment.sizeBytes - lastPosition;
+    return error !== null || segment.sizeBytes === 0 ? done(error) : loadFirstTimestamp(state, segment, done);
+  });
 }

@@ -1,28 +1,23 @@
 import { assert } from '../../base/assert.ts';
-import { logLimits } from '../../base/limits.ts';
 import type { LogConfig } from '../../base/log-config.ts';
 import { rollSegment } from '../append/roll.ts';
 import { writeEpochs, writeSnapshots } from '../append/state-files.ts';
-import { eachConcurrently, eachInOrder, inOrder } from '../common/continuation.ts';
-import { closedError, type Finished, type LogDone, type LogFailure } from '../common/log-error.ts';
-import { backgroundDiskOf } from '../files/background-disk.ts';
-import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import { eachInOrder, inOrder } from '../common/continuation.ts';
+import { closedError, type Finished, type LogDone } from '../common/log-error.ts';
 import { confirmLargestTimestamp, largestTimestampMs } from '../lookup/segment-age.ts';
-import { dataSuffixes, type Segment } from '../segments/segment.ts';
-import type { ActiveRetention, LogState } from '../state/log-state.ts';
-
-/** The other files of a deleted segment. */
-const auxiliarySuffixes = [...dataSuffixes.filter((suffix) => suffix !== fileSuffix.log), fileSuffix.snapshot];
+import type { Segment } from '../segments/segment.ts';
+import type { LogState } from '../state/log-state.ts';
+import { deleteSegments } from './segment-deletion.ts';
 
 /** Advances the log start offset, after DeleteRecords or segment deletion. It never decreases or passes the log end. */
 export function advanceLogStart(state: LogState, offset: number): boolean {
-  const target = Math.min(offset, state.logEndOffset);
-  if (target <= state.logStartOffset) return false;
-  state.beforeStartChange?.();
-  state.logStartOffset = target;
-  if (state.highWatermark < target) state.highWatermark = target;
+  const target = Math.min(offset, state.offsets.logEndOffset);
+  if (target <= state.offsets.logStartOffset) return false;
+  state.observer?.beforeStartChange();
+  state.offsets.advanceStart(target);
   state.epochs.truncateFromStart(target);
   state.producers.logStartMoved(target);
+  state.check();
   return true;
 }
 
@@ -42,21 +37,18 @@ function isUploadEnabled({ isTiered, isCopyDisabled }: LogConfig): boolean {
 
 /** Applies retention when no flush is running. Appends continue, unless they outrun retention and get backpressure. */
 export function applyRetention(state: LogState, nowMs: number, done: LogDone<number>, flushSealed: () => void): void {
-  const retention: ActiveRetention = { fromOffset: state.stagedEndOffset, whenEnded: [] };
-  state.retention ??= retention;
+  const endRetention = state.maintenance.beginRetention(state.offsets.stagedEndOffset);
   const finish: LogDone<number> = (error, count) => {
     // Segments are uploaded, and deleted from disk, only when they are durable.
     const needsFlush = error === null && isUploadEnabled(state.config) && state.segments.at(-2)?.isFlushed === false;
+    state.check();
     state.flushes.release();
     if (needsFlush) flushSealed();
-    if (state.retention === retention) {
-      state.retention = null;
-      for (const resume of retention.whenEnded) resume();
-    }
+    endRetention();
     done(error, count);
   };
   state.flushes.run(() => {
-    if (state.isClosed || state.failure !== null) finish(state.failure ?? closedError(state.directory), 0);
+    if (state.isClosed || state.check() !== null) finish(state.failure ?? closedError(state.directory), 0);
     else deleteOldSegments(state, nowMs, finish);
   });
 }
@@ -89,7 +81,8 @@ function deleteDue(state: LogState, nowMs: number, done: LogDone<number>) {
 function isActiveOverdue(state: LogState, nowMs: number): boolean {
   const { segments, config, activeSegment: active } = state;
   if (!isUploadEnabled(config) || active === null || isInUse(state, active)) return false;
-  if (state.highWatermark < state.logEndOffset || countDeletable(state, nowMs) < segments.length - 1) return false;
+  if (state.offsets.highWatermark < state.offsets.logEndOffset || countDeletable(state, nowMs) < segments.length - 1)
+    return false;
   const { localRetentionMs, localRetentionBytes } = config;
   return localRetentionBytes === 0 || (localRetentionMs >= 0 && nowMs - largestTimestampMs(active) > localRetentionMs);
 }
@@ -97,12 +90,16 @@ function isActiveOverdue(state: LogState, nowMs: number): boolean {
 function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
   const count = Math.min(countDeletable(state, nowMs), state.segments.length - 1);
   if (count <= 0) return done(null, 0);
-  assert(state.segments[count].baseOffset <= state.highWatermark, 'retention must delete only committed records');
-  const isSafe = state.segments[count].baseOffset <= Math.max(state.highestTieredOffset + 1, state.logStartOffset);
+  assert(
+    state.segments[count].baseOffset <= state.offsets.highWatermark,
+    'retention must delete only committed records',
+  );
+  const isSafe =
+    state.segments[count].baseOffset <= Math.max(state.offsets.highestTieredOffset + 1, state.offsets.logStartOffset);
   assert(isSafe || !isUploadEnabled(state.config), 'local retention must not pass the highest tiered offset');
-  state.deletionReason = deletionReason(state, count - 1, nowMs);
-  const deletable = state.segments.splice(0, count);
-  state.removalCount += 1;
+  state.maintenance.noteDeletion(deletionReason(state, count - 1, nowMs));
+  const deletable = state.replaceSegments(0, count);
+  state.count(0, 1);
   // All are marked first, so that no lookup uses a position in a segment that is about to be renamed.
   for (const segment of deletable) segment.isGone = true;
   if (!isUploadEnabled(state.config)) advanceLogStart(state, state.segments[0].baseOffset);
@@ -111,7 +108,8 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
 
 /** Why a deletable segment is deleted. */
 function deletionReason(state: LogState, index: number, nowMs: number): string {
-  if (state.segments[index + 1].baseOffset <= state.logStartOffset) return 'they are below the log start offset';
+  if (state.segments[index + 1].baseOffset <= state.offsets.logStartOffset)
+    return 'they are below the log start offset';
   const { retentionMs, retentionBytes } = localRetention(state);
   const key = isUploadEnabled(state.config) ? 'local.retention' : 'retention';
   const isExpired = retentionMs >= 0 && hasExpired(state, index, nowMs - retentionMs);
@@ -125,7 +123,7 @@ function deletionReason(state: LogState, index: number, nowMs: number): string {
 function recordLogStart(state: LogState, done: () => void): void {
   writeEpochs(state, (error) => {
     if (error !== null) {
-      state.epochs.isDirty = true;
+      state.epochs.setDirty(true);
       state.environment.logger.warn({ err: error, log: state.directory }, 'the leader epochs are not written yet');
     }
     done();
@@ -141,13 +139,13 @@ function recordLogStart(state: LogState, done: () => void): void {
 function rollBeforeDeletingAll(state: LogState, nowMs: number, done: Finished) {
   if (!state.writes.tryAcquire()) return done(null);
   const active = state.activeSegment!;
-  const { file } = active.stagedBytes === 0 ? active : rollSegment(state, state.logEndOffset, nowMs);
+  const { file } = active.stagedBytes === 0 ? active : rollSegment(state, state.offsets.logEndOffset, nowMs);
   return inOrder(
     [
       // The records are about to be deleted, so only a snapshot can preserve the producer state.
       (next) => writeSnapshots(state, next),
       (next) => state.disk.write(file, 0, [new Uint8Array(0)], next),
-      (next) => state.disk.syncDirectory(state.directory, next),
+      (next) => state.files.sync(next),
     ],
     (error) => {
       state.writes.release();
@@ -217,18 +215,19 @@ function countDeletable(state: LogState, nowMs: number): number {
   let count = 0;
   for (const segment of state.segments) {
     const next = state.segments[count + 1];
-    const endOffset = next?.baseOffset ?? state.logEndOffset;
-    if (endOffset > state.highWatermark || isInUse(state, segment)) break;
-    if (endOffset > Math.max(state.keptOffset, state.logStartOffset)) break;
+    const endOffset = next?.baseOffset ?? state.offsets.logEndOffset;
+    if (endOffset > state.offsets.highWatermark || isInUse(state, segment)) break;
+    if (endOffset > Math.max(state.offsets.keptOffset, state.offsets.logStartOffset)) break;
     const isExpired = retentionMs >= 0 && hasExpired(state, count, nowMs - retentionMs);
     const isSurplus = surplusBytes - segment.sizeBytes >= 0;
     // On a full disk, no append will ever roll the active segment.
-    const isBefore = (next !== undefined || state.disk.health?.isFull === true) && endOffset <= state.logStartOffset;
+    const isBefore =
+      (next !== undefined || state.disk.health?.isFull === true) && endOffset <= state.offsets.logStartOffset;
     if (!isExpired && !isSurplus && !isBefore) break;
     // Once the segment is flushed, the epochs and the producer snapshot that the next segment starts from are durable
     // too.
-    const isSafe = endOffset - 1 <= state.highestTieredOffset && segment.isFlushed;
-    if (waitsForTier && !isSafe && endOffset > state.logStartOffset) break;
+    const isSafe = endOffset - 1 <= state.offsets.highestTieredOffset && segment.isFlushed;
+    if (waitsForTier && !isSafe && endOffset > state.offsets.logStartOffset) break;
     surplusBytes -= segment.sizeBytes;
     count++;
   }
@@ -238,128 +237,4 @@ function countDeletable(state: LogState, nowMs: number): number {
 /** A segment is kept if it has staged writes, or is active and empty. */
 function isInUse(state: LogState, segment: Segment): boolean {
   return segment.sizeBytes < segment.stagedBytes || (segment === state.activeSegment && segment.sizeBytes === 0);
-}
-
-/**
- * Renames the segments' `.log` files to `.deleted`, and removes them after file.delete.delay.ms. Renames are
- * sequential, so that a power failure leaves no gap between segments. The other files are removed in parallel, to keep
- * up with producers. Failures are reported only at the end, since nothing else would remove the remaining files.
- */
-function deleteSegments(state: LogState, deletable: readonly Segment[], done: Finished) {
-  const disk = backgroundDiskOf(state);
-  let failure: LogFailure | null = null;
-  const notingFailure = (next: Finished): Finished => {
-    return (error) => {
-      if (error !== null && !isAbsent(error)) failure ??= error;
-      next(null);
-    };
-  };
-  for (const segment of deletable) state.loadedIndexes.forget(segment);
-  forgetSnapshots(state, deletable);
-  const renameRecords = (segment: Segment, next: Finished) => {
-    const path = segment.path(fileSuffix.log);
-    segment.whenFree(() => state.disk.rename(path, path + fileSuffix.deleted, notingFailure(next)));
-  };
-  const close = (segment: Segment, next: Finished) => {
-    segment.indexes = null;
-    state.disk.close(segment.file, notingFailure(next));
-  };
-  const removeRest = (group: readonly Segment[], next: Finished) =>
-    disk.removeFiles(
-      state.directory,
-      group.flatMap(auxiliaryNames),
-      notingFailure(() => eachInOrder(group, close, next)),
-    );
-  const groups = removalGroups(deletable);
-  const finish = () => {
-    const renamed = groups.map((group) =>
-      group.map(({ baseOffset }) => offsetFileName(baseOffset, fileSuffix.log + fileSuffix.deleted)),
-    );
-    state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, renamed));
-    done(failure);
-  };
-  eachInOrder(deletable, renameRecords, () =>
-    eachConcurrently(groups, logLimits.segmentsAtOnce, removeRest, () =>
-      // An index that outlived the `.deleted` file would look like that of a lost segment.
-      disk.syncDirectory(state.directory, notingFailure(finish)),
-    ),
-  );
-}
-
-function auxiliaryNames({ baseOffset, mayHaveAborts }: Segment): string[] {
-  return auxiliarySuffixes
-    .filter((suffix) => mayHaveAborts || suffix !== fileSuffix.transactionIndex)
-    .map((suffix) => offsetFileName(baseOffset, suffix));
-}
-
-/** Small segments share an operation, which costs more than removing one of their files. */
-function removalGroups(segments: readonly Segment[]): Segment[][] {
-  const groups: Segment[][] = [];
-  let room = 0;
-  for (const segment of segments) {
-    if (room === 0) {
-      groups.push([]);
-      room = logLimits.smallSegmentsAtOnce;
-    }
-    groups.at(-1)!.push(segment);
-    room = segment.sizeBytes > logLimits.smallSegmentBytes ? 0 : room - 1;
-  }
-  return groups;
-}
-
-function isAbsent(error: LogFailure): boolean {
-  return 'code' in error && error.code === 'ENOENT';
-}
-
-/** Retires segments that one new segment has replaced. That one keeps the producer snapshot of the first. */
-export function retireSegments(state: LogState, segments: readonly Segment[], done: Finished) {
-  for (const segment of segments) segment.isGone = true;
-  forgetSnapshots(state, segments.slice(1));
-  const retire = (segment: Segment, next: Finished, index: number) => {
-    state.loadedIndexes.forget(segment);
-    segment.whenFree(() => renameFiles(state, segment, index > 0, next));
-  };
-  eachInOrder(segments, retire, done);
-}
-
-function forgetSnapshots(state: LogState, segments: readonly Segment[]) {
-  const offsets = new Set(segments.map(({ baseOffset }) => baseOffset));
-  state.snapshotOffsets = state.snapshotOffsets.filter((offset) => !offsets.has(offset));
-  state.pendingSnapshots = state.pendingSnapshots.filter(({ endOffset }) => !offsets.has(endOffset));
-}
-
-/** A failure is reported at the end: the other files must still be removed, because nothing refers to them any more. */
-function renameFiles(state: LogState, segment: Segment, andSnapshot: boolean, done: Finished) {
-  const suffixes: string[] = andSnapshot ? [...dataSuffixes, fileSuffix.snapshot] : [...dataSuffixes];
-  const renamed: string[] = [];
-  let failure: LogFailure | null = null;
-  const rename = (suffix: string, next: Finished) => {
-    const path = segment.path(suffix);
-    state.disk.rename(path, path + fileSuffix.deleted, (error) => {
-      if (error === null) renamed.push(offsetFileName(segment.baseOffset, suffix + fileSuffix.deleted));
-      else if (error.code !== 'ENOENT') failure ??= error;
-      next(null);
-    });
-  };
-  eachInOrder(suffixes, rename, () =>
-    state.disk.close(segment.file, (closeError) => {
-      segment.indexes = null;
-      state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, [renamed]));
-      done(failure ?? closeError);
-    }),
-  );
-}
-
-/**
- * Nothing waits for this: files that are left are removed when the log is next opened. The log's directory may have
- * been renamed by now.
- */
-function removeLater(state: LogState, groups: readonly (readonly string[])[]) {
-  eachInOrder(
-    groups,
-    (names, next) => state.disk.removeFiles(state.directory, names, next, true),
-    (error) => {
-      if (error !== null) state.environment.logger.warn({ error: error.message }, 'deleted segment not removed yet');
-    },
-  );
 }

@@ -2,7 +2,7 @@
 
 import { logLimits } from '../../base/limits.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
-import { closedError, type Finished, isUnusableFile, type LogDone } from '../common/log-error.ts';
+import { closedError, type Finished, type LogDone } from '../common/log-error.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import { loadIndexes } from '../lookup/index-loader.ts';
 import { readWholeIndex } from '../lookup/index-lookup.ts';
@@ -73,8 +73,8 @@ export class SealedSegments {
     const { state } = this;
     const at = this.firstWaiting();
     const nextOffset = state.segments[at + 1]?.baseOffset ?? Number.POSITIVE_INFINITY;
-    const cleanedOffset = state.config.cleanupCompact ? state.cleanedOffset : Number.POSITIVE_INFINITY;
-    if (nextOffset > Math.min(state.lastStableOffset, state.keptOffset, cleanedOffset)) return done(null, null);
+    const cleanedOffset = state.config.cleanupCompact ? state.offsets.cleanedOffset : Number.POSITIVE_INFINITY;
+    if (nextOffset > Math.min(state.lastStableOffset, state.offsets.keptOffset, cleanedOffset)) return done(null, null);
     const segment = state.segments[at];
     if (!segment.isFlushed) this.flushSealed();
     // Nothing removes or replaces files while `flushes` is held.
@@ -94,8 +94,8 @@ export class SealedSegments {
   }
 
   private firstWaiting(): number {
-    const { segments, highestTieredOffset, logStartOffset } = this.state;
-    return Math.max(0, segmentIndexFor(segments, Math.max(highestTieredOffset + 1, logStartOffset)));
+    const { highestTieredOffset, logStartOffset } = this.state.offsets;
+    return Math.max(0, segmentIndexFor(this.state.segments, Math.max(highestTieredOffset + 1, logStartOffset)));
   }
 
   /**
@@ -143,15 +143,13 @@ function describe(state: LogState, segment: Segment, nextOffset: number, done: L
  */
 function snapshotAt(state: LogState, offset: number, done: LogDone<Uint8Array | null>): void {
   const { checksum } = state.environment;
-  const pathAt = (at: number): string => state.path(offsetFileName(at, fileSuffix.snapshot));
   const producers = new ProducerState(Number.POSITIVE_INFINITY);
   let fromOffset = -1;
   let snapshot: Uint8Array | null = null;
   const load = (at: number, next: Finished) => {
     if (fromOffset >= 0) return next(null);
-    return state.disk.readFile(pathAt(at), logLimits.snapshotFileBytes, (error, bytes) => {
-      if (error !== null) return next(isUnusableFile(error) ? null : error);
-      const entries = decodeProducerSnapshot(bytes, checksum);
+    return state.files.read(offsetFileName(at, fileSuffix.snapshot), logLimits.snapshotFileBytes, next, (bytes) => {
+      const entries = bytes && decodeProducerSnapshot(bytes, checksum);
       if (entries === null) return next(null);
       fromOffset = at;
       if (at === offset) snapshot = bytes;
@@ -168,12 +166,12 @@ function snapshotAt(state: LogState, offset: number, done: LogDone<Uint8Array | 
     scanOrFail(state.disk, scanRequest(segment, 0, logLimits.scanChunkBytes), apply, next);
   const keep = (next: Finished) => {
     snapshot = encodeProducerSnapshot(producers.entries(), checksum);
-    state.snapshotOffsets = [...new Set([...state.snapshotOffsets, offset])].sort((a, b) => a - b);
-    state.disk.replaceFile(pathAt(offset), snapshot, next);
+    state.snapshots.add([offset]);
+    state.files.replace(offsetFileName(offset, fileSuffix.snapshot), snapshot, next);
   };
   const before = state.segments.filter(({ baseOffset }) => baseOffset < offset);
   const bases = new Set([offset, ...before.map(({ baseOffset }) => baseOffset)]);
-  const known = state.snapshotOffsets.filter((at) => bases.has(at)).reverse();
+  const known = state.snapshots.offsets.filter((at) => bases.has(at)).reverse();
   eachInOrder(known, load, (error) => {
     if (error !== null || snapshot !== null) return done(error, snapshot);
     const between = before.filter(({ baseOffset }) => baseOffset >= fromOffset);

@@ -4,17 +4,16 @@ import { rollSegment } from '../append/roll.ts';
 import { inOrder } from '../common/continuation.ts';
 import { closedError, type Finished, LogError } from '../common/log-error.ts';
 import { fileSuffix } from '../files/file-names.ts';
-import type { AbortedTransaction } from '../indexes/transaction-index.ts';
-import { revokeJournalEntries } from '../journal/journal-id.ts';
 import { endOffsetOf, requiredEndOffset } from '../lookup/gaps.ts';
+import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import { restoreProducersAgain } from '../recovery/producer-replay.ts';
-import { CorruptRanges } from '../segments/corrupt-ranges.ts';
+import type { CorruptRange } from '../segments/corrupt-ranges.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { settleStrays, type UncommittedTest } from './redundant-strays.ts';
 import { type Replacement, readSegment, rewriteSegment, splice } from './rewrite-segment.ts';
 import { parseTransactionIndex } from './transaction-check.ts';
-import type { CorruptRange, ScrubbedSegment } from './verification.ts';
+import type { ScrubbedSegment } from './verification.ts';
 import { readIndexFile } from './verify-segment.ts';
 
 export interface LogLocks {
@@ -33,18 +32,11 @@ export class LogRepair {
   }
 
   /** Keeps the log open and uncompacted during `work`. */
-  async hold<T>(work: () => Promise<T>): Promise<T> {
-    const { state } = this;
-    state.repairCount++;
-    state.cleaningPauseCount++;
-    try {
+  hold<T>(work: () => Promise<T>): Promise<T> {
+    return this.state.maintenance.repair(async () => {
       await completed((done) => this.locks.exclusively((finish) => finish(null), done));
-      return await work();
-    } finally {
-      state.repairCount--;
-      state.cleaningPauseCount--;
-      if (state.corruption?.isEmpty === true) state.corruption = null;
-    }
+      return work();
+    });
   }
 
   /** Deletes the stray logs of a power failure, or warns about them. The replica must be in sync. */
@@ -65,7 +57,8 @@ export class LogRepair {
 
   /** Returns up to `maxCount` segments, starting with the one that contains `offset`. */
   segmentsFrom(offset: number, maxCount: number): Segment[] {
-    const { segments, logEndOffset, logStartOffset } = this.state;
+    const { segments } = this.state;
+    const { logEndOffset, logStartOffset } = this.state.offsets;
     if (Math.max(offset, logStartOffset) >= logEndOffset) return [];
     const first = Math.max(0, segmentIndexFor(segments, Math.max(offset, logStartOffset)));
     return segments.slice(first, first + maxCount).filter(({ baseOffset }) => baseOffset < logEndOffset);
@@ -73,7 +66,8 @@ export class LogRepair {
 
   describe(segment: Segment): ScrubbedSegment {
     const { baseOffset, sizeBytes, isFlushed } = segment;
-    const { disk, directory, logStartOffset, cleanedOffset, config } = this.state;
+    const { disk, directory, offsets, config } = this.state;
+    const { logStartOffset, cleanedOffset } = offsets;
     const nextOffset = endOffsetOf(this.state, segment);
     const epochs = this.state.epochs
       .entries()
@@ -113,9 +107,8 @@ export class LogRepair {
   /** Blocks reads of these ranges, replacing the segment's previously quarantined ones. */
   quarantine(segment: Segment, ranges: readonly CorruptRange[]): void {
     const { state } = this;
-    if (ranges.length === 0 && state.corruption === null) return;
-    state.corruption ??= new CorruptRanges();
-    state.corruption.set(segment, ranges);
+    if (ranges.length === 0 && state.maintenance.corruption === null) return;
+    state.maintenance.quarantine(segment, ranges);
     // Positions may have been computed from a corrupt header.
     state.forgetPositions();
   }
@@ -130,7 +123,7 @@ export class LogRepair {
     const endBytes = buffers.reduce((sum, { length }) => sum + length, positionBytes);
     assert(endBytes <= segment.sizeBytes, 'repair: a segment must not grow');
     return this.change(segment, [
-      (next) => revokeJournalEntries(state, next),
+      (next) => state.journalId.revoke(state.segments, next),
       (next) => state.disk.write(segment.file, positionBytes, buffers, next),
       (next) => {
         state.forgetPositions();
@@ -145,7 +138,7 @@ export class LogRepair {
     const roll = (next: Finished): void => {
       if (segment !== state.activeSegment) next(null);
       else {
-        const { file } = rollSegment(state, state.stagedEndOffset, state.environment.clock.wallMs());
+        const { file } = rollSegment(state, state.offsets.stagedEndOffset, state.environment.clock.wallMs());
         state.disk.write(file, 0, [new Uint8Array(0)], next);
       }
     };
@@ -163,7 +156,7 @@ export class LogRepair {
   async *batchesAfterRewrite(rewritten: Segment, replacements: readonly Replacement[]): AsyncGenerator<Uint8Array> {
     const { state } = this;
     for (const segment of this.segmentsFrom(0, Number.POSITIVE_INFINITY)) {
-      const skipped = state.corruption?.of(segment).map((range) => ({ range, batches: [] })) ?? [];
+      const skipped = state.maintenance.corruption?.of(segment).map((range) => ({ range, batches: [] })) ?? [];
       yield* splice(state, segment, segment === rewritten ? replacements : skipped);
     }
   }
@@ -175,7 +168,7 @@ export class LogRepair {
   ): Promise<void> {
     assert(segment.isFlushed, 'repair: only a sealed segment is rewritten');
     // A truncation, close or directory move that has begun would not wait for the rewrite.
-    if (this.state.cleaningPauseCount > this.state.repairCount) throw new LogError('gone', 'the log is being changed');
+    if (this.state.maintenance.pauseCount > 0) throw new LogError('gone', 'the log is being changed');
     return rewriteSegment(this.state, segment, replacements, aborted);
   }
 

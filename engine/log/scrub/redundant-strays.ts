@@ -1,18 +1,20 @@
 /** Decides what becomes of the stray logs that a power failure has left (../recovered-strays.ts). */
+
 import { type DirectoryEntry, DiskError } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { completed, promised } from '../../base/promised.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { LogError } from '../common/log-error.ts';
-import { type RecoveredStray, storeRecoveredStrays } from '../evidence/recovered-strays.ts';
+import type { RecoveredStray } from '../evidence/recovered-strays.ts';
 import { classifyFiles } from '../files/directory-files.ts';
 import { fileSuffix, offsetFileName, strayDirectoryName } from '../files/file-names.ts';
 import { scanFrom } from '../lookup/scan-from.ts';
-import { findIntactBatch, TolerantReader } from '../recovery/loss-evidence.ts';
+import { findIntactBatch } from '../recovery/loss-evidence.ts';
 import { type SegmentSuffix, strayMessages } from '../recovery/stray-log.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import { segmentIndexFor } from '../segments/segment.ts';
 import { nullIfMissing } from '../segments/segment-window.ts';
+import { TolerantReader } from '../segments/tolerant-reader.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /** Whether the records of this epoch that the log lacks were certainly never committed. */
@@ -37,7 +39,7 @@ class BatchSum {
  */
 export async function settleStrays(state: LogState, isUncommitted: UncommittedTest): Promise<void> {
   const { disk, directory: log, environment } = state;
-  for (const stray of state.recoveredStrays) {
+  for (const stray of state.recoveredStrays.value) {
     const name = strayDirectoryName(state.topic, state.partition, stray.id);
     const fields = { directory: disk.root, log, stray: name };
     const isRedundant = await holdsNothingElse(state, stray, name, isUncommitted).catch((error: unknown) => {
@@ -51,7 +53,7 @@ export async function settleStrays(state: LogState, isUncommitted: UncommittedTe
       environment.logger.info(fields, 'a stray log is deleted, because the replica has all committed records again');
     } else environment.logger.warn(fields, strayMessages.mayBeCommitted);
   }
-  await completed((done) => storeRecoveredStrays(state, [], done));
+  await completed((done) => state.recoveredStrays.store([], done));
 }
 
 async function holdsNothingElse(state: LogState, stray: RecoveredStray, name: string, isUncommitted: UncommittedTest) {
@@ -77,8 +79,9 @@ async function isCovered(state: LogState, segment: Parameters<typeof scanRequest
     let isMissing = false;
     const visit: BatchVisitor = (bytes, at) => {
       const [lastOffset, epoch] = [view.batchLastOffset(bytes, at), view.batchPartitionLeaderEpoch(bytes, at)];
-      if (lastOffset < state.logStartOffset) return true;
-      if (lastOffset < state.flushedOffset && state.epochs.epochForOffset(lastOffset) === epoch) shared.add(bytes, at);
+      if (lastOffset < state.offsets.logStartOffset) return true;
+      if (lastOffset < state.offsets.flushedOffset && state.epochs.epochForOffset(lastOffset) === epoch)
+        shared.add(bytes, at);
       else isMissing = !isUncommitted(epoch);
       return !isMissing;
     };

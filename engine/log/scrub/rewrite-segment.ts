@@ -3,14 +3,14 @@ import { completed, promised } from '../../base/promised.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchNextOffset, batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import { isIntactStoredBatch, isLegacyBatch } from '../../protocol/records/old-batches.ts';
-import { LogError } from '../common/log-error.ts';
+import { LogError, violationOf } from '../common/log-error.ts';
 import { CleanedWriter } from '../compaction/cleaned-writer.ts';
 import { swapInSegment } from '../compaction/replace-segments.ts';
-import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
+import type { CorruptRange } from '../segments/corrupt-ranges.ts';
 import type { Segment } from '../segments/segment.ts';
 import { readFromDisk, SegmentWindow, windowBytes } from '../segments/segment-window.ts';
-import type { ActiveCleaning, LogState } from '../state/log-state.ts';
-import type { CorruptRange } from './verification.ts';
+import type { LogState } from '../state/log-state.ts';
 
 export interface Replacement {
   readonly range: CorruptRange;
@@ -28,16 +28,16 @@ export async function rewriteSegment(
   replacements: readonly Replacement[],
   aborted: readonly AbortedTransaction[],
 ): Promise<void> {
-  let isStopped = state.cleaning !== null;
+  let isStopped = state.maintenance.cleaning !== null;
   const requireCurrent = (): void => {
-    if (isStopped || segment.isGone || state.isClosed) throw new LogError('gone', `${segment.file.path} has changed`);
+    if (isStopped || segment.isGone || state.isClosed || violationOf(state.check()) !== null)
+      throw new LogError('gone', `${segment.file.path} has changed`);
   };
   requireCurrent();
   const stop = (): void => {
     isStopped = true;
   };
-  const cleaning: ActiveCleaning = { whenEnded: [], stop };
-  state.cleaning = cleaning;
+  state.maintenance.beginCleaning({ whenEnded: [], stop });
   const { baseOffset } = segment;
   const writer = new CleanedWriter(state.disk, state.directory, baseOffset, state.config.indexIntervalBytes);
   let isFinished = false;
@@ -65,8 +65,7 @@ export async function rewriteSegment(
     if (state.disk.isOnline()) await writer.discard(isFinished);
     throw error;
   } finally {
-    state.cleaning = null;
-    for (const run of cleaning.whenEnded) run();
+    state.maintenance.endCleaning();
   }
 }
 

@@ -1,6 +1,7 @@
 import { batchLayout } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchIsControl, batchRecordCount } from '../../protocol/records/batch-view.ts';
-import { type AbortedTransaction, TransactionIndex } from '../indexes/transaction-index.ts';
+import { TransactionIndex } from '../indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import { readEndTransactionMarker } from '../producers/control-record.ts';
 import { type ProducerKey, readProducerKey } from '../producers/producer-key.ts';
 import type { TransactionHistory } from './verification.ts';

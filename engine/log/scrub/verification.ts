@@ -1,7 +1,9 @@
 /** The input and the result of a segment's verification, as plain data, because another thread performs it. */
+
 import type { EpochStart } from '../epochs/epoch-checkpoint.ts';
-import type { AbortedTransaction } from '../indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import type { ProducerKey } from '../producers/producer-key.ts';
+import type { CorruptRange } from '../segments/corrupt-ranges.ts';
 
 export interface ScrubbedSegment {
   /** The log directory, and the partition's directory in it. */
@@ -21,18 +23,6 @@ export interface ScrubbedSegment {
   readonly cleanedOffset: number;
   /** Records are missing if its batches end before this offset. */
   readonly requiredEndOffset: number;
-}
-
-export interface OffsetSpan {
-  readonly firstOffset: number;
-  /** Exclusive. */
-  readonly nextOffset: number;
-}
-
-/** The bytes and the offsets between two intact batches. */
-export interface CorruptRange extends OffsetSpan {
-  readonly fromBytes: number;
-  readonly toBytes: number;
 }
 
 /** An intact batch whose header disagrees with the offset index or the leader epoch history. Either may be wrong. */

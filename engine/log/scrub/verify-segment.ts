@@ -3,6 +3,7 @@
  * magic makes it fail anyway, and base offsets and leader epochs are compared with the neighbouring batches, the offset
  * index and the epoch history.
  */
+
 import type { Checksum } from '../../base/codec.ts';
 import type { Disk } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
@@ -18,16 +19,11 @@ import {
 } from '../../protocol/records/old-batches.ts';
 import { isBadSector } from '../common/log-error.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import type { CorruptRange } from '../segments/corrupt-ranges.ts';
 import { nullIfMissing, type ReadSegment, readFromDisk, SegmentWindow } from '../segments/segment-window.ts';
 import { IndexCheck } from './index-check.ts';
 import { TransactionCheck } from './transaction-check.ts';
-import type {
-  CorruptRange,
-  DisputedHeader,
-  ScrubbedSegment,
-  SegmentFindings,
-  VerificationRequest,
-} from './verification.ts';
+import type { DisputedHeader, ScrubbedSegment, SegmentFindings, VerificationRequest } from './verification.ts';
 
 /** Beyond this many ranges, the last one is extended. */
 const maxRanges = 1000;

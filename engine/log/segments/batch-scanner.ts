@@ -21,8 +21,7 @@ import {
   storedSum,
   uncheckedBytes,
 } from '../../protocol/records/old-batches.ts';
-import { type Finished, isBadSector, LogError } from '../common/log-error.ts';
-import type { LogState } from '../state/log-state.ts';
+import { type Finished, LogError } from '../common/log-error.ts';
 
 /**
  * Called for each batch in order, whatever its format. Its header, converted to magic 2, is at `at` in `bytes`. The
@@ -92,22 +91,6 @@ export function scanOrFail(disk: Disk, request: ScanRequest, visit: BatchVisitor
     if (error !== null || outcome === 'end' || outcome === 'stopped') return done(error);
     return done(new LogError('corrupt', `${request.file.path} at ${endBytes}`));
   });
-}
-
-/**
- * Completes a scan of durable records while a log is opened. A corrupt or unreadable batch does not take the log offline, but is
- * logged so that the operator knows what is missing.
- */
-export function warnIfBroken(state: LogState, segment: ScannedSegment, missing: string, done: Finished): ScanDone {
-  return (error, endBytes, outcome) => {
-    if (error !== null && !isBadSector(error)) return done(error);
-    if (outcome !== 'end') {
-      const { logger } = state.environment;
-      logger.warn({ segment: segment.file.path, endBytes }, `${missing} after a corrupt batch are unknown`);
-      state.suspect(segment.baseOffset);
-    }
-    return done(null);
-  };
 }
 
 class Scan {

@@ -1,5 +1,16 @@
-import type { CorruptRange } from '../scrub/verification.ts';
 import type { Segment } from './segment.ts';
+
+export interface OffsetSpan {
+  readonly firstOffset: number;
+  /** Exclusive. */
+  readonly nextOffset: number;
+}
+
+/** The bytes and the offsets between two intact batches. */
+export interface CorruptRange extends OffsetSpan {
+  readonly fromBytes: number;
+  readonly toBytes: number;
+}
 
 /** The verified corruption of one log. Reads end before a corrupt range, fail inside it, and can begin after it. */
 export class CorruptRanges {

@@ -1,6 +1,7 @@
 import type { DiskFile } from '../../base/disk.ts';
 import type { LogConfig } from '../../base/log-config.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import type { EntryTable } from '../indexes/entry-table.ts';
 import { OffsetIndex } from '../indexes/offset-index.ts';
 import { TimeIndex } from '../indexes/time-index.ts';
 import { TransactionIndex } from '../indexes/transaction-index.ts';
@@ -18,6 +19,16 @@ export function emptyIndexes(baseOffset: number): SegmentIndexes {
     times: new TimeIndex(baseOffset),
     transactions: new TransactionIndex(),
   };
+}
+
+export type NamedTable = readonly [suffix: string, table: EntryTable];
+
+/** The offset and time index, which every segment has, and which can be rebuilt from its batches. */
+export function sparseTables({ offsets, times }: SegmentIndexes): NamedTable[] {
+  return [
+    [fileSuffix.offsetIndex, offsets.table],
+    [fileSuffix.timeIndex, times.table],
+  ];
 }
 
 type RollLimits = Pick<
@@ -145,16 +156,20 @@ export class Segment {
     indexIntervalBytes: number,
   ): void {
     if (positionBytes === 0) this.firstTimestampMs = maxTimestampMs;
-    if (maxTimestampMs > this.maxTimestampMs) {
-      this.maxTimestampMs = maxTimestampMs;
-      this.offsetOfMaxTimestamp = lastOffset;
-    }
+    this.noteTimestamp(maxTimestampMs, lastOffset);
     if (this.bytesSinceIndexEntry > indexIntervalBytes) {
       loaded.offsets.append(lastOffset, positionBytes);
       loaded.times.maybeAppend(this.maxTimestampMs, this.offsetOfMaxTimestamp);
       this.bytesSinceIndexEntry = 0;
     }
     this.bytesSinceIndexEntry += sizeBytes;
+  }
+
+  /** Raises the greatest timestamp to that of the batch with this last offset. */
+  noteTimestamp(timestampMs: number, lastOffset: number): void {
+    if (timestampMs <= this.maxTimestampMs) return;
+    this.maxTimestampMs = timestampMs;
+    this.offsetOfMaxTimestamp = lastOffset;
   }
 
   /** Ends the time index with the max timestamp, once all batches are indexed in `loaded`. */

@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/object-store.ts';
-import type { AbortedTransaction } from '../../log/indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../../log/producers/aborted-transaction.ts';
 import type { MatchingSegment, PartitionCatalog } from '../partition-catalog.ts';
 import type { ReadPage, RequestingLog, TieredPageRequest } from './requests.ts';
 import type { SegmentReader } from './segment-reader.ts';

@@ -1,6 +1,7 @@
 /** The shards' requests to the remote thread for tiered records. */
+
 import type { EpochStart } from '../../log/epochs/epoch-checkpoint.ts';
-import type { AbortedTransaction } from '../../log/indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../../log/producers/aborted-transaction.ts';
 import type { OffsetAndTimestamp } from '../../log/read/offset-lookup.ts';
 import type { Service } from '../../threads/link.ts';
 import type { Lineage } from '../lineage.ts';

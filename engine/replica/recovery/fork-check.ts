@@ -113,7 +113,7 @@ export class ForkCheck {
     }
     const { unsharedEpoch: epoch, isFork } = search;
     const { log } = local.partition;
-    const start = epoch === undefined ? undefined : log.epochStarts.find((each) => each.epoch >= epoch);
+    const start = epoch === undefined ? undefined : log.epochs.find((each) => each.epoch >= epoch);
     if (start === undefined) return { kind: 'none' };
     const offset = Math.max(start.startOffset, log.localLogStartOffset);
     return { kind: isFork ? 'fork' : 'unshared', offset, epoch: start.epoch, peer };
@@ -205,9 +205,9 @@ function findingOfError(code: number): ForkFinding {
 
 /** The first and the last record of each epoch, among those that both logs can still have on their disks. */
 function samplesOf(log: PartitionLog, peer: PeerRange): Sample[] {
-  const { epochStarts, logEndOffset, localLogStartOffset } = log;
-  return epochStarts.flatMap(({ epoch, startOffset }, at) => {
-    const epochEndOffset = epochStarts[at + 1]?.startOffset ?? logEndOffset;
+  const { epochs, logEndOffset, localLogStartOffset } = log;
+  return epochs.flatMap(({ epoch, startOffset }, at) => {
+    const epochEndOffset = epochs[at + 1]?.startOffset ?? logEndOffset;
     const first = Math.max(startOffset, localLogStartOffset, peer.startOffset);
     const offsets = first < epochEndOffset ? new Set([first, epochEndOffset - 1]) : [];
     return Array.from(offsets, (offset) => ({ epoch, offset, epochEndOffset, isFirstOfEpoch: offset === startOffset }));

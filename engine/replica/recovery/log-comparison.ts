@@ -2,7 +2,7 @@ import { Backoff } from '../../base/backoff.ts';
 import type { NodeId } from '../../base/brands.ts';
 import { pause } from '../../base/pause.ts';
 import type { LogDurability } from '../../log/log-status.ts';
-import type { OffsetSpan } from '../../log/scrub/verification.ts';
+import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.ts';
 import { FollowedPartition } from '../follower.ts';

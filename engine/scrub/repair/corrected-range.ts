@@ -1,9 +1,10 @@
 /** Corrects one flipped bit in a compacted log, with a differently compacted copy as evidence (docs/decisions/0056). */
+
 import { eachFlip } from '../../base/bit-flips.ts';
 import { BatchRecords } from '../../log/compaction/batch-records.ts';
 import { CleaningError } from '../../log/compaction/cleaning-error.ts';
 import { suspectBits } from '../../log/scrub/suspect-bits.ts';
-import type { OffsetSpan } from '../../log/scrub/verification.ts';
+import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import type { ReplicaHost } from '../../replica/host.ts';

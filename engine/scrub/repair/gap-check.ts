@@ -1,8 +1,9 @@
 /** Asks the other replicas whether a gap, which nothing local shows to be damage, should have records. */
+
 import { BatchRecords } from '../../log/compaction/batch-records.ts';
 import { CleaningError } from '../../log/compaction/cleaning-error.ts';
 import { readEndTransactionMarker } from '../../log/producers/control-record.ts';
-import type { OffsetSpan } from '../../log/scrub/verification.ts';
+import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { isLegacyBatch } from '../../protocol/records/old-batches.ts';
 import type { Partition } from '../../replica/partition.ts';

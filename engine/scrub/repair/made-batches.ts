@@ -1,6 +1,7 @@
 /** Batches that a repair builds without another replica. */
+
 import type { Checksum } from '../../base/codec.ts';
-import type { OffsetSpan } from '../../log/scrub/verification.ts';
+import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import { batchHeaderBytes, batchLayout, logOverheadBytes } from '../../protocol/batch-layout.ts';
 import {
   batchLastOffsetDelta,

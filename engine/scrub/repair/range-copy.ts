@@ -1,5 +1,7 @@
 /** The copy of a corrupt range, and whether it may take the place of the original. */
-import type { CorruptRange, OffsetSpan, SegmentFindings } from '../../log/scrub/verification.ts';
+
+import type { SegmentFindings } from '../../log/scrub/verification.ts';
+import type { CorruptRange, OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { marksLoss } from './made-batches.ts';

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../base/brands.ts';
-import type { OffsetSpan } from '../../log/scrub/verification.ts';
+import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { FetchStrayResponse } from '../../protocol/generated/offset-for-leader-epoch-response.js';
 import * as view from '../../protocol/records/batch-view.ts';

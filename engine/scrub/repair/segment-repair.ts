@@ -3,13 +3,8 @@
 import { LogError } from '../../log/common/log-error.ts';
 import { fileSuffix } from '../../log/files/file-names.ts';
 import type { LogRepair } from '../../log/scrub/log-repair.ts';
-import type {
-  CorruptRange,
-  DisputedHeader,
-  OffsetSpan,
-  ScrubbedSegment,
-  SegmentFindings,
-} from '../../log/scrub/verification.ts';
+import type { DisputedHeader, ScrubbedSegment, SegmentFindings } from '../../log/scrub/verification.ts';
+import type { CorruptRange, OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import type { Segment } from '../../log/segments/segment.ts';
 import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
@@ -362,7 +357,7 @@ export class SegmentRepair {
         throw new LogError('gone', `the copy of offset ${part.firstOffset} is no longer available`);
       }
       if (isBatch) yield part;
-      else yield* splitAtEpochs(part, log.epochStarts).map(empty);
+      else yield* splitAtEpochs(part, log.epochs).map(empty);
       endOffset = isBatch ? view.batchNextOffset(part, 0) : part.nextOffset;
     }
     // As after compaction, the last batch of a segment stays, so that readers reach its end.

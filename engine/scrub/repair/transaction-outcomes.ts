@@ -1,9 +1,9 @@
 import { promised } from '../../base/promised.ts';
-import type { AbortedTransaction } from '../../log/indexes/transaction-index.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
+import type { AbortedTransaction } from '../../log/producers/aborted-transaction.ts';
 import { readEndTransactionMarker } from '../../log/producers/control-record.ts';
 import { type ProducerKey, readProducerKey } from '../../log/producers/producer-key.ts';
-import type { OffsetSpan } from '../../log/scrub/verification.ts';
+import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import { batchLayout } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 

@@ -1,5 +1,5 @@
 import { LogError } from '../../log/common/log-error.ts';
-import type { AbortedTransaction } from '../../log/indexes/transaction-index.ts';
+import type { AbortedTransaction } from '../../log/producers/aborted-transaction.ts';
 import type { ReadLocation } from '../../log/read/reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { emptyBytes } from '../../protocol/types.ts';

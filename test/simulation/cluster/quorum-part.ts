@@ -66,7 +66,7 @@ export async function openQuorumPart(disk: Disk, environment: QuorumEnvironment)
     isAlone,
   });
   const bootstrap = await readBootstrapRecords(disk, storageEnvironment);
-  const logEnvironment = { clock, random, checksum, compression, logger };
+  const logEnvironment = { clock, random, checksum, compression, logger, checksAllInvariants: true };
   let log: ObservedRaftLog | null = null;
   const storage = await openRaftStorage(disk, checksum, logger, async (start) => {
     const config = metadataLogConfig(setup.segmentBytes, 604_800_000);

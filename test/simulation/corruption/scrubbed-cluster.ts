@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { completed, promised } from '#engine/base/promised.ts';
-import type { AbortedTransaction } from '#engine/log/indexes/transaction-index.ts';
+import type { AbortedTransaction } from '#engine/log/producers/aborted-transaction.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import * as view from '#engine/protocol/records/batch-view.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';

@@ -37,7 +37,7 @@ export const durabilityMutations: readonly Mutation[] = [
     name: "the high watermark passes the leader's own sync",
     file: 'engine/log/partition-log.ts',
     from: 'Math.min(offset, state.committableOffset)',
-    to: 'Math.min(offset, state.logEndOffset)',
+    to: 'Math.min(offset, state.offsets.logEndOffset)',
     ...durable,
   },
   {

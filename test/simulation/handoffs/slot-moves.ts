@@ -222,7 +222,7 @@ export class SlotMoves {
         continue;
       }
       this.count(`handoff of a ${role}`);
-      if (log.fields.highestTieredOffset >= 0) this.count('handoff with tiered segments');
+      if (log.offsets.highestTieredOffset >= 0) this.count('handoff with tiered segments');
       if (log.segments.slice(0, -1).some(({ fields }) => !fields.isFlushed))
         this.count('handoff with unflushed sealed segments');
       if (

@@ -1,4 +1,5 @@
 /** The model of one source partition: its current log, and every batch that it has ever contained. */
+import { formatEpochs } from '#engine/log/epochs/epoch-checkpoint.ts';
 import { LeaderEpochs } from '#engine/log/epochs/leader-epochs.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { controlRecordType, endTxnMarkerValue } from '#engine/protocol/records/control-records.ts';
@@ -25,7 +26,7 @@ export class SourceLog {
   startOffset = 0;
   leaderEpoch = 0;
   leader = 0;
-  readonly epochs = LeaderEpochs.of([{ epoch: 0, startOffset: 0 }]);
+  readonly epochs = LeaderEpochs.fromFile(formatEpochs([{ epoch: 0, startOffset: 0 }]))!;
   /** By epoch and offset. */
   readonly #all = new Map<string, SourceBatch>();
   #last: SourceBatch | undefined;

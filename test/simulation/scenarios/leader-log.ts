@@ -1,4 +1,5 @@
-import { type AbortedTransaction, TransactionIndex } from '#engine/log/indexes/transaction-index.ts';
+import { TransactionIndex } from '#engine/log/indexes/transaction-index.ts';
+import type { AbortedTransaction } from '#engine/log/producers/aborted-transaction.ts';
 import { type AppendOrigin, ProducerState, type ProducerVerdict } from '#engine/log/producers/producer-state.ts';
 import type { ReadLocation, ReadResult } from '#engine/log/read/reader.ts';
 import { batchBaseOffset, batchNextOffset } from '#engine/protocol/records/batch-view.ts';

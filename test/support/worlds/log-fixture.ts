@@ -7,7 +7,7 @@ import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { type OpenLogOptions, openLog } from '#engine/log/open-log.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import type { ReadLocation, ReadResult } from '#engine/log/read/reader.ts';
-import type { LogEnvironment } from '#engine/log/state/log-state.ts';
+import type { LogEnvironment } from '#engine/log/state/log-environment.ts';
 import { BatchBuilder, type BatchOptions } from '#engine/protocol/records/batch-builder.ts';
 import { controlRecordType, endTxnMarkerValue } from '#engine/protocol/records/control-records.ts';
 import { checksum } from '#native/checksum.ts';
@@ -68,7 +68,8 @@ export interface LogFixture {
 export function logFixture(compression: Compression = noCompression): LogFixture {
   const clock = new ManualClock();
   const logger = new MemoryLogger();
-  return { clock, logger, environment: { clock, random: new SeededRandom(1), checksum, compression, logger } };
+  const random = new SeededRandom(1);
+  return { clock, logger, environment: { clock, random, checksum, compression, logger, checksAllInvariants: true } };
 }
 
 export const testTopicId = 'AAAAAAAAAAAAAAAAAAAAAQ';

@@ -136,7 +136,7 @@ export async function openNode(disk: Disk, options: NodeOptions = {}): Promise<T
   const nodeId = options.nodeId ?? 1;
   const random = new SeededRandom(nodeId);
   const config = metadataLogConfig(options.segmentBytes ?? 1 << 30, 604_800_000);
-  const environment = { clock, random, checksum, compression: noCompression, logger };
+  const environment = { clock, random, checksum, compression: noCompression, logger, checksAllInvariants: true };
   const { clusterId = 'TestClusterIdOfQuorumA' } = options;
   if (options.send !== undefined)
     await recoverMetadata({ disk, checksum, logger, nodeId, clusterId, isController: true, isAlone: false });

@@ -60,6 +60,7 @@ export function codecsOfShard() {
     checksum,
     recordWalk,
     compression,
+    checksAllInvariants: true,
     codec: controlCodec(),
     decodeOverrides: decodeTopicConfig,
     digests,

@@ -25,6 +25,17 @@ test('the layer check sees an import that points the wrong way', () => {
   ]);
 });
 
+test('the parts of a layer import only earlier parts', () => {
+  const violationsOf = (path: string, specifier: string) =>
+    layerViolations(readLayerTable(), [`engine/log/${path}`], () => `import type { X } from '${specifier}';\n`);
+  assert.deepEqual([violationsOf('state/a.ts', '../files/b.ts'), violationsOf('a.ts', './scrub/b.ts')], [[], []]);
+  for (const specifier of ['../state/b.ts', '../b.ts'])
+    assert.deepEqual(violationsOf('files/a.ts', specifier), [
+      `engine/log/files/a.ts: its part of engine/log may not import a later one (${specifier})`,
+    ]);
+  assert.throws(() => violationsOf('new/a.ts', '../files/b.ts'), /engine\/log\/new is not listed/);
+});
+
 test('a file belongs to the innermost layer, and a source file in no layer is reported', () => {
   const sources: Record<string, string> = {
     'features/mirror/fetch/x.ts': "import { a } from '../mirrors.ts';\n",

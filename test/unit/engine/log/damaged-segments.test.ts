@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import type { ReadLocation } from '#engine/log/read/reader.ts';
-import type { CorruptRange } from '#engine/log/scrub/verification.ts';
+import type { CorruptRange } from '#engine/log/segments/corrupt-ranges.ts';
 import { holdingDisk } from '../../../support/worlds/holding-disk.ts';
 import { appendTo, logFixture, openTestLog, readFrom } from '../../../support/worlds/log-fixture.ts';
 import { batchBytes, openStored, pathOf, storedLog, without } from './stored-log.ts';

@@ -5,29 +5,21 @@ import { rollSegment } from '#engine/log/append/roll.ts';
 import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { exportLog, type LogData } from '#engine/log/lifecycle/log-transfer.ts';
 import { resumeLog } from '#engine/log/open-log.ts';
-import { LogState } from '#engine/log/state/log-state.ts';
+import { newLogState } from '#engine/log/state/log-state.ts';
 import { appendTo, logFixture, openTestLog, testBatch, testTopicId } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 const leftOutOfLog = {
-  'given by the new thread': ['disk', 'environment', 'topic', 'partition', 'topicId', 'directory', 'config'],
+  'given by the new thread': ['environment', 'topic', 'partition', 'config'],
   caches: ['positions', 'tail', 'loadedIndexes'],
-  'unused while the log is idle': [
-    'cleaning',
-    'cleaningPauseCount',
-    'retention',
-    'deletionReason',
-    'heldStableOffset',
-    'writes',
-    'flushes',
-  ],
-  'only a usable log is exported': ['isClosed', 'failure'],
-  'a partition with delays is not handed off': ['keptOffset'],
-  'a log under repair is not handed off': ['repairCount', 'corruption'],
-  'read only when the log is opened': ['hadDelayFile'],
+  'unused while the log is idle, and not under repair': ['maintenance', 'heldStableOffset', 'writes', 'flushes'],
+  'only a usable log is exported': ['phase', 'failure'],
+  'read only when the log is opened': ['delayFile'],
   'the metadata log is not handed off': ['startsAtSnapshot'],
-  'set when the new owner lists its offsets': ['beforeStartChange'],
+  'set by the new owner': ['observer'],
 };
+
+const leftOutOfFiles = { 'given by the new thread': ['disk', 'directory', 'topicId'] };
 
 const leftOutOfSegment = {
   'made from the path on the new thread': ['directory', 'file'],
@@ -36,13 +28,23 @@ const leftOutOfSegment = {
 
 test('every field of a log and of a segment is either transferred or deliberately left out', () => {
   const { environment } = logFixture();
-  const state = new LogState(new SimulatedDisk(), environment, 't', 0, testTopicId, 't-0', defaultLogConfig, 10);
+  const state = newLogState({
+    disk: new SimulatedDisk(),
+    environment,
+    topic: 't',
+    partition: 0,
+    topicId: testTopicId,
+    config: defaultLogConfig,
+  });
   const segment = rollSegment(state, 0, 0);
-  const { fields, ...parts } = exportLog(state, () => {});
+  const { fields, values, ...parts } = exportLog(state, () => {});
   const { fields: segmentFields, path: _, ...segmentParts } = parts.segments[0]!;
   const named = (transferred: object, leftOut: Record<string, string[]>): string[] =>
     [...Object.keys(transferred), ...Object.values(leftOut).flat()].sort();
-  assert.deepEqual(Object.keys(state).sort(), named({ ...fields, ...parts }, leftOutOfLog));
+  assert.deepEqual(Object.keys(state).sort(), named({ ...fields, ...values, ...parts }, leftOutOfLog));
+  assert.deepEqual(Object.keys(state.offsets), Object.keys(parts.offsets));
+  assert.deepEqual(Object.keys(state.snapshots), Object.keys(parts.snapshots));
+  assert.deepEqual(Object.keys(state.files).sort(), named(parts.files, leftOutOfFiles));
   assert.deepEqual(Object.keys(segment).sort(), named({ ...segmentFields, ...segmentParts }, leftOutOfSegment));
 });
 

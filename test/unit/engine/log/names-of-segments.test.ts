@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
-import type { AbortedTransaction } from '#engine/log/indexes/transaction-index.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
+import type { AbortedTransaction } from '#engine/log/producers/aborted-transaction.ts';
 import {
   appendTo,
   logFixture,

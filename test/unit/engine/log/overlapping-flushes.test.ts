@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { promised } from '#engine/base/promised.ts';
-import type { AbortedTransaction } from '#engine/log/indexes/transaction-index.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
+import type { AbortedTransaction } from '#engine/log/producers/aborted-transaction.ts';
 import { ProducerState } from '#engine/log/producers/producer-state.ts';
 import { batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';

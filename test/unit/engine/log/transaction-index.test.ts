@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logLimits } from '#engine/base/limits.ts';
 import { completed, promised } from '#engine/base/promised.ts';
-import { type AbortedTransaction, TransactionIndex } from '#engine/log/indexes/transaction-index.ts';
+import { TransactionIndex } from '#engine/log/indexes/transaction-index.ts';
+import type { AbortedTransaction } from '#engine/log/producers/aborted-transaction.ts';
 import { appendTo, logFixture, openTestLog, testMarker } from '../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 

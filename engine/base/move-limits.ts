@@ -20,9 +20,15 @@ export const coordinatorAffinityLimits = {
   firstThreshold: 16,
   /** Each move multiplies the score that the next one needs. */
   thresholdFactor: 8,
-  /** What a call to another shard subtracts, so that more than two thirds of the calls must go to one. */
+  /**
+   * A call to a third shard lowers the score by this much. More than two thirds of the calls must therefore go to one
+   * shard, or a client with groups on two shards would move back and forth between them.
+   */
   otherCallWeight: 2,
-  /** What a request without a call subtracts. */
+  /**
+   * A request that calls no coordinator lowers the score by this much. Otherwise a connection that mostly fetches would
+   * be moved because of its occasional heartbeats, which saves next to nothing.
+   */
   otherRequestWeight: 0.5,
   /** A Produce request also subtracts one for this many of its bytes. */
   bytesPerCall: 64 * 1024,

@@ -145,7 +145,8 @@ function settleOnBestLog(core: RaftCore, loss: LogLoss): Wait | null {
  */
 function outcomeOf(core: RaftCore, { state, cause }: LogLoss, best: OffsetAndEpoch) {
   if (!mayLackRecords(best, cause)) return 'complete';
-  // A bound with an offset comes from a log that another replica has had.
+  // An empty disk normally proves nothing. But a node that is catching up has already heard of a longer log, from a leader
+  // or a voter. If that replica has lost its disk since, the best log lacks records that may have been committed.
   if (cause.kind !== 'empty-disk' || state.name === 'catching-up') return 'may-lack-records';
   // If all logs are empty, the cluster is new.
   if (best.offset === 0) return 'complete';

@@ -320,6 +320,8 @@ export const confluentNames: ReadonlyMap<string, string> = new Map([
     'kafka_server_brokertopicmetrics_bytesin',
     'kafka_server_brokertopicmetrics_bytesout',
     'kafka_server_brokertopicmetrics_messagesin',
+    'kafka_server_brokertopicmetrics_totalfetchrequests',
+    'kafka_server_brokertopicmetrics_totalproducerequests',
     'kafka_server_replicamanager_isrexpands',
     'kafka_server_replicamanager_isrshrinks',
   ].map((name) => [`${name}_total`, `${name}persec`] as const),

@@ -104,6 +104,12 @@ test("the JMX exporter's port shows who is throttled, and the phases of requests
   });
   const page = await scrape(exporterPort);
   assert.equal(page.value('kafka_server_brokertopicmetrics_messagesinpersec', { topic: 'events' }), records);
+  for (const name of ['totalproducerequests', 'totalfetchrequests']) {
+    const value = (suffix: string) =>
+      page.value(`kafka_server_brokertopicmetrics_${name}${suffix}`, { topic: 'events' });
+    assert.equal(typeof value('persec'), 'number');
+    assert.equal(value('persec'), value('_total'));
+  }
   for (const phase of ['local', 'remote', 'responsequeue', 'responsesend'])
     assert.ok(page.sum(`kafka_network_requestmetrics_${phase}timems_count`, { request: 'Produce' }) > 0, phase);
   assert.ok(page.sum('kafka_server_socketservermetrics_connections', { listener: 'PLAINTEXT' }) > 0);

@@ -25,7 +25,9 @@ export function nextStep({ name, definition, locations, topics: mirrored }: Mirr
       : `${command('promote')} checks the source once more, and stops the mirror.`;
   }
   const cutover = `stop the producers of a topic, and run ${promote(topics.source.slice(0, 1))}`;
-  if (!groups?.source.length) return `To migrate, ${cutover}.`;
+  // A mirror does not know whether it serves a standby site or a migration.
+  const standby = `On a standby site, do nothing until the source is lost, and then run ${command('failover')}.`;
+  if (!groups?.source.length) return `${standby} To migrate, ${cutover}.`;
   const gate = command('verify', ' --groups GROUP --no-records');
-  return `To migrate, stop the consumers of a group, wait with ${gate} (and \`--source-config FILE\` if the source is secured), and start them here. Then ${cutover}.`;
+  return `${standby} To migrate, stop the consumers of a group, wait with ${gate} (and \`--source-config FILE\` if the source is secured), and start them here. Then ${cutover}.`;
 }

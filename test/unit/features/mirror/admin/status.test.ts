@@ -60,6 +60,10 @@ test('the next step is a failover only if no partition can fetch from the source
   assert.match(nextStep(statusOf(broker(1), broker(2, unreachable))), /mirror promote old/);
 });
 
+test('the next step of a healthy mirror does not tell a standby site to migrate', () => {
+  assert.match(nextStep(statusOf(broker(1), broker(2))), /^On a standby site, do nothing .*failover old`\. To migrate/);
+});
+
 test('a diverged partition has to be recovered before a promotion', () => {
   assert.match(nextStep(statusOf(broker(1), failing('diverged'))), /mirror recover old --dry-run/);
 });

@@ -27,7 +27,7 @@ import { openApiOf } from './http/openapi.ts';
 import type { Route } from './http/route.ts';
 import { gatewayLimits, type HostRules, type HttpListener, type HttpService, listen } from './http/server.ts';
 import { Registry } from './registry/registry.ts';
-import { registryContentType } from './registry/responses.ts';
+import { registryContentTypes } from './registry/responses.ts';
 import { registryRoutes } from './registry/routes.ts';
 import { TopicAccess } from './registry/topic-access.ts';
 import { errorOf, errorOfV3 } from './rest/errors.ts';
@@ -201,7 +201,7 @@ export class Gateway implements AsyncDisposable {
 
   #groups(): RouteGroup[] {
     const groups: RouteGroup[] = [
-      { contentType: registryContentType, routes: this.#routes(), errorOf: storeFailure },
+      { ...registryContentTypes, routes: this.#routes(), errorOf: storeFailure },
       { contentType: restContentType, routes: routesV2(this.#rest, this.#consumers), errorOf },
       { contentType: 'application/json', routes: routesV3(this.#rest), errorOf: errorOfV3 },
       {

@@ -1,6 +1,7 @@
 import { Hono } from 'hono';
 import { normalizeAddress } from '#engine/base/host-address.ts';
 import { HttpError } from '../../common/http-error.ts';
+import { acceptedType } from './accept-header.ts';
 import { Caller } from './caller.ts';
 import { BodyDecoder } from './charset.ts';
 import { inAcceptedCoding } from './content-coding.ts';
@@ -12,6 +13,8 @@ export interface RouteGroup {
   readonly routes: readonly Route[];
   /** The content type of JSON responses. */
   readonly contentType: string;
+  /** Further names of that type, which a caller can choose with `Accept`. */
+  readonly otherContentTypes?: readonly string[];
   /** Maps a library error to an HTTP error, or returns undefined for an internal error. */
   readonly errorOf?: (error: unknown) => HttpError | undefined;
 }
@@ -59,7 +62,7 @@ export function makeApplication({
   const bodies = new HeldBodies(maxBodies * maxBodyBytes);
   // Some clients put a slash at the end of a path.
   const application = new Hono<{ Bindings: Environment }>({ strict: false });
-  for (const { routes, contentType, errorOf } of groups) {
+  for (const { routes, contentType, otherContentTypes, errorOf } of groups) {
     for (const route of routes) {
       application.on(route.method, route.path, async ({ req, env }) => {
         const address = env.incoming?.socket?.remoteAddress;
@@ -70,6 +73,7 @@ export function makeApplication({
         const told = (response: Response): Response => {
           const { status } = response;
           caller.run(() => accessControl.onResponse({ route, request: req.raw, status }));
+          if (otherContentTypes !== undefined) negotiateType(req.raw, response, [contentType, ...otherContentTypes]);
           return response;
         };
         const refused = (error: unknown): unknown => errorOf?.(error) ?? error;
@@ -132,6 +136,13 @@ function responseOf(response: unknown, contentType: string, acceptEncoding: stri
     return new Response(body as ConstructorParameters<typeof Response>[0], { status, headers });
   }
   return new Response(writeJson(response), { headers: { 'Content-Type': contentType } });
+}
+
+/** Replaces the first of these content types with the one that the caller prefers. */
+function negotiateType(request: Request, { headers }: Response, types: readonly string[]): void {
+  if (headers.get('content-type') !== types[0]) return;
+  headers.set('Content-Type', acceptedType(request.headers.get('accept'), types));
+  headers.append('Vary', 'Accept');
 }
 
 function isStreamed(body: Reply['body']): body is AsyncGenerator<Uint8Array, void, void> {

@@ -1,4 +1,5 @@
 import { gunzipSync } from 'node:zlib';
+import { weightsOf } from './accept-header.ts';
 import { Reply } from './route.ts';
 
 /** Files are stored gzipped, and are decompressed for callers that do not accept gzip, such as `curl` by default. */
@@ -15,13 +16,6 @@ export function inAcceptedCoding(reply: Reply, acceptEncoding: string | null): R
 }
 
 function acceptsGzip(header: string): boolean {
-  const weightOf = (coding: string): number | undefined => {
-    for (const each of header.toLowerCase().split(',')) {
-      const [name, ...parameters] = each.split(';').map((part) => part.trim());
-      const weight = parameters.find((part) => part.startsWith('q='));
-      if (name === coding) return weight === undefined ? 1 : Number(weight.slice(2));
-    }
-    return undefined;
-  };
-  return (weightOf('gzip') ?? weightOf('*') ?? 0) > 0;
+  const weights = weightsOf(header);
+  return (weights.get('gzip') ?? weights.get('*') ?? 0) > 0;
 }

@@ -10,6 +10,8 @@ export interface Shape<Value> {
   readonly schema: Readonly<Record<string, unknown>>;
   /** The field may be missing. */
   readonly isOptional?: true;
+  /** Whether another value, such as an empty text, counts as null in an optional field. */
+  readonly meansNull?: (value: unknown) => boolean;
   /** `value` is undefined if the field `name` is missing. Throws HttpError. */
   read(value: unknown, name: string): Value;
 }
@@ -82,7 +84,7 @@ export function optional<Value>(shape: Shape<Value>): Shape<Value | undefined> {
   return {
     schema: orNull(shape.schema),
     isOptional: true,
-    read: (value, name) => (value === undefined || value === null ? undefined : shape.read(value, name)),
+    read: (value, name) => (value === undefined || isNull(shape, value) ? undefined : shape.read(value, name)),
   };
 }
 
@@ -90,7 +92,7 @@ export function optional<Value>(shape: Shape<Value>): Shape<Value | undefined> {
 export function settable<Value>(shape: Shape<Value>): Shape<Value | null | undefined> {
   return {
     ...optional(shape),
-    read: (value, name) => (value === undefined || value === null ? value : shape.read(value, name)),
+    read: (value, name) => (value === undefined ? value : isNull(shape, value) ? null : shape.read(value, name)),
   };
 }
 
@@ -99,6 +101,10 @@ export function nullable<Value>(shape: Shape<Value>): Shape<Value | null> {
     schema: orNull(shape.schema),
     read: (value, name) => (value === null ? null : shape.read(value, name)),
   };
+}
+
+function isNull(shape: Shape<unknown>, value: unknown): boolean {
+  return value === null || shape.meansNull?.(value) === true;
 }
 
 export const text = primitive({ type: 'string' }, 'a text', (value): value is string => typeof value === 'string');

@@ -3,6 +3,7 @@ import { digestOf } from '../../common/schemas/guid.ts';
 import type { RegistryState } from '../../common/schemas/state.ts';
 import { referredSubject } from '../../common/schemas/subjects.ts';
 import type { Reference, SchemaContent, SchemaVersion } from '../../common/schemas/types.ts';
+import { isCompiled } from './protobuf/read-schema.ts';
 import { roundedText } from './rounded-text.ts';
 import type { Schemas } from './schemas.ts';
 import { isEmptyMetadata, versionProperty, withoutVersionProperty } from './version-property.ts';
@@ -86,8 +87,9 @@ export class KnownSchemas {
         : digest;
     const layouts = this.#schemas.layoutDigests(compared, isByNormalForm);
     const found = candidates[layouts.findLastIndex((layout) => layout.equals(form))];
-    if (found !== undefined || !isAvro || content.references.length > 0) return found;
-    return this.#matchInlined(candidates, digest);
+    if (found !== undefined) return found;
+    if (isProtobuf && isCompiled(content.schema)) return candidates[this.#indexOfDescriptor(compared, wanted)];
+    return isAvro && content.references.length === 0 ? this.#matchInlined(candidates, digest) : undefined;
   }
 
   /**
@@ -101,6 +103,15 @@ export class KnownSchemas {
       if (!isInvalid(error)) throw error;
       return this.#schemas.canonical(content, subject, isNormalized, false);
     }
+  }
+
+  /**
+   * Finds the version that `format=serialized` gave this descriptor for. Its text may differ from the descriptor's,
+   * which has qualified type names and an entry message for each map.
+   */
+  #indexOfDescriptor(versions: readonly SchemaVersion[], descriptor: SchemaContent): number {
+    const digest = digestOf(descriptor);
+    return this.#schemas.descriptorDigests(versions).findLastIndex((each) => each.equals(digest));
   }
 
   /** Avro serializers send a schema with its references inlined. */

@@ -1,7 +1,8 @@
 import { refused } from '../../common/schemas/errors.ts';
 import { withText } from '../../common/schemas/inheritance.ts';
 import { type SchemaContent, schemaTypes } from '../../common/schemas/types.ts';
-import { flag, int32, listOf, oneOf, openObject, optional, text, type ValueOf } from '../http/shapes.ts';
+import { flag, int32, oneOf, text } from '../http/jackson-shapes.ts';
+import { listOf, openObject, optional, type ValueOf } from '../http/shapes.ts';
 import type { Registration } from './new-versions.ts';
 import { metadataShape, refuseInvalidRules, ruleSetShape } from './rule-shapes.ts';
 import { entityTypes, type SchemaTags, type TagEdits } from './tags/entity.ts';

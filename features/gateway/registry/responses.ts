@@ -6,6 +6,11 @@ import { type Call, Reply } from '../http/route.ts';
 import type { DeletedFilter, Registry } from './registry.ts';
 
 export const registryContentType = 'application/vnd.schemaregistry.v1+json';
+/** The content types of the registry's group of routes. */
+export const registryContentTypes = {
+  contentType: registryContentType,
+  otherContentTypes: ['application/vnd.schemaregistry+json', 'application/json'],
+};
 
 /** Query parameters shared by several routes. */
 export const deletedFlags = { deleted: 'boolean', deletedOnly: 'boolean' } as const;

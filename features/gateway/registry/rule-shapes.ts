@@ -1,6 +1,7 @@
 import { refused } from '../../common/schemas/errors.ts';
 import { type Metadata, type Rule, type RuleSet, ruleKinds } from '../../common/schemas/types.ts';
-import { flag, listOf, mapOf, oneOf, openObject, optional, type Shape, text } from '../http/shapes.ts';
+import { flag, oneOf, text } from '../http/jackson-shapes.ts';
+import { listOf, mapOf, openObject, optional, type Shape } from '../http/shapes.ts';
 
 const upgrades = ['UPGRADE', 'DOWNGRADE', 'UPDOWN'] as const;
 const transfers = ['WRITE', 'READ', 'WRITEREAD'] as const;

@@ -47,6 +47,7 @@ export class Schemas {
   readonly #results = new LruCache<readonly string[]>(maxResultsLength);
   readonly #running = new Map<string, Promise<void>>();
   readonly #layouts = new WeakMap<SchemaVersion, Buffer>();
+  readonly #descriptors = new WeakMap<SchemaVersion, Buffer>();
   readonly #normalForms = new WeakMap<SchemaVersion, Buffer>();
 
   constructor(state: RegistryState, offload: OffloadTask) {
@@ -87,11 +88,28 @@ export class Schemas {
    * differently.
    */
   layoutDigests(versions: readonly SchemaVersion[], isNormalized: boolean): Buffer[] {
-    const known = isNormalized ? this.#normalForms : this.#layouts;
+    return this.#digestsOf(versions, isNormalized ? this.#normalForms : this.#layouts, (schemas) => {
+      return { kind: 'canonical', schemas, isNew: false, isNormalized };
+    });
+  }
+
+  /** The digests that Protobuf versions have with their descriptor in place of their text. */
+  descriptorDigests(versions: readonly SchemaVersion[]): Buffer[] {
+    return this.#digestsOf(versions, this.#descriptors, (schemas) => ({
+      kind: 'format',
+      schemas,
+      format: 'serialized',
+    }));
+  }
+
+  #digestsOf(
+    versions: readonly SchemaVersion[],
+    known: WeakMap<SchemaVersion, Buffer>,
+    taskOf: (schemas: readonly ResolvedSchema[]) => SchemaTask,
+  ): Buffer[] {
     const unknown = versions.filter((each) => !known.has(each));
     if (unknown.length > 0) {
-      const schemas = unknown.map((each) => this.#resolve(each, each.subject));
-      const texts = this.#resultOf({ kind: 'canonical', schemas, isNew: false, isNormalized });
+      const texts = this.#resultOf(taskOf(unknown.map((each) => this.#resolve(each, each.subject))));
       for (const [index, each] of unknown.entries()) {
         const schema = texts[index]!;
         known.set(each, digestOf(schema === each.schema ? each : { ...each, schema }));

@@ -1,7 +1,8 @@
 import { refused } from '../../common/schemas/errors.ts';
 import type { ConfigChanges } from '../../common/schemas/settings.ts';
 import { type CompatibilityLevel, compatibilityLevels } from '../../common/schemas/types.ts';
-import { flag, openObject, settable, text, type ValueOf } from '../http/shapes.ts';
+import { flag, text } from '../http/jackson-shapes.ts';
+import { openObject, settable, type ValueOf } from '../http/shapes.ts';
 import { metadataShape, refuseInvalidRules, ruleSetShape } from './rule-shapes.ts';
 
 /** Null removes a setting. */

@@ -1,8 +1,9 @@
 import { isInvalid, refused } from '../../common/schemas/errors.ts';
 import { isSubjectName, normalizeSubject, splitSubject } from '../../common/schemas/subjects.ts';
 import { type Config, modes } from '../../common/schemas/types.ts';
+import { text } from '../http/jackson-shapes.ts';
 import { type Call, type Route, withBody } from '../http/route.ts';
-import { openObject, settable, text, type ValueOf } from '../http/shapes.ts';
+import { openObject, settable, type ValueOf } from '../http/shapes.ts';
 import type { Registry } from './registry.ts';
 import { parseLookupSchema, type SchemaFields, schemaShape } from './request-fields.ts';
 import { readableSubjectOf, versionOf } from './responses.ts';

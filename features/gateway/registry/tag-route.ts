@@ -1,8 +1,9 @@
 import { refused } from '../../common/schemas/errors.ts';
 import { mergedRules } from '../../common/schemas/inheritance.ts';
 import { type RuleSet, ruleKinds } from '../../common/schemas/types.ts';
+import { integer, text } from '../http/jackson-shapes.ts';
 import { type Route, withBody } from '../http/route.ts';
-import { integer, listOf, openObject, optional, text, type ValueOf } from '../http/shapes.ts';
+import { listOf, openObject, optional, type ValueOf } from '../http/shapes.ts';
 import type { Registry } from './registry.ts';
 import { tagEditsOf, tagsShape } from './request-fields.ts';
 import { described, readableSubjectOf, versionOf } from './responses.ts';

@@ -235,9 +235,9 @@ test('an invalid request writes nothing', async () => {
   const wrong: [string, unknown, string][] = [
     [path, { records: [{ value: 1 }, { value: 2, partition: 'x' }] }, 'json'],
     [path, { records: [{ value: 1 }], value_schema: { type: 'int' } }, 'avro'],
-    [path, { records: [{ value: 1 }], value_schema_id: '1' }, 'avro'],
+    [path, { records: [{ value: 1 }], value_schema_id: 'one' }, 'avro'],
     [`${cluster}${path}/records`, { value: { type: 'BINARY', data: '{}' } }, 'json'],
-    [`${cluster}${path}/records`, { value: { data: 'aGk=' }, partition_id: '0' }, 'json'],
+    [`${cluster}${path}/records`, { value: { data: 'aGk=' }, partition_id: 'zero' }, 'json'],
     [`${cluster}${path}/records`, { value: { type: 'AVRO', schema: { type: 'int' }, data: 1 } }, 'json'],
     [`${cluster}${path}/records:batch`, { entries: [{ id: 'a', value: { data: 'aGk=' } }, 5] }, 'json'],
   ];

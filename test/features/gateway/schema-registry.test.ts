@@ -156,7 +156,9 @@ test('invalid requests get clear errors', async () => {
   assert.equal(await codes('PUT', '/mode', { mode: 'SOME' }), 42204);
   assert.equal(await codes('GET', '/schemas/ids/999'), 40403);
   assert.equal(await codes('POST', '/subjects/x/versions', []), 400);
-  assert.equal(await codes('POST', '/subjects/x/versions', { schema: '"int"', schemaType: 1 }), 400);
+  assert.equal(await codes('POST', '/subjects/x/versions', { schema: '"int"', schemaType: [1] }), 400);
+  // As in Confluent's registry, the number is read as a text, which is no schema type.
+  assert.equal(await codes('POST', '/subjects/x/versions', { schema: '"int"', schemaType: 1 }), 42201);
 });
 
 test('cross-site requests are rejected', async () => {

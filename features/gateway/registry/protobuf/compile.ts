@@ -49,9 +49,17 @@ const labels: Readonly<Record<Label, Labels>> = {
   repeated: Labels.REPEATED,
 };
 
+/** Codecs need the JSON name of every field. A descriptor for clients has only those that the schema states. */
+type JsonNames = 'all' | 'stated';
+
 /** Compiles a file to its descriptor. `name` is its import path. */
-export function compile(file: ProtoFile, name: string, definitions: Definitions): FileDescriptorProto {
-  return new Compiler(file, name, definitions).file();
+export function compile(
+  file: ProtoFile,
+  name: string,
+  definitions: Definitions,
+  jsonNames: JsonNames = 'all',
+): FileDescriptorProto {
+  return new Compiler(file, name, definitions, jsonNames).file();
 }
 
 class Compiler {
@@ -59,11 +67,13 @@ class Compiler {
   private readonly name: string;
   private readonly definitions: Definitions;
   private readonly options: OptionCodec;
+  private readonly jsonNames: JsonNames;
   /** The files that contain the types in use, with all that they import publicly. */
   private readonly visible = new Set<string>();
   private readonly imports: string[] = [];
 
-  constructor(source: ProtoFile, name: string, definitions: Definitions) {
+  constructor(source: ProtoFile, name: string, definitions: Definitions, jsonNames: JsonNames) {
+    this.jsonNames = jsonNames;
     this.source = source;
     this.name = name;
     this.definitions = definitions;
@@ -181,6 +191,7 @@ class Compiler {
   private field({ name, number, label, type, options }: Field, scope: string): CompiledField {
     const found = isScalar(type) ? undefined : this.type(type, scope);
     const defaultValue = defaultOf(type, options);
+    const inJson = plainOption(options, 'json_name') ?? (this.jsonNames === 'all' ? jsonName(name) : undefined);
     return {
       name,
       number,
@@ -188,7 +199,7 @@ class Compiler {
       type: isScalar(type) ? (scalars[type] as Types) : found?.enum == null ? Types.MESSAGE : Types.ENUM,
       ...(found !== undefined && { typeName: `.${found.fullName}` }),
       ...(defaultValue !== undefined && { defaultValue }),
-      jsonName: plainOption(options, 'json_name') ?? jsonName(name),
+      ...(inJson !== undefined && { jsonName: inJson }),
       ...(label === 'optional' && this.source.syntax === 'proto3' && { proto3Optional: true }),
       ...this.optionsOf(FieldOptionsSchema, options, scope),
     };

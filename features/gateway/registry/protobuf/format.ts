@@ -97,7 +97,7 @@ class ParsedProtobuf implements ParsedSchema {
   formatted(format: string): string {
     switch (format.toLowerCase()) {
       case 'serialized': {
-        const file = compile(this.definitions.file, ownName, this.definitions);
+        const file = compile(this.definitions.file, ownName, this.definitions, 'stated');
         return Buffer.from(toBinary(FileDescriptorProtoSchema, file)).toString('base64');
       }
       case 'ignore_extensions':

@@ -1,6 +1,7 @@
 import { HttpError } from '../../../common/http-error.ts';
+import { int32, oneOf, text } from '../../http/jackson-shapes.ts';
 import { writeJson } from '../../http/json-text.ts';
-import { anything, int32, listOf, object, oneOf, optional, type Shape, text, type ValueOf } from '../../http/shapes.ts';
+import { anything, listOf, object, optional, type Shape, type ValueOf } from '../../http/shapes.ts';
 import type { Payloads, SchemaType, SchemaVersion } from '../../shared/payloads.ts';
 import { bytesOfBase64, chosenSchema, encoded, newestSchema } from '../embedded.ts';
 import { subjectBy, subjectStrategies } from './subject-strategies.ts';

@@ -2,21 +2,10 @@ import type { KnownTopic } from '#client/cluster.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclOperation, constantOf } from '#engine/security/acl-codes.ts';
+import { flag, int32, integer, text } from '../../http/jackson-shapes.ts';
 import { writeJson } from '../../http/json-text.ts';
 import { Reply, type Route, withBody } from '../../http/route.ts';
-import {
-  flag,
-  int32,
-  integer,
-  listOf,
-  mapOf,
-  object,
-  optional,
-  type Shape,
-  scalar,
-  text,
-  type ValueOf,
-} from '../../http/shapes.ts';
+import { listOf, mapOf, object, optional, type Shape, scalar, type ValueOf } from '../../http/shapes.ts';
 import type { RestServices } from '../v2/topics.ts';
 import { partitionRoutes } from './partitions.ts';
 import { type ClusterCall, clusterHandler, topicNamed } from './services.ts';

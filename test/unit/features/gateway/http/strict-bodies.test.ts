@@ -25,10 +25,9 @@ const unused = async () => {
 const payloads = new Payloads(unused);
 const rest = { client: unused, lastingClient: unused, producer: unused, payloads };
 const ofRegistry = registryRoutes(unused);
+const ofConfluent = [...routesV2(rest, new Consumers()), ...routesV3(rest), ...ofRegistry];
 const routes: Route[] = [
-  ...routesV2(rest, new Consumers()),
-  ...routesV3(rest),
-  ...ofRegistry,
+  ...ofConfluent,
   ...consoleRoutes({
     client: unused,
     ownClient: unused,
@@ -129,6 +128,19 @@ for (const route of withBodies) {
     assert.match(refused.text, /not valid utf-8/);
   });
 }
+
+test("every route of Confluent's APIs accepts its numbers and booleans in quotes", () => {
+  const quote = (_: string, value: unknown) => (['number', 'boolean'].includes(typeof value) ? String(value) : value);
+  let quotedCount = 0;
+  for (const { body, path } of ofConfluent) {
+    if (body === undefined) continue;
+    const whole = sampleOf(body.schema);
+    const quoted = JSON.stringify(whole, quote);
+    if (quoted !== JSON.stringify(whole)) quotedCount++;
+    assert.deepEqual(body.read(JSON.parse(quoted), 'the body'), body.read(whole, 'the body'), path);
+  }
+  assert.ok(quotedCount > 10);
+});
 
 test('a body is read in the charset that its header names', async () => {
   const route = withBodies.find(({ path }) => path === '/topics/:topic')!;

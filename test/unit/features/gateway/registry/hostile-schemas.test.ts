@@ -107,9 +107,9 @@ test('nested Avro defaults are encoded, and infinitely recursive defaults are re
 test('fields that accompany a schema must have the right types', () => {
   const read = (fields: object) => registrationOf(schemaShape.read({ schema: '"int"', ...fields }, 'the body'));
   const wrong: object[] = [
-    { metadata: { properties: { a: 5 } } },
+    { metadata: { properties: { a: [5] } } },
     { metadata: { tags: { a: 'b' } } },
-    { ruleSet: { domainRules: [{ name: 5 }] } },
+    { ruleSet: { domainRules: [{ name: {} }] } },
     { ruleSet: { domainRules: {} } },
     { references: [{ name: 'a', subject: 'a', version: 2 ** 40 }] },
     { id: 2 ** 31 },

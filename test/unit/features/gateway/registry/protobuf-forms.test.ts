@@ -3,10 +3,12 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fromBinary } from '@bufbuild/protobuf';
+import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
+import { compile } from '#features/gateway/registry/protobuf/compile.ts';
 import { parseProtobuf } from '#features/gateway/registry/protobuf/format.ts';
 import { knownFiles } from '#features/gateway/registry/protobuf/known-files.ts';
+import { readSchema } from '#features/gateway/registry/protobuf/read-schema.ts';
 import type { Dependency } from '#features/gateway/registry/schema-format.ts';
 import { registryWith } from './memory-registry.ts';
 
@@ -224,7 +226,10 @@ test("values use Protobuf's JSON mapping, and times also accept the form of earl
 test('a normalized lookup by compiled file finds a schema that was registered as text', async () => {
   const { registry, register } = registryWith();
   const id = await register('orders', 'PROTOBUF', shop);
-  const schema = parseProtobuf(shop, []).formatted('serialized');
+  // Like protoc, this gives every field a JSON name.
+  const definitions = readSchema(shop, []);
+  const compiled = toBinary(FileDescriptorProtoSchema, compile(definitions.file, 'shop.proto', definitions));
+  const schema = Buffer.from(compiled).toString('base64');
   const content = { schemaType: 'PROTOBUF', schema, references: [] } as const;
   assert.equal((await registry.find('orders', content, true, 'without')).id, id);
   await assert.rejects(registry.find('orders', content, false, 'without'), { code: 40403 });

@@ -9,7 +9,7 @@ export interface Subscriber {
 
 /** Partitions by member id. */
 export type PartitionsByMember = ReadonlyMap<string, readonly TopicPartition[]>;
-/** Partition counts by topic; topics that do not exist are absent. */
+/** Partition counts by topic; a topic that does not exist has none. */
 export type PartitionCounts = ReadonlyMap<string, number>;
 
 /** The names and results match Apache Kafka's assignors. */

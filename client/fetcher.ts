@@ -15,6 +15,8 @@ export interface FetchSettings {
   readonly isolation: IsolationLevel;
   /** Where to reset an out-of-range offset. With null, the read fails instead. */
   readonly outOfRange: OffsetSpec | null;
+  /** Whether a partition that does not exist is retried for ever, as by Java's consumer, instead of failing reads. */
+  readonly awaitsMissingPartitions: boolean;
   /** The broker responds once it has `minBytes`, or after `fetchWaitMs`. */
   readonly minBytes: number;
   readonly fetchWaitMs: number;
@@ -44,6 +46,11 @@ interface FetchState extends TopicPartition {
 type PartitionErrors = ReadonlyMap<FetchState, unknown>;
 const noErrors: PartitionErrors = new Map();
 
+const missingPartitionErrors: ReadonlySet<number> = new Set([
+  errorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  errorCode.UNKNOWN_TOPIC_ID,
+]);
+
 /** The first Fetch version that uses topic IDs. */
 const firstVersionWithIds = 13;
 const noRecords: readonly ConsumerRecord[] = Object.freeze([]);
@@ -58,7 +65,7 @@ export class RecordFetcher implements AsyncDisposable {
   private readonly settings: FetchSettings;
   private readonly fetchStates = new Map<string, FetchState>();
   private readonly waiters = new Set<() => void>();
-  private failure: unknown = null;
+  private failure: { readonly source: FetchState; readonly error: unknown } | null = null;
 
   constructor(cluster: KnownCluster, settings: FetchSettings) {
     this.cluster = cluster;
@@ -70,10 +77,12 @@ export class RecordFetcher implements AsyncDisposable {
     return [...this.fetchStates.values()].map(({ topic, partition }) => ({ topic, partition }));
   }
 
-  /** Replaces the assignment. */
-  assign(partitions: readonly (TopicPartition & { readonly from: number | OffsetSpec })[]): void {
-    this.fetchStates.clear();
-    for (const { topic, partition, from } of partitions) this.seek({ topic, partition }, from);
+  has(partition: TopicPartition): boolean {
+    return this.fetchStates.has(partitionName(partition));
+  }
+
+  remove(partition: TopicPartition): void {
+    this.fetchStates.delete(partitionName(partition));
   }
 
   /** Moves a partition's fetch position. */
@@ -118,6 +127,8 @@ export class RecordFetcher implements AsyncDisposable {
 
   /** Starts fetches, and waits for progress or the timeout. Throws KafkaError or NoResponse after a fatal error. */
   async more(waitMs: number): Promise<void> {
+    // A seek or a new assignment may have corrected the cause.
+    if (this.failure !== null && !this.isCurrent(this.failure.source)) this.failure = null;
     if (this.failure === null) this.sendFetches();
     if (this.failure === null && waitMs > 0) {
       await new Promise<void>((resolve) => {
@@ -131,9 +142,9 @@ export class RecordFetcher implements AsyncDisposable {
       });
     }
     if (this.failure === null) return;
-    const failure = this.failure;
+    const { error } = this.failure;
     this.failure = null;
-    throw failure;
+    throw error;
   }
 
   async close(): Promise<void> {
@@ -186,9 +197,11 @@ export class RecordFetcher implements AsyncDisposable {
     this.cluster.forgetTopic(source.topic);
     source.attempts ??= this.cluster.attempts(Number.POSITIVE_INFINITY);
     try {
-      await source.attempts.backOffOrThrow(error, true);
+      const isMissing = error instanceof KafkaError && missingPartitionErrors.has(error.code);
+      if (isMissing && this.settings.awaitsMissingPartitions) await source.attempts.another();
+      else await source.attempts.backOffOrThrow(error, true);
     } catch (failure) {
-      if (this.isCurrent(source)) this.failure ??= failure;
+      if (this.isCurrent(source)) this.failure ??= { source, error: failure };
     }
   }
 
@@ -197,12 +210,16 @@ export class RecordFetcher implements AsyncDisposable {
     return this.fetchStates.get(partitionName(source)) === source;
   }
 
-  private async resolveOffsets(sources: readonly FetchState[]): Promise<PartitionErrors> {
+  private async resolveOffsets(all: readonly FetchState[]): Promise<PartitionErrors> {
+    // A partition without a leader backs off alone, so that it does not keep the others from being read.
+    const errors = new Map<FetchState, unknown>();
+    await Promise.all(all.map((source) => this.cluster.leaderOf(source).catch((error) => errors.set(source, error))));
+    const sources = all.filter((source) => !errors.has(source));
     const requests = sources.map(({ topic, partition, from }) => ({ topic, partition, at: from as OffsetSpec }));
     const found = await allOrError(listOffsets(this.cluster, requests, this.settings.isolation, true));
     // Fall back to the end offset if no record is that recent.
     for (const [index, { offset }] of found.entries()) sources[index]!.from = offset < 0 ? 'latest' : offset;
-    return noErrors;
+    return errors;
   }
 
   private async findLeader(source: FetchState): Promise<PartitionErrors> {

@@ -61,6 +61,11 @@ export class GroupMember implements AsyncDisposable {
     return this.needsRejoin;
   }
 
+  /** Whether this member, as leader, found that a subscribed topic did not exist. */
+  get awaitsTopic(): boolean {
+    return this.partitionCounts?.values().some((count) => count === 0) ?? false;
+  }
+
   /** Records a poll. The member leaves the group after `rebalanceTimeoutMs` without one. */
   use(): void {
     this.lastPollMs = monotonicMs();
@@ -87,7 +92,7 @@ export class GroupMember implements AsyncDisposable {
     }
   }
 
-  /** Whether partitions were added since this member, as leader, computed the assignment. */
+  /** Whether partitions were added or deleted since this member, as leader, computed the assignment. */
   async isOutdated(): Promise<boolean> {
     if (this.partitionCounts === null) return false;
     const now = await this.countPartitions([...this.partitionCounts.keys()]);
@@ -104,9 +109,9 @@ export class GroupMember implements AsyncDisposable {
 
   /**
    * Throws KafkaError. ILLEGAL_GENERATION, UNKNOWN_MEMBER_ID and REBALANCE_IN_PROGRESS mean that the partitions may
-   * have been reassigned.
+   * have been reassigned. A partition with one of the `tolerated` errors stays uncommitted.
    */
-  async commit(offsets: readonly CommittedOffset[]): Promise<void> {
+  async commit(offsets: readonly CommittedOffset[], tolerated?: ReadonlySet<number>): Promise<void> {
     if (offsets.length === 0) return;
     const topics = [...byTopic(offsets)].map(([name, partitions]) => ({
       name,
@@ -119,6 +124,7 @@ export class GroupMember implements AsyncDisposable {
       const response = await coordinator.call(apiKey.OffsetCommit, request, { newestVersion: offsetsByName });
       for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, errorCode: code } of partitions) {
+          if (tolerated?.has(code)) continue;
           throwIfError(code, `committing ${name}-${partitionIndex} for group ${this.settings.group}`);
         }
       }
@@ -239,7 +245,9 @@ export class GroupMember implements AsyncDisposable {
   private async countPartitions(names: readonly string[]): Promise<PartitionCounts> {
     const { topics } = await this.cluster.readMetadata(names);
     const there = topics.filter(({ errorCode: code }) => code === errorCode.NONE);
-    return new Map(there.map(({ name, partitions }) => [name ?? '', partitions.length]));
+    const counts = new Map(there.map(({ name, partitions }) => [name, partitions.length]));
+    // Missing topics are counted too, or their creation would never be noticed.
+    return new Map(names.map((name) => [name, counts.get(name) ?? 0]));
   }
 
   private stopHeartbeats(): void {

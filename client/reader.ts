@@ -13,13 +13,15 @@ export interface NamePattern {
   test(name: string): boolean;
 }
 
+export type TopicSubscription = readonly string[] | NamePattern;
+
 export interface ReaderSettings extends Partial<FetchSettings>, Partial<GroupSettings> {
   /** All partitions of these topics, or, with `group`, the member's share of them. A pattern leaves out internal topics. */
-  readonly topics?: readonly string[] | NamePattern;
+  readonly topics?: TopicSubscription;
   /** A manual assignment, instead of `topics`. With `group`, reading starts at its committed offsets. */
-  readonly partitions?: readonly (TopicPartition & { readonly from?: number | OffsetSpec })[];
-  /** The default start position. */
-  readonly from?: OffsetSpec;
+  readonly partitions?: readonly AssignedPartition[];
+  /** The default start position. With null, reads fail while a partition has no committed offset and no seek. */
+  readonly from?: OffsetSpec | null;
   /** The auto-commit interval; null disables auto-commit. */
   readonly autoCommitMs?: number | null;
   /** Called when partitions are assigned or revoked. */
@@ -33,12 +35,13 @@ export interface PollOptions {
   readonly maxRecords?: number;
 }
 
-type StartPosition = TopicPartition & { readonly from: number | OffsetSpec };
+type AssignedPartition = TopicPartition & { readonly from?: number | OffsetSpec };
 
 /** The defaults of Apache Kafka's consumer. */
 const defaultFetch: FetchSettings = {
   isolation: 'read_uncommitted',
   outOfRange: 'latest',
+  awaitsMissingPartitions: false,
   minBytes: 1,
   fetchWaitMs: 500,
   maxBytes: 50 * 1024 * 1024,
@@ -54,6 +57,8 @@ const defaultGroup: Omit<GroupSettings, 'group'> = {
 const defaultAutoCommitMs = 5000;
 const defaultReadWaitMs = 1000;
 const defaultMaxRecords = 500;
+/** How often a group's leader looks for a subscribed topic that does not exist yet. */
+const missingTopicCheckMs = 1000;
 
 /**
  * Reads records of topics or partitions, alone or as a member of a group.
@@ -69,12 +74,14 @@ export class RecordReader implements AsyncDisposable {
   private readonly settings: ReaderSettings;
   private readonly fetcher: RecordFetcher;
   private readonly member: GroupMember | null;
-  private readonly from: OffsetSpec;
+  private readonly from: OffsetSpec | null;
   private preparing: Promise<void> | null = null;
-  /** The subscription behind the current assignment; null before the first. */
-  private topics: readonly string[] | null = null;
-  /** Seeks on manually assigned partitions before the first read. */
-  private readonly pendingSeeks = new Map<string, number | OffsetSpec>();
+  /** Undefined with a manual assignment. */
+  private subscription: TopicSubscription | undefined;
+  /** The subscription behind the current assignment, and its topics; null before the first. */
+  private resolved: { readonly subscription: TopicSubscription; readonly topics: readonly string[] } | null = null;
+  /** The assigned partitions whose start position the next read looks up. The fetcher has all others. */
+  private readonly unpositioned = new Map<string, TopicPartition>();
   private refreshedAtMs = 0;
   private committedAtMs = monotonicMs();
   private isClosed = false;
@@ -86,16 +93,24 @@ export class RecordReader implements AsyncDisposable {
     }
     this.cluster = cluster;
     this.settings = settings;
-    this.from = settings.from ?? 'latest';
+    this.from = settings.from === undefined ? 'latest' : settings.from;
+    this.subscription = settings.topics;
     this.fetcher = new RecordFetcher(cluster, { ...defaultFetch, ...settings });
     const { group } = settings;
     this.member = group === undefined ? null : new GroupMember(cluster, { ...defaultGroup, ...settings, group });
     if (this.member !== null) this.member.onEnded = () => this.fetcher.wake();
+    this.setAssignment(settings.partitions ?? []);
+  }
+
+  /** The subscribed topics. Those of a pattern are known once a read has looked for them. */
+  get subscribed(): readonly string[] {
+    const { subscription = [] } = this;
+    return 'test' in subscription ? (this.resolved?.topics ?? []) : subscription;
   }
 
   /** The current assignment. */
   get assigned(): TopicPartition[] {
-    return this.fetcher.assigned;
+    return [...this.fetcher.assigned, ...this.unpositioned.values()];
   }
 
   /** The next offset of each partition whose position is known. */
@@ -117,7 +132,7 @@ export class RecordReader implements AsyncDisposable {
       const records = this.fetcher.take(maxRecords);
       if (records.length > 0) return records;
       const remainingMs = Math.max(0, endMs - monotonicMs());
-      await this.fetcher.more(remainingMs);
+      await this.fetcher.more(this.member?.awaitsTopic ? Math.min(remainingMs, missingTopicCheckMs) : remainingMs);
       if (remainingMs === 0) return this.fetcher.take(maxRecords);
     }
     return [];
@@ -128,14 +143,34 @@ export class RecordReader implements AsyncDisposable {
     while (!this.isClosed) yield* await this.read({ maxRecords: 1 });
   }
 
-  /** Seeks in a partition that is assigned, or will be at the first read. */
+  /** Changes a member's subscription. The assignment stays until the next read, which rejoins if the topics differ. */
+  subscribe(subscription: TopicSubscription): void {
+    if (this.member === null || this.subscription === undefined)
+      throw new RangeError('only a subscribed member of a group can change its subscription');
+    this.subscription = subscription;
+  }
+
+  /**
+   * Changes a manual assignment. Partitions that stay keep their positions, and auto-commit saves those of the others.
+   * Throws KafkaError or NoResponse if that commit fails, but the assignment has changed even then.
+   */
+  async assign(partitions: readonly TopicPartition[]): Promise<void> {
+    if (this.subscription !== undefined) throw new RangeError('a subscribed reader cannot be assigned partitions');
+    const { positions } = this;
+    this.setAssignment(partitions);
+    await this.autoCommit(0, positions);
+  }
+
+  isAssigned(partition: TopicPartition): boolean {
+    return this.fetcher.has(partition) || this.unpositioned.has(partitionName(partition));
+  }
+
+  /** Seeks in an assigned partition. */
   seek(partition: TopicPartition, from: number | OffsetSpec): void {
     const name = partitionName(partition);
-    const isIn = (partitions: readonly TopicPartition[]): boolean =>
-      partitions.some((each) => partitionName(each) === name);
-    if (isIn(this.assigned)) this.fetcher.seek(partition, from);
-    else if (this.topics === null && isIn(this.settings.partitions ?? [])) this.pendingSeeks.set(name, from);
-    else throw new RangeError(`${name} is not read by this reader`);
+    if (!this.isAssigned(partition)) throw new RangeError(`${name} is not read by this reader`);
+    this.unpositioned.delete(name);
+    this.fetcher.seek(partition, from);
   }
 
   /** Commits offsets for the group, by default the current positions. Throws KafkaError or NoResponse. */
@@ -162,19 +197,15 @@ export class RecordReader implements AsyncDisposable {
   }
 
   private notifyRevoked(): void {
-    const { assigned } = this;
+    const { assigned } = this.fetcher;
     if (this.member !== null && assigned.length > 0) this.settings.onRevoked?.(assigned);
   }
 
-  private async autoCommit(everyMs: number): Promise<void> {
+  private async autoCommit(everyMs: number, offsets?: readonly CommittedOffset[]): Promise<void> {
     if (this.member === null || this.settings.autoCommitMs === null) return;
     if (monotonicMs() - this.committedAtMs < everyMs) return;
-    try {
-      await this.commit();
-    } catch (error) {
-      // The partitions were reassigned, and their new owner resumes from the last commit.
-      if (!(error instanceof KafkaError) || !staleGenerationErrors.has(error.code)) throw error;
-    }
+    this.committedAtMs = monotonicMs();
+    await this.member.commit(offsets ?? this.positions, lostPartitionErrors);
   }
 
   /** Waits until `endMs` for the assignment, and returns whether it is ready. */
@@ -191,38 +222,57 @@ export class RecordReader implements AsyncDisposable {
     const waitMs = Math.max(0, endMs - monotonicMs());
     try {
       const timeout = sleep(waitMs, false, { signal: late.signal }).catch(() => false);
-      return await Promise.race([this.preparing.then(() => true), timeout]);
+      if (!(await Promise.race([this.preparing.then(() => true), timeout]))) return false;
     } finally {
       late.abort();
     }
+    // The preparation may have begun before the subscription or the assignment changed.
+    const isCurrent = this.resolved?.subscription === this.subscription && this.unpositioned.size === 0;
+    return isCurrent || this.waitForAssignment(endMs);
   }
 
   private mustPrepare(): boolean {
-    if (this.settings.partitions !== undefined) return this.topics === null;
-    const isOld = monotonicMs() - this.refreshedAtMs > this.cluster.settings.metadataMaxAgeMs;
-    return this.topics === null || isOld || this.member?.mustJoin === true;
+    return this.unpositioned.size > 0 || this.mustRefresh();
+  }
+
+  private mustRefresh(): boolean {
+    if (this.subscription === undefined) return false;
+    const maxAgeMs = this.member?.awaitsTopic ? missingTopicCheckMs : this.cluster.settings.metadataMaxAgeMs;
+    const isOld = monotonicMs() - this.refreshedAtMs > maxAgeMs;
+    return this.resolved?.subscription !== this.subscription || isOld || this.member?.mustJoin === true;
   }
 
   private async prepare(): Promise<void> {
-    const { partitions } = this.settings;
-    if (partitions !== undefined) {
-      const places = await this.startPositions(partitions);
-      this.fetcher.assign(
-        places.map((each) => ({ ...each, from: this.pendingSeeks.get(partitionName(each)) ?? each.from })),
-      );
-      this.topics = [];
-      return;
+    const { subscription } = this;
+    let hasJoined = false;
+    if (subscription !== undefined && this.mustRefresh()) {
+      const topics = await this.findTopics(subscription);
+      if (this.member === null) await this.addPartitions(topics);
+      else hasJoined = await this.join(this.member, topics);
+      this.resolved = { subscription, topics };
+      this.refreshedAtMs = monotonicMs();
     }
-    const topics = await this.findTopics();
-    if (this.member === null) await this.addPartitions(topics);
-    else await this.join(this.member, topics);
-    this.topics = topics;
-    this.refreshedAtMs = monotonicMs();
+    await this.findStartPositions();
+    if (hasJoined) this.settings.onAssigned?.(this.assigned);
   }
 
-  private async findTopics(): Promise<readonly string[]> {
-    const { topics } = this.settings;
-    if (topics === undefined || !('test' in topics)) return topics!;
+  private setAssignment(partitions: readonly AssignedPartition[]): void {
+    const names = new Set(partitions.map(partitionName));
+    for (const each of this.assigned) {
+      if (names.has(partitionName(each))) continue;
+      this.unpositioned.delete(partitionName(each));
+      this.fetcher.remove(each);
+    }
+    for (const each of partitions) if (!this.isAssigned(each)) this.add(each);
+  }
+
+  private add({ topic, partition, from }: AssignedPartition): void {
+    if (from === undefined) this.unpositioned.set(partitionName({ topic, partition }), { topic, partition });
+    else this.fetcher.seek({ topic, partition }, from);
+  }
+
+  private async findTopics(topics: TopicSubscription): Promise<readonly string[]> {
+    if (!('test' in topics)) return topics;
     const all = await this.cluster.readMetadata(null);
     return all.topics.flatMap(({ name, isInternal }) =>
       name !== null && !isInternal && topics.test(name) ? [name] : [],
@@ -232,14 +282,13 @@ export class RecordReader implements AsyncDisposable {
   /** Partitions added since the last check are read from the beginning. */
   private async addPartitions(topics: readonly string[]): Promise<void> {
     const known = new Set(this.assigned.map(partitionName));
-    const from = this.topics === null ? this.from : 'earliest';
+    const start = this.resolved === null ? {} : { from: 'earliest' as const };
     const attempts = this.cluster.attempts();
     for (const name of topics) {
       for (;;) {
         try {
           for (const { partition } of (await this.cluster.topic(name)).partitions) {
-            if (!known.has(partitionName({ topic: name, partition })))
-              this.fetcher.seek({ topic: name, partition }, from);
+            if (!known.has(partitionName({ topic: name, partition }))) this.add({ topic: name, partition, ...start });
           }
           break;
         } catch (error) {
@@ -249,30 +298,44 @@ export class RecordReader implements AsyncDisposable {
     }
   }
 
-  private async join(member: GroupMember, topics: readonly string[]): Promise<void> {
-    const isSame = this.topics !== null && topics.join() === this.topics.join() && !(await member.isOutdated());
+  /** Returns whether the member had to join, and thus has a new assignment. */
+  private async join(member: GroupMember, topics: readonly string[]): Promise<boolean> {
+    const isSame = topics.toSorted().join() === this.resolved?.topics.toSorted().join() && !(await member.isOutdated());
     if (!isSame) member.endAssignment();
-    if (!member.mustJoin) return;
+    if (!member.mustJoin) return false;
     await this.autoCommit(0);
     this.notifyRevoked();
-    this.fetcher.assign([]);
-    const assigned = await member.join(topics);
-    this.fetcher.assign(await this.startPositions(assigned));
-    this.settings.onAssigned?.(assigned);
+    this.setAssignment([]);
+    this.setAssignment(await member.join(topics));
+    return true;
   }
 
   /** Partitions without an explicit position resume from the group's committed offsets. */
-  private async startPositions(
-    partitions: readonly (TopicPartition & { readonly from?: number | OffsetSpec })[],
-  ): Promise<StartPosition[]> {
-    const open = partitions.filter(({ from }) => from === undefined);
+  private async findStartPositions(): Promise<void> {
+    const open = [...this.unpositioned.values()];
     const committed = (await this.member?.committed(open)) ?? [];
     const offsets = new Map(committed.map((each) => [partitionName(each), each.offset]));
-    return partitions.map((each) => ({ ...each, from: each.from ?? offsets.get(partitionName(each)) ?? this.from }));
+    const undecided: string[] = [];
+    for (const each of open) {
+      const name = partitionName(each);
+      // A seek or a new assignment during the lookup takes precedence.
+      if (this.unpositioned.get(name) !== each) continue;
+      const from = offsets.get(name) ?? this.from;
+      if (from === null) undecided.push(name);
+      else this.seek(each, from);
+    }
+    if (undecided.length === 0) return;
+    const reason = 'no offset is committed, and there is no reset policy';
+    throw new KafkaError(errorCode.OFFSET_OUT_OF_RANGE, `partition ${undecided[0]}`, reason);
   }
 }
 
-const staleGenerationErrors: ReadonlySet<number> = new Set([
+/**
+ * An auto-commit may fail with these errors: the partition was deleted, or was reassigned and its new owner resumes
+ * from the last commit. Reporting them would keep the member from ever rejoining.
+ */
+const lostPartitionErrors: ReadonlySet<number> = new Set([
+  errorCode.UNKNOWN_TOPIC_OR_PARTITION,
   errorCode.UNKNOWN_MEMBER_ID,
   errorCode.ILLEGAL_GENERATION,
   errorCode.REBALANCE_IN_PROGRESS,

@@ -1,6 +1,6 @@
+import { durationSeconds } from '../../base/java-duration.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';
 import { trim } from '../../metadata/config/types.ts';
-import { durationSeconds } from '../../metadata/config/validators.ts';
 import type { ConfigValues } from '../../metadata/config/values.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 import type { ShareSettings } from '../../share/partition/settings.ts';

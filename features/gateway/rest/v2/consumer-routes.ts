@@ -4,9 +4,10 @@ import type { ConsumerRecord } from '#client/read-records.ts';
 import { HttpError } from '../../../common/http-error.ts';
 import { Caller } from '../../http/caller.ts';
 import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
+import { integer, text, time } from '../../http/jackson-shapes.ts';
 import { writeJson } from '../../http/json-text.ts';
 import { type Call, Reply, type Route, withBody } from '../../http/route.ts';
-import { integer, listOf, object, optional, text, time } from '../../http/shapes.ts';
+import { listOf, object, optional } from '../../http/shapes.ts';
 import type { Payloads } from '../../shared/payloads.ts';
 import { fromBytes } from '../embedded.ts';
 import { consumerSettings, maxWaitMs, newConsumer } from './consumer-settings.ts';
@@ -97,9 +98,9 @@ function subscriptionRoutes(found: FindConsumer): Route[] {
         const { topics, topic_pattern: pattern } = await call.body();
         if (topics === undefined && pattern === undefined)
           throw new HttpError(422, 'topics or topic_pattern is missing');
-        return change(call, (consumer) =>
-          consumer.subscribe(pattern === undefined ? topics! : compileTopicPattern(pattern)),
-        );
+        // Clients that always send both fields leave the unused one empty.
+        const usesTopics = topics !== undefined && (topics.length > 0 || !pattern);
+        return change(call, (consumer) => consumer.subscribe(usesTopics ? topics : compileTopicPattern(pattern!)));
       },
     }),
     {
@@ -111,8 +112,8 @@ function subscriptionRoutes(found: FindConsumer): Route[] {
     {
       method: 'DELETE',
       path: `${instance}/subscription`,
-      summary: 'Ends the subscription',
-      handle: (call) => change(call, (consumer) => consumer.subscribe(null)),
+      summary: 'Ends the subscription or the assignment',
+      handle: (call) => change(call, (consumer) => consumer.unsubscribe()),
     },
     withBody(places, {
       method: 'POST',
@@ -221,7 +222,8 @@ function offsetRoutes(services: RestServices, found: FindConsumer): Route[] {
         if (body === undefined) throw new HttpError(40402, 'Partition not found.');
         const wanted = new Set(body.partitions.map(nameOf));
         const all = await groupOffsets(await services.client(), (await found(call)).settings.group);
-        const offsets = all.filter((each) => wanted.has(nameOf(each)));
+        const byName = new Map(all.map((each) => [nameOf(each), each]));
+        const offsets = [...wanted].flatMap((name) => byName.get(name) ?? []);
         return {
           offsets: offsets.map(({ topic, partition, offset: next, metadata }) => {
             return { topic, partition, offset: next, metadata };
@@ -238,7 +240,7 @@ function offsetRoutes(services: RestServices, found: FindConsumer): Route[] {
         const { offsets = [], timestamps = [] } = await call.body();
         await consumer.inTurn(async () => {
           for (const { offset: to, ...partition } of offsets) consumer.seek(partition, to);
-          for (const { timestamp, ...partition } of timestamps) consumer.seek(partition, { timestampMs: timestamp });
+          await consumer.seekToTimes(timestamps);
         });
         return nothing;
       },
@@ -257,7 +259,9 @@ function seekRoute(found: FindConsumer, to: 'beginning' | 'end', summary: string
       const consumer = await found(call);
       const { partitions } = await call.body();
       await consumer.inTurn(async () => {
-        for (const partition of partitions) consumer.seek(partition, to === 'beginning' ? 'earliest' : 'latest');
+        // As in Java, an empty list means all assigned partitions.
+        for (const partition of partitions.length === 0 ? consumer.assignments : partitions)
+          consumer.seek(partition, to === 'beginning' ? 'earliest' : 'latest');
       });
       return nothing;
     },

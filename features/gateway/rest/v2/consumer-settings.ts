@@ -1,6 +1,9 @@
 import { randomUUID } from 'node:crypto';
+import type { OffsetSpec } from '#client/list-offsets.ts';
+import { durationSeconds } from '#engine/base/java-duration.ts';
 import { HttpError } from '../../../common/http-error.ts';
-import { object, optional, scalar, text, type ValueOf } from '../../http/shapes.ts';
+import { text } from '../../http/jackson-shapes.ts';
+import { object, optional, scalar, type ValueOf } from '../../http/shapes.ts';
 import { embeddedFormats } from '../embedded.ts';
 import type { ConsumerSettings } from './consumers.ts';
 
@@ -26,10 +29,8 @@ export function consumerSettings(group: string, fields: Partial<ValueOf<typeof n
   const { id, name, format: formatName = 'binary' } = fields;
   const format = embeddedFormats.find((each) => each === formatName.toLowerCase());
   if (format === undefined) throw new HttpError(422, `Invalid format type: ${formatName}`);
-  const from = fields['auto.offset.reset']?.toLowerCase() ?? 'latest';
-  if (from !== 'earliest' && from !== 'latest')
-    throw invalid(`auto.offset.reset must be earliest or latest, not ${from}`);
-  const commits = (fields['auto.commit.enable'] ?? 'true').toLowerCase();
+  const from = resetPolicyOf(fields['auto.offset.reset'] ?? 'latest');
+  const commits = (fields['auto.commit.enable'] ?? 'true').trim().toLowerCase();
   if (commits !== 'true' && commits !== 'false')
     throw invalid(`auto.commit.enable must be true or false, not ${commits}`);
   return {
@@ -38,8 +39,25 @@ export function consumerSettings(group: string, fields: Partial<ValueOf<typeof n
     format,
     from,
     isAutoCommitted: commits === 'true',
-    minBytes: Math.max(1, numberOf(fields, 'fetch.min.bytes', 'responseMinBytes') ?? 1),
+    minBytes: numberOf(fields, 'fetch.min.bytes', 'responseMinBytes') ?? 0,
     waitMs: Math.min(maxWaitMs, numberOf(fields, 'consumer.request.timeout.ms', 'requestWaitMs') ?? defaultWaitMs),
+  };
+}
+
+function resetPolicyOf(given: string): OffsetSpec | null {
+  const name = given.trim().toLowerCase();
+  if (name === 'earliest' || name === 'latest') return name;
+  if (name === 'none') return null;
+  const seconds = name.startsWith('by_duration:') ? durationSeconds(given.trim().slice('by_duration:'.length)) : -1;
+  if (!(seconds >= 0))
+    throw invalid(
+      `auto.offset.reset must be earliest, latest, none or a duration such as by_duration:PT1H, not ${given}`,
+    );
+  return {
+    // The duration counts back from each reset, not from the consumer's creation.
+    get timestampMs() {
+      return Math.max(0, Math.round(Date.now() - 1000 * seconds));
+    },
   };
 }
 
@@ -49,9 +67,9 @@ function numberOf(
   name: keyof typeof fields,
   olderName: keyof typeof fields,
 ): number | undefined {
-  const given = fields[name] ?? fields[olderName];
-  if (given === undefined || given === '-1') return undefined;
-  const value = Number(given);
+  const given = (fields[name] ?? fields[olderName])?.trim();
+  if (given === undefined || ['-1', '', 'null'].includes(given)) return undefined;
+  const value = Math.trunc(Number(given));
   if (!/\d/.test(given) || !Number.isInteger(value) || value < 0 || value > maxInt)
     throw invalid(`${name} is not a number: ${given}`);
   return value;

@@ -4,7 +4,7 @@ import type { TopicPartition } from '#client/cluster.ts';
 import type { CommittedOffset } from '#client/group-member.ts';
 import type { OffsetSpec } from '#client/list-offsets.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
-import type { NamePattern, ReaderSettings, RecordReader } from '#client/reader.ts';
+import type { ReaderSettings, RecordReader, TopicSubscription } from '#client/reader.ts';
 import { HttpError } from '../../../common/http-error.ts';
 import type { Caller } from '../../http/caller.ts';
 import { EventLoopYielder } from '../../http/event-loop-yielder.ts';
@@ -15,8 +15,10 @@ export interface ConsumerSettings {
   readonly group: string;
   readonly name: string;
   readonly format: EmbeddedFormat;
-  readonly from: 'earliest' | 'latest';
+  /** The policy `auto.offset.reset`; null for `none`. */
+  readonly from: OffsetSpec | null;
   readonly isAutoCommitted: boolean;
+  /** A read waits for this many bytes, and by default for this long. Neither applies to Fetch requests. */
   readonly minBytes: number;
   readonly waitMs: number;
 }
@@ -45,15 +47,14 @@ export interface ReadLimits {
 
 export const usualReadLimits: ReadLimits = { maxBytes: 16 * 1024 * 1024, maxRecords: 100_000 };
 
-/** A group member that a caller controls over HTTP. */
+/** A consumer that a caller controls over HTTP. Its methods behave like those of Java's KafkaConsumer. */
 export class Consumer {
   readonly settings: ConsumerSettings;
   readonly connection: LastingClient;
   /** The caller that created the consumer. Other users cannot use it. */
   readonly creator: Pick<Caller, 'user' | 'owner'>;
   #reader: RecordReader | null = null;
-  #subscription: readonly string[] | NamePattern | null = null;
-  #assigned: readonly TopicPartition[] | null = null;
+  #isSubscribed = false;
   #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
   usedAtMs = performance.now();
@@ -65,13 +66,11 @@ export class Consumer {
   }
 
   get subscription(): readonly string[] {
-    if (this.#subscription !== null && 'test' in this.#subscription)
-      return [...new Set(this.assignments.map(({ topic }) => topic))];
-    return this.#subscription ?? [];
+    return this.#reader?.subscribed ?? [];
   }
 
   get assignments(): readonly TopicPartition[] {
-    return this.#assigned ?? this.#reader?.assigned ?? [];
+    return this.#reader?.assigned ?? [];
   }
 
   /** Requests for one consumer run one after the other. */
@@ -86,71 +85,88 @@ export class Consumer {
     return turn;
   }
 
-  /** Null ends the subscription. */
-  async subscribe(topics: readonly string[] | NamePattern | null): Promise<void> {
-    if (this.#assigned !== null)
-      throw new HttpError(40903, 'Subscription to topics, partitions and pattern are mutually exclusive.');
-    await this.#open(topics === null ? null : { topics });
-    this.#subscription = topics;
+  /** An empty list unsubscribes. */
+  async subscribe(subscription: TopicSubscription): Promise<void> {
+    const topics = 'test' in subscription ? subscription : [...new Set(subscription)];
+    if (!('test' in topics) && topics.length === 0) return this.unsubscribe();
+    if (this.#isSubscribed) return this.#openReader().subscribe(topics);
+    if (this.assignments.length > 0) throw mutuallyExclusive();
+    await this.unsubscribe();
+    this.#openReader({ topics });
+    this.#isSubscribed = true;
   }
 
+  /** An empty list unsubscribes. */
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
-    if (this.#subscription !== null)
-      throw new HttpError(40903, 'Subscription to topics, partitions and pattern are mutually exclusive.');
-    await this.#open({ partitions });
-    this.#assigned = partitions;
+    if (partitions.length === 0) return this.unsubscribe();
+    if (this.#isSubscribed) throw mutuallyExclusive();
+    await this.#openReader().assign(partitions);
   }
 
-  async #open(what: Pick<ReaderSettings, 'topics' | 'partitions'> | null): Promise<void> {
-    // This request may have been queued behind the one that deleted the consumer.
-    if (this.#isClosed) throw new HttpError(40403, 'Consumer instance not found.');
-    const before = this.#reader;
+  /** Ends a subscription or a manual assignment, and forgets all positions. */
+  async unsubscribe(): Promise<void> {
+    this.#requireOpen();
+    const reader = this.#reader;
     this.#reader = null;
-    await before?.close();
-    const { group, from, isAutoCommitted, minBytes, waitMs } = this.settings;
-    const common = { group, from, minBytes, fetchWaitMs: waitMs, ...(!isAutoCommitted && { autoCommitMs: null }) };
-    this.#reader = what === null ? null : this.connection.client.reader({ ...what, ...common });
+    this.#isSubscribed = false;
+    await reader?.close();
   }
 
-  /** Stops after the record that reaches a limit. */
+  /** Waits up to `maxWaitMs` for a record and for `minBytes`. Stops after the record that reaches a limit. */
   async read(maxWaitMs: number, { maxBytes, maxRecords }: ReadLimits): Promise<ConsumerRecord[]> {
-    const reader = this.#requireReader();
+    const reader = this.#openReader();
+    if (!this.#isSubscribed && this.assignments.length === 0)
+      throw new HttpError(40903, 'Consumer is not subscribed to any topics or assigned any partitions');
+    const endMs = performance.now() + maxWaitMs;
     const taken: ConsumerRecord[] = [];
     let bytes = 0;
-    let waitMs = maxWaitMs;
     const breaks = new EventLoopYielder();
-    while (bytes < maxBytes && taken.length < maxRecords) {
-      const [record] = await reader.read({ maxWaitMs: waitMs, maxRecords: 1 });
-      if (record === undefined) break;
-      taken.push(record);
-      bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
-      // Once some records have been read, do not wait for more.
-      waitMs = 0;
-      await breaks.take();
+    try {
+      do {
+        const isEnough = taken.length > 0 && bytes >= this.settings.minBytes;
+        const waitMs = isEnough ? 0 : Math.max(0, endMs - performance.now());
+        const [record] = await reader.read({ maxWaitMs: waitMs, maxRecords: 1 });
+        if (record === undefined) break;
+        taken.push(record);
+        bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
+        await breaks.take();
+      } while (bytes < maxBytes && taken.length < maxRecords);
+    } catch (error) {
+      // The caller gets only the error, so the records would otherwise be skipped.
+      this.putBack(taken);
+      throw error;
     }
     return taken;
   }
 
   /** Seeks back, so that the next read returns these records again. */
   putBack(records: readonly ConsumerRecord[]): void {
-    const reader = this.#requireReader();
+    const reader = this.#openReader();
     const firsts = new Map(records.toReversed().map((record) => [partitionName(record), record]));
-    for (const partition of reader.assigned) {
-      const first = firsts.get(partitionName(partition));
-      if (first !== undefined) reader.seek(partition, first.offset);
-    }
+    for (const first of firsts.values()) if (reader.isAssigned(first)) reader.seek(first, first.offset);
   }
 
+  /** Commits offsets, by default the positions. This needs neither a subscription nor an assignment. */
   commit(offsets: readonly CommittedOffset[] | undefined): Promise<void> {
-    return this.#requireReader().commit(offsets);
+    return this.#openReader().commit(offsets);
   }
 
+  /** As in Java, the beginning and the end are looked up by the next read. */
   seek(partition: TopicPartition, to: number | OffsetSpec): void {
-    const reader = this.#requireReader();
-    const name = partitionName(partition);
-    if (!this.assignments.some((each) => partitionName(each) === name))
-      throw new HttpError(40903, `Illegal state: No current assignment for partition ${name}`);
-    reader.seek(partition, to);
+    this.#readerOf(partition).seek(partition, to);
+  }
+
+  /** Looks the offsets up now, so that a commit before the next read includes them. */
+  async seekToTimes(times: readonly (TopicPartition & { readonly timestamp: number })[]): Promise<void> {
+    for (const each of times) this.#readerOf(each);
+    const distinct = new Map(times.map((each) => [partitionName(each), each]));
+    const requests = [...distinct.values()].map((each) => ({ ...each, at: { timestampMs: each.timestamp } }));
+    const found = await this.connection.client.admin.offsets(requests);
+    for (const [index, { offset }] of found.entries()) {
+      const request = requests[index]!;
+      // If no record is that recent yet, the next read looks again.
+      this.seek(request, offset < 0 ? request.at : offset);
+    }
   }
 
   async close(): Promise<void> {
@@ -163,11 +179,35 @@ export class Consumer {
     }
   }
 
-  #requireReader(): RecordReader {
-    if (this.#reader === null)
-      throw new HttpError(40903, 'Consumer is not subscribed to any topics or assigned any partitions');
+  #readerOf(partition: TopicPartition): RecordReader {
+    const reader = this.#openReader();
+    if (reader.isAssigned(partition)) return reader;
+    throw new HttpError(40903, `Illegal state: No current assignment for partition ${partitionName(partition)}`);
+  }
+
+  /** The current reader. If there is none, `what` is the subscription or assignment of a new one. */
+  #openReader(what: Pick<ReaderSettings, 'topics' | 'partitions'> = { partitions: [] }): RecordReader {
+    this.#requireOpen();
+    const { group, from, isAutoCommitted } = this.settings;
+    this.#reader ??= this.connection.client.reader({
+      ...what,
+      group,
+      from,
+      outOfRange: from,
+      awaitsMissingPartitions: true,
+      ...(!isAutoCommitted && { autoCommitMs: null }),
+    });
     return this.#reader;
   }
+
+  /** A request may have been queued behind the one that deleted the consumer. */
+  #requireOpen(): void {
+    if (this.#isClosed) throw new HttpError(40403, 'Consumer instance not found.');
+  }
+}
+
+function mutuallyExclusive(): HttpError {
+  return new HttpError(40903, 'Subscription to topics, partitions and pattern are mutually exclusive.');
 }
 
 /** The consumers created on this gateway. */
@@ -215,6 +255,7 @@ export class Consumers implements AsyncDisposable {
     const consumer = this.#all.get(keyOf(group, name));
     if (consumer === undefined || consumer.creator.user !== user)
       throw new HttpError(40403, 'Consumer instance not found.');
+    consumer.usedAtMs = performance.now();
     return consumer;
   }
 

@@ -24,6 +24,7 @@ function killAll(): void {
 
 /** Ensures that the exit listeners run on Ctrl-C and SIGTERM. */
 export function exitOnSignals(): void {
-  process.once('SIGINT', () => process.exit(130));
-  process.once('SIGTERM', () => process.exit(143));
+  // The listeners stay, or the copy of the signal that npm forwards would end the process during its cleanup.
+  process.on('SIGINT', () => process.exit(130));
+  process.on('SIGTERM', () => process.exit(143));
 }

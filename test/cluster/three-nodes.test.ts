@@ -48,6 +48,7 @@ function substituteHosts(text: string, hosts: readonly Host[], at: number, ids: 
     .replace('listeners=PLAINTEXT://:9092', `listeners=PLAINTEXT://:${hosts[at].port}`)
     .replace('CLUSTER_ID', ids[0])
     // A generous timeout, because the machine may be busy with other tests.
+    .replace('--wait 60', '--wait 120')
     .replace('--timeout-ms 30000', '--timeout-ms 120000');
   for (const [index, { nodeId, port, controllerPort }] of hosts.entries()) {
     const name = `host${index + 1}`;
@@ -99,7 +100,8 @@ test('the steps of the three-node guide work', async (t) => {
     assert.match(stdout, /Found log directory:/);
     assert.ok(stdout.includes(`cluster.id=${ids[0]}, directory.id=${ids[at + 1]}, node.id=${host.nodeId}`), stdout);
   }
-  await startAll(all, hosts, starts, ids);
+  // The guide itself must wait for the brokers.
+  for (const [at, host] of hosts.entries()) await run(substituteHosts(starts, all, at, ids), host);
   const used = await run(substituteHosts(use, all, 0, ids), hosts[0], apacheScripts(t));
   assert.match(used.stdout, /Created topic orders\.[\s\S]*ReplicationFactor: 3[\s\S]*one order/);
   await addAndRemoveFourth(all, ids, stops);

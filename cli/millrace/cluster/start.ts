@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { installation } from '#features/common/installation.ts';
 import { prepareCluster } from '#features/common/local-cluster/prepare.ts';
+import { forwardedSignalMs } from '../../kit/stop-signals.ts';
+import { requireFreePorts } from './free-ports.ts';
 import type { ClusterArguments } from './options.ts';
 import { ClusterProcesses } from './run.ts';
 
@@ -16,7 +18,9 @@ export async function startCluster(options: ClusterArguments, say: (line: string
   // At these levels, a node does not log that it is serving.
   if (/^(warn|error|silent)$/i.test(process.env.MILLRACE_LOG_LEVEL ?? ''))
     process.env.MILLRACE_READY_MESSAGE = readyMessage;
-  const prepared = await prepareCluster(options);
+  // With other listeners, the nodes do not use the ports of the layout.
+  const usesLayout = options.overrides.every(([key]) => key !== 'listeners');
+  const prepared = await prepareCluster({ ...options, ...(usesLayout && { check: requireFreePorts }) });
   const { nodes, clusterId, isOld } = prepared;
   say(`${isOld ? 'resuming' : 'formatted'} cluster ${clusterId} of ${nodes.length} nodes in ${options.directory}`);
   for (const { nodeId, isBroker, isController, port, controllerPort } of nodes) {
@@ -32,8 +36,15 @@ export async function startCluster(options: ClusterArguments, say: (line: string
     say,
     stopTimeoutMs,
   });
-  process.on('SIGINT', () => void cluster.stop());
-  process.on('SIGTERM', () => void cluster.stop());
+  let signalledAtMs: number | undefined;
+  const stop = (): void => {
+    // A second call of `cluster.stop` kills the nodes.
+    if (signalledAtMs !== undefined && performance.now() - signalledAtMs < forwardedSignalMs()) return;
+    signalledAtMs ??= performance.now();
+    void cluster.stop();
+  };
+  process.on('SIGINT', stop);
+  process.on('SIGTERM', stop);
   // A closed terminal may send SIGHUP twice, which must not count as a second Ctrl-C.
   process.once('SIGHUP', () => {
     process.on('SIGHUP', () => {});

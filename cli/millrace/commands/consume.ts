@@ -5,6 +5,7 @@ import type { ConsumerRecord } from '#client/read-records.ts';
 import type { RecordReader } from '#client/reader.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { ByteOutput } from '../../kit/byte-output.ts';
+import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type CommonOptions, type Context, wholeNumber } from '../context.ts';
 import { recordJson } from './record-json.ts';
 
@@ -49,29 +50,23 @@ async function consume(
   await using reader = await openReader(client, topic, options);
   using output = new ByteOutput(context.streams.stdout);
   const encode = encoder(format, options.keys === true);
-  const stop = new AbortController();
-  const interrupt = (): void => stop.abort();
-  process.once('SIGINT', interrupt);
-  try {
-    const ends = options.follow === true ? null : await endOffsets(client, topic, isolationOf(options));
-    let left = options.count ?? Number.POSITIVE_INFINITY;
-    const lateMs = performance.now() + slowGroupMs;
-    let isTold = options.group === undefined;
-    while (left > 0 && !stop.signal.aborted && !output.isClosed && !(ends !== null && hasReached(reader, ends))) {
-      const records = await reader.read({ maxWaitMs: waitMs, maxRecords: Math.min(left, 500) });
-      if (!isTold && reader.assigned.length === 0 && performance.now() > lateMs) {
-        isTold = true;
-        context.streams.stderr.write(
-          `group ${options.group} has not assigned this consumer any partitions yet; still waiting\n`,
-        );
-      }
-      // Records produced after the command started are left for the next run.
-      const due = ends === null ? records : records.filter(({ partition, offset }) => offset < ends.get(partition)!);
-      await output.write(due.flatMap(encode));
-      left -= due.length;
+  using stop = new CommandSignals(['SIGINT']);
+  const ends = options.follow === true ? null : await endOffsets(client, topic, isolationOf(options));
+  let left = options.count ?? Number.POSITIVE_INFINITY;
+  const lateMs = performance.now() + slowGroupMs;
+  let isTold = options.group === undefined;
+  while (left > 0 && !stop.signal.aborted && !output.isClosed && !(ends !== null && hasReached(reader, ends))) {
+    const records = await reader.read({ maxWaitMs: waitMs, maxRecords: Math.min(left, 500) });
+    if (!isTold && reader.assigned.length === 0 && performance.now() > lateMs) {
+      isTold = true;
+      context.streams.stderr.write(
+        `group ${options.group} has not assigned this consumer any partitions yet; still waiting\n`,
+      );
     }
-  } finally {
-    process.off('SIGINT', interrupt);
+    // Records produced after the command started are left for the next run.
+    const due = ends === null ? records : records.filter(({ partition, offset }) => offset < ends.get(partition)!);
+    await output.write(due.flatMap(encode));
+    left -= due.length;
   }
 }
 

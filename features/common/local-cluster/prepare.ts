@@ -44,6 +44,8 @@ export interface PrepareOptions {
   readonly clean: boolean;
   readonly asked: Partial<ClusterShape>;
   readonly overrides: readonly (readonly [string, string])[];
+  /** Can refuse the nodes before anything is written, which would fix the cluster's ports. */
+  readonly check?: (nodes: readonly LocalNode[], isOld: boolean) => Promise<void>;
   /** Per-node property overrides, for tests that proxy the traffic between nodes. */
   readonly change?: (node: LocalNode) => Readonly<Record<string, string>>;
 }
@@ -53,13 +55,14 @@ export async function prepareCluster(options: PrepareOptions): Promise<PreparedC
   const { directory } = options;
   const path = join(directory, factsFile);
   if (options.clean) await removeCluster(directory, path);
-  mkdirSync(directory, { recursive: true });
   const old = existsSync(path) ? readClusterInfo(path) : null;
   const facts = old === null ? newClusterInfo(options.asked) : requireSameShape(old, options.asked, directory);
+  const nodes = layOut(facts.shape);
+  await options.check?.(nodes, old !== null);
+  mkdirSync(directory, { recursive: true });
   // Written before anything is formatted, so that the next start can complete an interrupted formatting.
   writeFileSync(`${path}.new`, `${JSON.stringify(facts, null, 2)}\n`);
   renameSync(`${path}.new`, path);
-  const nodes = layOut(facts.shape);
   const prepared: PreparedNode[] = [];
   for (const node of nodes) prepared.push(await prepareNode(node, nodes, facts, options));
   return { clusterId: facts.clusterId, nodes: prepared, isOld: old !== null };

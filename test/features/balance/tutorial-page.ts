@@ -4,12 +4,14 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isRunning, pidOf } from '../../support/nodes/daemon.ts';
 import { freePorts } from '../../support/nodes/free-port.ts';
+import { hasPseudoTerminals, PseudoTerminal } from '../../support/nodes/pseudo-terminal.ts';
 import { type CommandResult, runCommand } from '../../support/nodes/run-command.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const page = readFileSync(join(root, 'docs/getting-started/tutorial.md'), 'utf8');
+const env = { PATH: `${join(root, 'bin')}:${dirname(process.execPath)}:${process.env.PATH}` };
 /** These node IDs are unique to this test, so that stopping by ID cannot affect other tests. */
 const firstNodeId = 74_101;
 /** The hosts share one machine, which may be busy with other tests. */
@@ -74,7 +76,7 @@ export class TutorialRunner {
     for (const { where, text } of this.blocks.splice(0, count)) {
       const hosts =
         where[0] === 'every' ? this.hosts.slice(0, 3) : where.map((name) => this.hosts[Number(name.at(-1)) - 1]);
-      for (const host of hosts) printed += await this.type(host, text);
+      for (const host of hosts) printed += await this.typeOnTerminal(host, text);
     }
     return printed;
   }
@@ -86,8 +88,15 @@ export class TutorialRunner {
   }
 
   attempt(host: PageHost, text: string): Promise<CommandResult> {
-    const env = { PATH: `${join(root, 'bin')}:${dirname(process.execPath)}:${process.env.PATH}` };
     return runCommand('/bin/sh', ['-ec', this.substituteHost(host, this.variables + text)], { cwd: host.home, env });
+  }
+
+  /** The terminal closes afterwards, which the nodes that the block has started must survive. */
+  private async typeOnTerminal(host: PageHost, text: string): Promise<string> {
+    if (!hasPseudoTerminals) return this.type(host, text);
+    const terminal = new PseudoTerminal(this.substituteHost(host, this.variables + text), { cwd: host.home, env });
+    assert.equal(await terminal.ended, 0, `${text}\n${terminal.output}`);
+    return terminal.output;
   }
 
   private substituteHost({ id, data, port, controllerPort }: PageHost, text: string): string {

@@ -39,6 +39,12 @@ class Terminal {
     this.#child.kill('SIGINT');
   }
 
+  /** Simulates Ctrl-C under npm, which forwards it. The signals differ, because the kernel may merge equal ones. */
+  interruptUnderNpm(): void {
+    this.#child.kill('SIGINT');
+    this.#child.kill('SIGTERM');
+  }
+
   /** Simulates closing the terminal window. */
   close(): void {
     this.#child.kill('SIGHUP');
@@ -78,11 +84,11 @@ test('a cluster starts, stops on Ctrl-C, and restarts with its data', async (t) 
   assert.match(second.output, /^all nodes stopped$/m);
 });
 
-test('a cluster reports that it serves at a log level above info', async (t) => {
+test('a cluster reports that it serves at a log level above info, and ignores the signal that npm forwards', async (t) => {
   const args = ['--dir', tempDirFor(t), '--base-port', String(await freeRange(110)), '--nodes', '1'];
-  const quiet = new Terminal(args, { ...process.env, MILLRACE_LOG_LEVEL: 'WARN' });
+  const quiet = new Terminal(args, { ...process.env, MILLRACE_LOG_LEVEL: 'WARN', npm_execpath: 'npm-cli.js' });
   await quiet.says('the cluster serves; bootstrap servers: ');
-  quiet.interrupt();
+  quiet.interruptUnderNpm();
   assert.equal(await quiet.ended, 0, quiet.output);
   assert.doesNotMatch(quiet.output, /serving on/);
 });

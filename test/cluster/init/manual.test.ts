@@ -15,9 +15,12 @@ import { block, Site, serviceUser } from './site.ts';
 const hosts = [1, 2, 3];
 
 test('five commands give a secured cluster, which survives a crash, a renewal and a lost disk', async (t) => {
-  if (!requireSandbox(t, 'setpriv', 'kcat', 'curl', 'openssl') || !requireApacheKafka(t)) return;
+  if (!requireSandbox(t, 'setpriv', 'kcat', 'curl', 'openssl', 'script') || !requireApacheKafka(t)) return;
   const site = await Site.make(t, 4, [apacheScripts(t)]);
-  assert.match(await site.run(block('operations/cluster-setup.md', 'five')), /host\d:9092 +- +(active|standby)/);
+  assert.match(
+    await site.runOnTerminal(block('operations/cluster-setup.md', 'five')),
+    /host\d:9092 +- +(active|standby)/,
+  );
   await site.passesChecks(3);
   await site.run(block('getting-started/connect.md', 'app'));
   await t.test('only the service can read its files', () => ownsFiles(site));

@@ -9,6 +9,7 @@ import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PrivateNetwork, switchNumber } from '../../engine/controller/private-network.ts';
 import { StartedProgram } from '../../packaging/shipped/started-program.ts';
+import { PseudoTerminal } from '../../support/nodes/pseudo-terminal.ts';
 import { type CommandResult, runCommand } from '../../support/nodes/run-command.ts';
 import { makeTempDir } from '../../support/nodes/temp-dir.ts';
 import { until } from '../../support/nodes/until.ts';
@@ -28,7 +29,7 @@ exec nsenter --target "$(cat "$SITE/$host.pid")" --net --mount --pid --uts --wd=
   scp: `[ "$1" != -p ] || shift
 for target; do :; done
 while [ $# -gt 1 ]; do ssh "\${target%%:*}" "cat >\${target#*:}$(basename "$1")" <"$1"; shift; done`,
-  // The capability lets the service read a checkout in any home directory.
+  // The capability lets the service read a checkout in any home directory. As under systemd, no terminal can end it.
   systemctl: `if [ "$*" = 'stop millrace' ] || [ "$*" = 'disable --now millrace' ]; then
   kill "$(cat /etc/service.pid)"
   while grep -qs . "/proc/$(cat /etc/service.pid)/cmdline"; do sleep 0.1; done
@@ -36,7 +37,7 @@ while [ $# -gt 1 ]; do ssh "\${target%%:*}" "cat >\${target#*:}$(basename "$1")"
 fi
 [ "$*" = 'enable --now --no-block millrace' ] || [ "$*" = 'start millrace' ]
 cd ${/^WorkingDirectory=(.*)$/m.exec(unit)![1]}
-setpriv --reuid ${serviceUser} --regid ${serviceUser} --clear-groups --inh-caps +dac_read_search --ambient-caps +dac_read_search \\
+setsid setpriv --reuid ${serviceUser} --regid ${serviceUser} --clear-groups --inh-caps +dac_read_search --ambient-caps +dac_read_search \\
   ${/^ExecStart=\/usr\/bin\/(.*)$/m.exec(unit)![1]} >>"$SITE/$(hostname).log" 2>&1 </dev/null &
 echo $! >/etc/service.pid`,
 };
@@ -105,6 +106,14 @@ export class Site {
     const { code, stdout, stderr } = await this.attempt(script);
     assert.equal(code, 0, `${script}\n${stdout}${stderr}\n${this.logTails()}`);
     return stdout;
+  }
+
+  /** The output of a script that must succeed on a terminal. */
+  async runOnTerminal(script: string): Promise<string> {
+    const words = this.onDesk(script).map((word) => `'${word.replaceAll("'", "'\\''")}'`);
+    const terminal = new PseudoTerminal(`nsenter ${words.join(' ')}`, { env: this.env });
+    assert.equal(await terminal.ended, 0, `${script}\n${terminal.output}\n${this.logTails()}`);
+    return terminal.output;
   }
 
   /** The standard error of a script that must fail. */

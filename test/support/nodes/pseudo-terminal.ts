@@ -4,8 +4,9 @@ import { findProgram } from './find-program.ts';
 import { type CommandOptions, killOnExit } from './run-command.ts';
 import { until } from './until.ts';
 
-/** The terminals come from `script` of util-linux. */
-export const hasPseudoTerminals = findProgram('script') !== null;
+/** The terminals come from this program of util-linux. */
+const script = findProgram('script');
+export const hasPseudoTerminals = script !== null;
 
 /** Runs shell commands on a terminal of their own, which closes when they end. The first failure ends them. */
 export class PseudoTerminal implements AsyncDisposable {
@@ -17,7 +18,7 @@ export class PseudoTerminal implements AsyncDisposable {
 
   constructor(commands: string, { cwd, env }: Pick<CommandOptions, 'cwd' | 'env'> = {}) {
     const args = ['-qfec', `set -e; stty cols 200 rows 50\n${commands}`, '/dev/null'];
-    this.child = spawn('script', args, { cwd, env: { ...process.env, SHELL: '/bin/sh', TERM: 'xterm', ...env } });
+    this.child = spawn(script!, args, { cwd, env: { ...process.env, SHELL: '/bin/sh', TERM: 'xterm', ...env } });
     killOnExit(this.child);
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream.setEncoding('utf8').on('data', (text: string) => {

@@ -8,6 +8,7 @@ import {
   type Transport,
   type TransportEvents,
 } from '../base/transport.ts';
+import { ConnectionState } from './connection-state.ts';
 import { Exchange } from './exchange.ts';
 import { IngressBuffer } from './ingress-buffer.ts';
 import type { IngressMemory } from './ingress-memory.ts';
@@ -59,19 +60,17 @@ export class Connection implements TransportEvents {
   /** What the dispatcher knows about the peer (principal, client software, ...). */
   session: unknown = undefined;
   lastActiveMs: number;
-  isClosed = false;
   /** A response became ready since the last flush; the handler sets this. */
   needsFlush = false;
   private readonly handler: RequestHandler;
   private readonly buffer: IngressBuffer;
+  private readonly state = new ConnectionState();
+  /** What the transport was last told. Backpressure pauses reading in any state. */
   private readingPaused = false;
+  /** A request that starts may call `proceed`, which must not start the same frame a second time. */
   private isParsing = false;
+  /** A callback waits for ingress memory to be freed. It cannot be cancelled, so it may outlive any state. */
   private waitsForMemory = false;
-  private isHeld = false;
-  private isMuted = false;
-  /** The connection is muted before a request that it has received. Any client can do that on many connections. */
-  private holdsRequest = false;
-  private isDraining = false;
   /** When the oldest complete frame began waiting to start; -1 if no frame is waiting. */
   private waitingSinceMs = -1;
   /** The unsent bytes when `isSending` was last called. */
@@ -79,7 +78,6 @@ export class Connection implements TransportEvents {
   /** The heap that responses take until the peer has read them, as of the last count. */
   unreadBytes = 0;
   private readonly unread = new UnreadMemory();
-  private isPeerDone = false;
   private readonly inFlight = new Fifo<Exchange>();
 
   constructor(memory: IngressMemory, handler: RequestHandler, settings: ConnectionSettings) {
@@ -88,6 +86,10 @@ export class Connection implements TransportEvents {
     this.settings = settings;
     this.buffer = new IngressBuffer(memory);
     this.lastActiveMs = handler.nowMs();
+  }
+
+  get isClosed(): boolean {
+    return this.state.isClosed;
   }
 
   /** Whether the client has not authenticated yet. */
@@ -112,7 +114,9 @@ export class Connection implements TransportEvents {
    */
   get heldForPeer(): unknown {
     const { buffer, waitsForMemory, inFlightCount } = this;
-    const isBlocked = !this.holdsRequest && (waitsForMemory || this.hasBlockedFrame());
+    // A request that waits for a quota counts against the peer. Otherwise a client could exceed its quota, send a large
+    // request on each of many connections, and keep that memory from all others for as long as it is throttled.
+    const isBlocked = !this.state.isMutedWithRequest && (waitsForMemory || this.hasBlockedFrame());
     const isPeersTurn = buffer.available > 0 ? !isBlocked : inFlightCount === 0;
     return this.transport.heldMemory?.() ?? (isPeersTurn && buffer.block !== undefined ? buffer.frameCount : undefined);
   }
@@ -130,50 +134,46 @@ export class Connection implements TransportEvents {
    * Pauses reading until `release`. With `closesWithPeer`, a disconnect closes the connection even if data is unread.
    */
   hold(closesWithPeer = false): void {
-    this.isHeld = true;
-    this.readingPaused = true;
-    this.transport.pauseReading(closesWithPeer);
+    this.state.hold();
+    this.pauseReading(closesWithPeer);
   }
 
   release(): void {
-    this.isHeld = false;
+    this.state.release();
     this.resumeReading();
   }
 
   /** Stops reading, and starts none of the received requests, until `unmute`. */
   mute(held?: HeldRequest): void {
-    this.isMuted = true;
-    this.holdsRequest = held !== undefined;
-    this.hold(held === 'dropped');
+    this.state.mute(held !== undefined);
+    this.pauseReading(held === 'dropped');
   }
 
   unmute(): void {
-    this.isMuted = false;
-    this.holdsRequest = false;
-    this.isHeld = false;
+    this.state.unmute();
     this.proceed();
   }
 
   /** Whether the connection could move to another thread once its in-flight requests complete. */
   get mayMove(): boolean {
-    return !this.isPeerDone && this.buffer.available <= connectionMoveLimits.carriedBytes;
+    return this.state.isReceiving && this.buffer.available <= connectionMoveLimits.carriedBytes;
   }
 
   /** Until `stopDraining`, pauses reads and new requests whenever the connection is eligible to move. */
   drain(): void {
-    this.isDraining = true;
+    this.state.startDraining();
     this.proceed();
     this.notifyIfQuiet();
   }
 
   stopDraining(): void {
-    if (!this.isDraining) return;
-    this.isDraining = false;
+    if (!this.state.isDraining) return;
+    this.state.stopDraining();
     this.proceed();
   }
 
   private get isPausedForMove(): boolean {
-    return this.isDraining && this.mayMove;
+    return this.state.isDraining && this.mayMove;
   }
 
   /** Called by an exchange whose client is throttled. */
@@ -196,7 +196,7 @@ export class Connection implements TransportEvents {
     this.parseFrames();
     if (this.isClosed) return;
     const hasRoom = this.buffer.planReceive(length, this.hasBlockedFrame());
-    this.setReading(hasRoom && !this.isHeld && !this.isBackedUp);
+    this.setReading(hasRoom && !this.state.isRestricted && !this.isBackedUp);
     if (!hasRoom && !this.hasBlockedFrame()) this.resumeWhenFreed();
     if (!this.isPausedForMove) return;
     this.setReading(false);
@@ -210,7 +210,7 @@ export class Connection implements TransportEvents {
     this.buffer.rest();
     if (this.isPausedForMove) this.setReading(false);
     else this.resumeReading();
-    if (this.isPeerDone && !this.hasBlockedFrame()) this.destroy('closed by the peer');
+    if (this.state.isHalfClosed && !this.hasBlockedFrame()) this.destroy('closed by the peer');
   }
 
   /** Called by an exchange whose weight has fallen, even when the connection is gone. */
@@ -257,7 +257,7 @@ export class Connection implements TransportEvents {
 
   /** Complete requests are still started: a producer with acks=0 sends its last batches and closes. */
   ended(): void {
-    this.isPeerDone = true;
+    this.state.halfClose();
     this.proceed();
   }
 
@@ -293,7 +293,7 @@ export class Connection implements TransportEvents {
   detach(): { readonly offer: number; readonly received: Uint8Array } | null {
     const offer = this.transport.detach?.() ?? null;
     if (offer === null) return null;
-    this.isClosed = true;
+    this.state.close();
     const received = this.buffer.copyAvailable();
     this.buffer.release();
     this.countUnread();
@@ -349,7 +349,7 @@ export class Connection implements TransportEvents {
 
   private parseFrame(): boolean {
     const { buffer } = this;
-    if (this.isMuted || buffer.available < 4 || this.isPausedForMove) return false;
+    if (this.state.isMuted || buffer.available < 4 || this.isPausedForMove) return false;
     const size = buffer.frameSize();
     const { requestMaxBytes, saslMaxReceiveBytes } = this.settings;
     if (size < 0 || size > (this.isAuthenticating ? saslMaxReceiveBytes : requestMaxBytes)) {
@@ -390,9 +390,15 @@ export class Connection implements TransportEvents {
     return this.buffer.available >= 4 && this.buffer.available >= 4 + this.buffer.frameSize();
   }
 
+  /** Tells the transport even if reading is already paused, because `closesWithPeer` may have changed. */
+  private pauseReading(closesWithPeer: boolean): void {
+    this.readingPaused = true;
+    this.transport.pauseReading(closesWithPeer);
+  }
+
   private resumeReading(): void {
-    if (!this.readingPaused || this.isClosed || this.hasBlockedFrame() || this.waitsForMemory || this.isHeld) return;
-    if (this.isBackedUp || this.isPausedForMove) return;
+    if (!this.readingPaused || this.isClosed || this.hasBlockedFrame() || this.waitsForMemory) return;
+    if (this.state.isRestricted || this.isBackedUp || this.isPausedForMove) return;
     this.setReading(true);
   }
 
@@ -416,7 +422,7 @@ export class Connection implements TransportEvents {
 
   private tearDown(reason: string, isRefused = false): void {
     if (this.isClosed) return;
-    this.isClosed = true;
+    this.state.close();
     this.buffer.release();
     for (let exchange = this.inFlight.shift(); exchange !== undefined; exchange = this.inFlight.shift()) {
       const { releases } = exchange;

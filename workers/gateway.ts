@@ -1,5 +1,6 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '#engine/base/assert.ts';
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import { jsonLogs } from '#engine/io/json-log.ts';
 import type { GatewayTask } from '#engine/threads/gateway-task.ts';
 import type { HttpReport } from '#engine/threads/http-report.ts';
@@ -30,7 +31,7 @@ try {
     audit: auditLog === null ? undefined : jsonLogs(logger)(auditLog),
     listeners,
     hosts,
-    schemas: { name: '_schemas', replicationFactor: 3 },
+    schemas: { name: schemasTopic, replicationFactor: 3 },
     version,
     schemaIds,
     backups: backupSettings(task.properties),

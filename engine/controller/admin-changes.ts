@@ -1,4 +1,5 @@
 /** Describes the controller's administrative decisions for the log. Fields are picked by name, so that none is secret. */
+import { isLeaseClaim } from '../base/lease-names.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import { clientMetricsKeys, groupKeys, topicKeys } from '../metadata/config/definitions.ts';
 import { findBrokerKey } from '../metadata/config/describe.ts';
@@ -130,8 +131,8 @@ function* configChanges({ records }: Decision<object>): Iterable<AdminChange> {
   const configs = records.flatMap((each) => (each.apiKey === recordKey.config ? (each.message as ConfigRecord) : []));
   for (const own of Map.groupBy(configs, (each) => `${each.resourceType} ${each.resourceName}`).values()) {
     const { resourceType: type, resourceName: name } = own[0]!;
-    // Our commands store their leases as subscriptions, and renew them every few seconds.
-    if (type === configResourceType.clientMetrics && /^millrace-(user-)?lease-/.test(name)) continue;
+    // A command renews its claim to a lease every few seconds, which would bury the operators' changes in the log.
+    if (type === configResourceType.clientMetrics && isLeaseClaim(name)) continue;
     const resource = { [nameOf(configResourceType, type)]: name || '<default>' };
     yield ['configs were changed', () => ({ ...resource, configs: shown(type, own) })];
   }

@@ -1,4 +1,5 @@
 /** While any topic has `flush.messages=1`, so have the topics that its records depend on (docs/decisions/0068). */
+import { isFeatureTopic } from '../base/feature-topics.ts';
 import { configResourceType } from './config/codes.ts';
 import { ownValue } from './config/topic-config.ts';
 import type { CommittedView } from './image/image-view.ts';
@@ -7,15 +8,11 @@ import { isSystemTopic, type ResourceConfigs } from './image/states.ts';
 type Overrides = ReadonlyMap<string, string>;
 
 const flushKey = 'flush.messages';
-/** The schema registry and `millrace dlq` write these as clients. */
-const featureTopics: ReadonlySet<string> = new Set(['_schemas', '_millrace_replays']);
 
 /** The overrides that apply to a topic in a cluster with durable topics. Its own `flush.messages` takes precedence. */
 export function withInheritedDurability(name: string, overrides: Overrides): Overrides {
   const isDependency =
-    isSystemTopic(name) ||
-    featureTopics.has(name) ||
-    ownValue(overrides, 'errors.deadletterqueue.group.enable') === true;
+    isSystemTopic(name) || isFeatureTopic(name) || ownValue(overrides, 'errors.deadletterqueue.group.enable') === true;
   return isDependency ? new Map([[flushKey, '1'], ...overrides]) : overrides;
 }
 

@@ -1,14 +1,15 @@
 /** `millrace dlq`. */
+
 import { isUtf8 } from 'node:buffer';
 import type { Command } from 'commander';
 import type { Client } from '#client/client.ts';
 import { deniedTopics, listingGaps } from '#client/listing.ts';
+import { replaysTopic } from '#engine/base/feature-topics.ts';
 import { type CommandContext, type CommonOptions, type Row, wholeNumber } from '../common/command-context.ts';
 import { CommandError } from '../common/command-error.ts';
 import { printable } from '../common/text/printable.ts';
 import type { DeadLetterPosition } from './format.ts';
 import { type ConsumedDeadLetter, deadLetterTopics, listDeadLetters, readDeadLetter } from './letters.ts';
-import { replaysTopic } from './notes.ts';
 import { purgeDeadLetters, replayDeadLetters, type SkippedLetter } from './replay.ts';
 
 interface ListOptions {

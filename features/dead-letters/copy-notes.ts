@@ -4,8 +4,9 @@ import type { Client } from '#client/client.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import type { ProducerRecord } from '#client/producer.ts';
 import { readStored } from '#client/read-stored.ts';
+import { replaysTopic } from '#engine/base/feature-topics.ts';
 import { sourceTopicIdKey } from '#engine/base/mirror.ts';
-import { makeReplaysTopic, replaysTopic, topicIdIn } from './notes.ts';
+import { makeReplaysTopic, topicIdIn } from './notes.ts';
 
 const notesAtOnce = 500;
 const decoder = new TextDecoder();

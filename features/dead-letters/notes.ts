@@ -6,16 +6,16 @@
  * - `TOPIC-ID ORIGIN` is the only note that older releases use. It is still written for them, with a header. Without
  *   the header it covers the first letter of that origin, since those releases treated the rest as duplicates.
  */
+
 import type { Client } from '#client/client.ts';
 import type { KnownTopic } from '#client/cluster.ts';
 import { KafkaError } from '#client/errors.ts';
 import { readStored } from '#client/read-stored.ts';
 import type { PartitionedRecord } from '#client/transaction-writer.ts';
+import { replaysTopic } from '#engine/base/feature-topics.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { lettersIn, type StoredLetter } from './format.ts';
 import type { LetterSources } from './sources.ts';
-
-export const replaysTopic = '_millrace_replays';
 
 export interface ReplayNote {
   readonly key: string;

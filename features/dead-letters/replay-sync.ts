@@ -3,10 +3,10 @@
 import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
 import { deniedTopics } from '#client/listing.ts';
+import { replaysTopic } from '#engine/base/feature-topics.ts';
 import { namesText } from '../common/text/names-text.ts';
 import { copyNotes } from './copy-notes.ts';
 import { enableKey } from './letters.ts';
-import { replaysTopic } from './notes.ts';
 
 type Listed = ReadonlyMap<string, { readonly id: string | null }>;
 type ListTopics = (client: Client, names: readonly string[]) => Promise<{ readonly topics: Listed }>;

@@ -1,9 +1,10 @@
 /** The warnings about changes that weaken a cluster, or that create something unusable. */
+
 import { isError } from '#client/call-leaders.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import type { AclContent } from '#engine/metadata/acls.ts';
 import { aclOperation, aclPermission, aclResource, everyUser, wildcard } from '#engine/security/acl-codes.ts';
-import { schemasTopic } from '../mirror/sync/selection.ts';
 import type { DeclaredTopic } from './desired-state.ts';
 import { deletesRecords } from './kinds/retention.ts';
 import type { BrokerDefaults, Sources } from './steps.ts';

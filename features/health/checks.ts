@@ -1,6 +1,7 @@
 /** The checks of a cluster's health. The console's overview, `millrace status` and the health alert all run this list. */
 
 import type { Client } from '#client/client.ts';
+import { schemasTopic as defaultSchemasTopic } from '#engine/base/feature-topics.ts';
 import { unfinishedRestores } from '../backup/restore/unfinished.ts';
 import { mirrorWarnings } from '../mirror/admin/warnings.ts';
 import { brokerDifferences } from './broker-differences.ts';
@@ -107,7 +108,7 @@ const metadataChecks: readonly HealthCheck[] = [
   },
 ];
 
-export function healthChecks(schemasTopic = '_schemas'): HealthCheck[] {
+export function healthChecks(schemasTopic = defaultSchemasTopic): HealthCheck[] {
   return [
     ...factChecks,
     ...metadataChecks,

@@ -4,9 +4,9 @@ import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { registeredBrokers } from '#client/registered-brokers.ts';
+import { replaysTopic } from '#engine/base/feature-topics.ts';
 import { mirrorStateTopic } from '#engine/base/mirror.ts';
 import type { Diagnostic } from '../common/diagnostic.ts';
-import { replaysTopic } from '../dead-letters/notes.ts';
 import { notChecked } from './run-checks.ts';
 
 const offsetsTopic = '__consumer_offsets';

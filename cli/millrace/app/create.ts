@@ -1,7 +1,9 @@
 /** `millrace app add`: applies a user and its ACLs, and writes the user's settings. */
+
 import { describeAcls } from '#client/acls.ts';
 import type { Client } from '#client/client.ts';
 import { describeCredentials } from '#client/scram-credentials.ts';
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import type { AclContent } from '#engine/metadata/acls.ts';
 import { type ScramMechanism, scramMechanism, scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
 import { CommandError } from '#features/common/command-error.ts';
@@ -12,7 +14,6 @@ import { planContextOf, waitForConvergence } from '#features/declare/execute.ts'
 import { protectionOfUsers } from '#features/declare/kinds/protected-users.ts';
 import { makePlan } from '#features/declare/kinds.ts';
 import type { PlanContext } from '#features/declare/steps.ts';
-import { schemasTopic } from '#features/mirror/sync/selection.ts';
 import { showChange, sourcesOf } from '../commands/apply.ts';
 import { type CommonOptions, Context } from '../context.ts';
 import { randomPassword } from '../secret-files.ts';

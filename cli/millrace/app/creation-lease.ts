@@ -1,9 +1,11 @@
 /** The protocol cannot create a user only if it is missing, so commands that create the same user take turns. */
+
 import { createHash } from 'node:crypto';
 import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
 import { describeCredentials } from '#client/scram-credentials.ts';
+import { leasePrefix } from '#engine/base/lease-names.ts';
 import { ProtocolError } from '#engine/protocol/protocol-error.ts';
 import { clusterLease } from '#features/common/lease/cluster-lease.ts';
 import { thisProcess } from '#features/common/lease/holder.ts';
@@ -22,7 +24,7 @@ export async function withCreationLease(
     signal: new AbortController().signal,
     say: note,
   };
-  const prefix = `millrace-user-lease-${createHash('sha256').update(name).digest('hex').slice(0, 16)}-`;
+  const prefix = `${leasePrefix.user}${createHash('sha256').update(name).digest('hex').slice(0, 16)}-`;
   let hasBegun = false;
   try {
     await clusterLease(

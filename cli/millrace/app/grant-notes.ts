@@ -1,10 +1,10 @@
 /** Tells the administrator where an application gets more or less than the flags suggest. */
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import { type AclContent, contentOf } from '#engine/metadata/acls.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, wildcard } from '#engine/security/acl-codes.ts';
 import { abbreviateList, namesText } from '#features/common/text/names-text.ts';
 import { aclText } from '#features/declare/kinds/acls.ts';
 import type { PlanContext } from '#features/declare/steps.ts';
-import { schemasTopic } from '#features/mirror/sync/selection.ts';
 import { type GrantFlags, impliedPrefixes } from './grants.ts';
 
 export function noteTopics(

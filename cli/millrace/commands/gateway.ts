@@ -4,6 +4,7 @@ import { connect } from '#client/client.ts';
 import { jaasOf } from '#client/client-properties.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import type { ConnectSettings } from '#client/settings.ts';
+import { schemasTopic as defaultSchemasTopic } from '#engine/base/feature-topics.ts';
 import { isLoopback } from '#engine/base/host-address.ts';
 import type { Logger } from '#engine/base/logger.ts';
 import { millraceVersion } from '#engine/coordinator/version.ts';
@@ -39,7 +40,7 @@ export function addGateway(program: Command, context: Context): void {
         'http://127.0.0.1:8081',
       ),
     )
-    .option('--schemas-topic <name>', 'the topic that holds the schemas', '_schemas')
+    .option('--schemas-topic <name>', 'the topic that holds the schemas', defaultSchemasTopic)
     .option('--allowed-hosts <names>', 'a comma-separated list of the host names of a reverse proxy')
     .option(
       '--allow-anonymous',

@@ -5,6 +5,7 @@ import { partitionName } from '#client/call-leaders.ts';
 import type { KnownTopic } from '#client/cluster.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
+import { replaysTopic, schemasTopic } from '#engine/base/feature-topics.ts';
 import { mirrorNameKey } from '#engine/base/mirror.ts';
 import { anyOf } from '#engine/base/mirror-selection.ts';
 import type { SourceActivity } from '#engine/protocol/mirror-report.ts';
@@ -14,7 +15,6 @@ import { requestsAtOnce } from '#features/common/requests-at-once.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { hasOwnNotes } from '#features/dead-letters/copy-notes.ts';
-import { replaysTopic } from '#features/dead-letters/notes.ts';
 import { readPositions } from '#features/mirror/admin/group-positions.ts';
 import { sourceGaps } from '#features/mirror/admin/source-gaps.ts';
 import { type MirrorStatus, readMirrorStatus } from '#features/mirror/admin/status.ts';
@@ -24,7 +24,7 @@ import { hasLeftSource, verifyGroup } from '#features/mirror/admin/verify-offset
 import { untilWatched, unwatchedReason, watchedTopics } from '#features/mirror/admin/watch.ts';
 import { connectSource, readSourceProperties, requireSameSource } from '#features/mirror/setup/source.ts';
 import { configValue } from '#features/mirror/sync/described-topics.ts';
-import { groupSelection, schemasTopic, topicSelection } from '#features/mirror/sync/selection.ts';
+import { groupSelection, topicSelection } from '#features/mirror/sync/selection.ts';
 import type { Context } from '../context.ts';
 import { MirrorOutput, timeText } from './report.ts';
 

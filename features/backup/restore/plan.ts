@@ -1,6 +1,8 @@
 /** Plans a restore without writing anything. */
+
 import type { Client } from '#client/client.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import { inParallel } from '#engine/base/in-parallel.ts';
 import { restoreEpochStep } from '#engine/base/restore.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
@@ -289,8 +291,8 @@ function targetNotes(
   }
   const name = options.as ?? topic.entry.name;
   const subjects = checkedSubjects(name, configs);
-  const getsSchemas = () => facts.chosen.some(({ entry }) => entry.name === '_schemas');
-  const isElsewhere = topic.manifest.clusterId !== target.clusterId || !target.topics.has('_schemas');
+  const getsSchemas = () => facts.chosen.some(({ entry }) => entry.name === schemasTopic);
+  const isElsewhere = topic.manifest.clusterId !== target.clusterId || !target.topics.has(schemasTopic);
   if (subjects.length > 0 && (name !== topic.entry.name || (isElsewhere && !getsSchemas()))) {
     notes.push(
       `it accepts new records only with a schema of ${subjects.join(' and ')}, which this restore does not register`,

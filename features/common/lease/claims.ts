@@ -6,11 +6,11 @@
 import type { Client } from '#client/client.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { NoResponse, throwIfError } from '#client/errors.ts';
+import { leasePrefix } from '#engine/base/lease-names.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { decodeHolder, encodeHolder, type LeaseHolder } from './holder.ts';
 
-const clusterPrefix = 'millrace-lease-';
-const renewalPrefix = `client_id=${clusterPrefix}`;
+const renewalPrefix = `client_id=${leasePrefix.cluster}`;
 const requestTimeoutMs = 10_000;
 const operation = { set: 0, remove: 1 } as const;
 
@@ -42,7 +42,7 @@ export class ClusterClaims implements ClaimStore {
   private failureCount = 0;
 
   /** @param prefix names the lease. It must not begin with the prefix of another lease. */
-  constructor(client: Client, prefix = clusterPrefix) {
+  constructor(client: Client, prefix: string = leasePrefix.cluster) {
     this.prefix = prefix;
     this.client = client;
   }

@@ -1,9 +1,11 @@
 /** Topics that brokers, the schema registry and Millrace's commands keep their state in. */
+
 import type { KnownTopic } from '#client/cluster.ts';
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import { remoteMetadataTopic } from '#engine/metadata/image/states.ts';
 import type { GivenSettings } from '../desired-state.ts';
 
-const compacted = ['_schemas', '__consumer_offsets', '__transaction_state'];
+const compacted = [schemasTopic, '__consumer_offsets', '__transaction_state'];
 const neverCompacted = [remoteMetadataTopic, '__share_group_state'];
 const ownPrefix = '_millrace_';
 const unlimited = '-1';

@@ -1,17 +1,18 @@
 /** The task that copies ACLs. */
+
 import { createAcls, deleteAcls, describeAcls } from '#client/acls.ts';
+import { replaysTopic, schemasTopic } from '#engine/base/feature-topics.ts';
 import { isSystemTopic } from '#engine/metadata/image/states.ts';
 import { aclPermission } from '#engine/security/acl-codes.ts';
 import { inChunks } from '../../common/in-chunks.ts';
 import { mirrorsOfTopics } from '../../common/mirrored-topics.ts';
-import { replaysTopic } from '../../dead-letters/notes.ts';
 import { noAuthorizerText } from '../admin/problems.ts';
 import { AclLocations } from './acl-locations.ts';
 import { type AclPlanner, concernsMirror, type MirroredNames } from './acl-plan.ts';
 import { fenceAcls } from './fence.ts';
 import { Findings } from './findings.ts';
 import { CopiedOffsets } from './offset-plan.ts';
-import { groupSelection, schemasTopic, topicSelection } from './selection.ts';
+import { groupSelection, topicSelection } from './selection.ts';
 import { sourcePrincipal } from './source-connection.ts';
 import { listSource } from './source-topics.ts';
 import { FatalSyncError, type SyncContext } from './sync-context.ts';

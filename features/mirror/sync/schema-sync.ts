@@ -2,6 +2,7 @@
  * The task that copies schemas. It writes directly to the schema topic with the gateways' single-writer protocol, so it
  * needs no gateway on this node and can coexist with running ones.
  */
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import { mirrorNameKey } from '#engine/base/mirror.ts';
 import { KafkaSchemaLog } from '../../common/schemas/schema-log.ts';
 import { RegistryState } from '../../common/schemas/state.ts';
@@ -11,7 +12,6 @@ import type { Findings } from './findings.ts';
 import { RegistryClient } from './registry-client.ts';
 import { subjectsWithReachableIds } from './schema-ids.ts';
 import { planSchemas } from './schema-plan.ts';
-import { schemasTopic } from './selection.ts';
 import { type RegistryContent, SourceSchemas } from './source-schemas.ts';
 import { listSource } from './source-topics.ts';
 import { FatalSyncError, type SyncContext } from './sync-context.ts';

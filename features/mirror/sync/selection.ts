@@ -2,9 +2,6 @@ import type { MirrorDefinition } from '#engine/base/mirror.ts';
 import { anyOf, matchesTopics, type Selection, type TopicPatterns } from '#engine/base/mirror-selection.ts';
 import { isSystemTopic } from '#engine/metadata/image/states.ts';
 
-/** The topic of this cluster's schema registry. */
-export const schemasTopic = '_schemas';
-
 /** Throws PatternError. */
 export function topicSelection(patterns: TopicPatterns): Selection {
   const matches = matchesTopics(patterns);

@@ -1,8 +1,8 @@
 /** Decides what to do with a source topic that matches the mirror's patterns but is not mirrored yet. Pure. */
 
+import { replaysTopic } from '#engine/base/feature-topics.ts';
 import { type MirrorDefinition, mirrorNameKey, mirrorStartKey, sourceTopicIdKey } from '#engine/base/mirror.ts';
 import { restoreKey } from '#engine/base/restore.ts';
-import { replaysTopic } from '../../dead-letters/notes.ts';
 import { configValue, type ListedTopic } from './described-topics.ts';
 import type { DescribedValue } from './topic-configs.ts';
 

@@ -1,8 +1,10 @@
 /** The task that creates a mirror's topics, and keeps their partition counts and configs in sync with the source. */
+
 import { alterConfigs } from '#client/alter-configs.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { KafkaError } from '#client/errors.ts';
 import { describeMirrors } from '#client/mirrors.ts';
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import { inParallel } from '#engine/base/in-parallel.ts';
 import { mirrorEpochLead, mirrorNameKey, sourceEpochKey, sourceTopicIdKey } from '#engine/base/mirror.ts';
 import { restoreKey } from '#engine/base/restore.ts';
@@ -27,7 +29,7 @@ import { Findings } from './findings.ts';
 import { addPartitions, countBrokers, createTopic, mirrorConfigs, sourceTargets, untilKnown } from './local-topics.ts';
 import type { CopyState } from './locations.ts';
 import { checkPartitions, epochTolerance } from './partition-checks.ts';
-import { schemasTopic, topicSelection } from './selection.ts';
+import { topicSelection } from './selection.ts';
 import { isOriginal, listSource, withOriginals } from './source-topics.ts';
 import type { SyncContext } from './sync-context.ts';
 import { type ConfigUpdate, type CopiedConfigs, configChanges, copiedConfigs } from './topic-configs.ts';

@@ -1,14 +1,15 @@
 /** Pages and commands for users with few permissions, and then with a broker down. The tests run in this order. */
+
 import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { run as kafkaTransactions } from '#cli/kafka/kafka-transactions.ts';
 import { createAcls, deleteAcls } from '#client/acls.ts';
+import { replaysTopic } from '#engine/base/feature-topics.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '#engine/security/acl-codes.ts';
 import { describeTransaction } from '#features/common/transactions/coordinated.ts';
 import { enableKey } from '#features/dead-letters/letters.ts';
-import { replaysTopic } from '#features/dead-letters/notes.ts';
 import { runOurs } from '../../support/apache/same-command.ts';
 import { InProcessCli } from '../../support/clients/in-process-cli.ts';
 import { openTransaction } from '../../support/clients/open-transactions.ts';

@@ -1,7 +1,7 @@
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import * as shape from '#engine/base/json-shapes.ts';
 import { countText } from '../../../common/text/count-text.ts';
 import { RegistryClient } from '../../sync/registry-client.ts';
-import { schemasTopic } from '../../sync/selection.ts';
 import { type CheckFinding, type DryRun, finding } from './findings.ts';
 
 export async function* checkSchemas({ source, options, properties, topics }: DryRun): AsyncIterable<CheckFinding> {

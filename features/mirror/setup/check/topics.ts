@@ -4,6 +4,7 @@ import type { Client } from '#client/client.ts';
 import { resourceType } from '#client/describe-configs.ts';
 import { KafkaError } from '#client/errors.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import { mirrorNameKey } from '#engine/base/mirror.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -13,7 +14,7 @@ import { deadLetterKey } from '../../../dead-letters/group-configs.ts';
 import { definitionsIn, surveyBrokers } from '../../admin/brokers.ts';
 import { recordsAfterCutover } from '../../admin/cutover-offsets.ts';
 import { configValue, describeEach, listTopics, resourcesPerRequest } from '../../sync/described-topics.ts';
-import { schemasTopic, topicSelection } from '../../sync/selection.ts';
+import { topicSelection } from '../../sync/selection.ts';
 import { copiedConfigs } from '../../sync/topic-configs.ts';
 import { planTopic, type TopicWithConfigs } from '../../sync/topic-plan.ts';
 import {

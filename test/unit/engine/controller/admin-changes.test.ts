@@ -35,3 +35,18 @@ test('changed configs are shown, except the values of passwords and unknown keys
     ],
   );
 });
+
+test('claims to a lease are no administrative changes, under the names that all releases use', () => {
+  const isLogged = (resourceType: number, resourceName: string): boolean => {
+    const message = { resourceType, resourceName, name: 'match', value: 'client_id=a' };
+    const decision = { records: [{ apiKey: recordKey.config, version: 0, message }], atomic: true, response: {} };
+    return [...adminChangesOf(apiKey.IncrementalAlterConfigs, {} as never, decision)!].length > 0;
+  };
+  const [topic, clientMetrics] = [2, 16];
+  for (const name of ['millrace-lease-1f', 'millrace-user-lease-0123456789abcdef-1f']) {
+    assert.equal(isLogged(clientMetrics, name), false, name);
+    assert.equal(isLogged(topic, name), true, name);
+  }
+  for (const name of ['millrace-leases', 'my-millrace-lease-1f', 'millrace-group-lease-1f'])
+    assert.equal(isLogged(clientMetrics, name), true, name);
+});

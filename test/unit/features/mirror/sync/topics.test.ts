@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configSource } from '#client/describe-configs.ts';
 import type { TopicId } from '#engine/base/brands.ts';
+import { replaysTopic } from '#engine/base/feature-topics.ts';
 import {
   type MirrorDefinition,
   mirrorNameKey,
@@ -12,7 +13,6 @@ import {
 import { copiesConfig } from '#engine/base/mirror-selection.ts';
 import { restoreKey } from '#engine/base/restore.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { replaysTopic } from '#features/dead-letters/notes.ts';
 import { Findings } from '#features/mirror/sync/findings.ts';
 import { groupSelection, topicSelection } from '#features/mirror/sync/selection.ts';
 import { isOriginal } from '#features/mirror/sync/source-topics.ts';

@@ -167,6 +167,29 @@ test("a listener's own limit spans the shards, and waiting clients get freed and
   assert.equal(served(), 4);
 });
 
+test("a client that gives up waiting for a listener's slot no longer counts towards any limit", () => {
+  for (const limit of ['max.connections.per.ip', 'max.connections']) {
+    const group = new ShardGroup(1, [topic]);
+    const [shard] = group.shards as [Shard];
+    const limitListenerTo = (count: string) =>
+      shard.config.setDynamic({
+        cluster: [[limit, '2']],
+        broker: [['listener.name.plaintext.max.connections', count]],
+      });
+    limitListenerTo('1');
+    group.connect(0, native());
+    // More clients give up than the listener's queue has places.
+    for (let count = 0; count < 60; count++) {
+      const impatient = group.connect(0, native());
+      assert.deepEqual([impatient.isPaused, impatient.isDestroyed], [true, false], limit);
+      impatient.close();
+    }
+    limitListenerTo('2');
+    group.connect(0, native());
+    assert.equal(shard.stats().connections, 2, limit);
+  }
+});
+
 test("a listener's own connection rate delays clients after a burst", () => {
   const group = new ShardGroup(1, [topic]);
   group.shards[0].config.setDynamic({

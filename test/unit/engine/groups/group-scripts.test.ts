@@ -35,7 +35,9 @@ function commit(scenario: GroupScenario, name: string, parts: readonly string[])
   const topics = [{ name: topic, topicId, partitions, ...noTags }];
   const retentionTimeMs = BigInt(words.keep ?? -1);
   const request = { ...member, generationIdOrMemberEpoch: generationId, retentionTimeMs, topics, ...noTags };
-  scenario.call(name, { api: 'offsetCommit', request, version: Number(words.version ?? 9) });
+  const producer = { producerId: BigInt(words.producer ?? -1), epoch: 0, verifiedAtMs: scenario.nowMs };
+  const inTransaction = words.producer === undefined ? {} : { producer };
+  scenario.call(name, { api: 'offsetCommit', request, version: Number(words.version ?? 9), ...inTransaction });
 }
 
 function fetch(scenario: GroupScenario, groupId: string, parts: readonly string[], requireStable = false): void {
@@ -107,6 +109,8 @@ function run(scenario: GroupScenario, command: string) {
       return scenario.settle();
     case 'commit':
       return commit(scenario, first!, rest);
+    case 'end-transaction':
+      return scenario.machine.endTransaction(BigInt(first!), rest[0] === 'commit');
     case 'fetch':
       return fetch(scenario, first!, rest);
     case 'fetch-stable':

@@ -118,6 +118,23 @@ for (const [title, ofSecond, ofFirst, finding] of cases) {
   });
 }
 
+test('forked records are set aside although the checkpoint of the high watermark does not cover them', async () => {
+  const cluster = await ReplicaCluster.start({ seed: 1, nodes: 2, partitions: 1, properties });
+  await write(cluster, 1, 3);
+  await stop(cluster, 1);
+  await lead(cluster, 2, 2);
+  await write(cluster, 2, 2);
+  const own = batchesIn(cluster, 2).slice(3);
+  cluster.kill(2);
+  cluster.controller.fence(2);
+  for (const epoch of [2, 3]) {
+    await lead(cluster, 1, epoch);
+    await write(cluster, 1, 4);
+  }
+  await assertRejoins(cluster, 2);
+  assert.deepEqual([own.length, strayBatchesIn(cluster, 2), forkWarningCount(cluster)], [2, own, 1]);
+});
+
 test('replicas with any two histories end up with the same records, and destroy none', async () => {
   for (const seed of freshSeeds(20)) {
     const random = new SeededRandom(seed);

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { recordKey } from '#engine/protocol/record-keys.ts';
 import { MetadataSummary } from '#engine/quorum/metadata-summary.ts';
-import { controlBatch } from '#engine/quorum/raft-records.ts';
+import { controlBatch, MetadataBatchWriter } from '#engine/quorum/raft-records.ts';
 import { checksum } from '#native/checksum.ts';
-import { metadataCodec } from '../../../support/worlds/metadata-log-fixture.ts';
+import { configRecord, metadataCodec } from '../../../support/worlds/metadata-log-fixture.ts';
 
 const batch = (baseOffset: number, timestampMs: number) =>
   controlBatch(checksum, { baseOffset, epoch: 1, timestampMs }, [{ kind: 'kraft-version', version: 1 }]);
@@ -16,4 +17,16 @@ test("a cluster was created at the time of its log's first batch, which a snapsh
   const truncated = new MetadataSummary(metadataCodec);
   truncated.add(batch(0, 3000), 0, 'snapshot');
   assert.deepEqual([truncated.createdMs, truncated.endOffset], [undefined, 0]);
+});
+
+test("the last change is the log's last lasting record, and never the time at which a snapshot was written", () => {
+  const summary = new MetadataSummary(metadataCodec);
+  const writer = new MetadataBatchWriter(checksum, metadataCodec);
+  const changedMsAfter = (record: ReturnType<typeof configRecord>, timestampMs: number, source: 'snapshot' | 'log') => {
+    summary.add(writer.batch({ baseOffset: summary.endOffset, epoch: 1, timestampMs }, [record], 1000)!, 0, source);
+    return summary.changedMs;
+  };
+  assert.equal(changedMsAfter(configRecord('a', '1'), 1000, 'snapshot'), undefined);
+  assert.equal(changedMsAfter(configRecord('a', '2'), 2000, 'log'), 2000);
+  assert.equal(changedMsAfter({ apiKey: recordKey.noOp, version: 0, message: {} }, 3000, 'log'), 2000);
 });

@@ -5,7 +5,11 @@ import { completed } from '#engine/base/promised.ts';
 import { LogError } from '#engine/log/common/log-error.ts';
 import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
 import { truncationFailed } from '#engine/replica/damaged-logs.ts';
+import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/checkpoints.ts';
+import { LogError } from '#engine/log/log-error.ts';
+import { setLogAside } from '#engine/replica/compaction/old-copies.ts';
 import { FollowedPartition } from '#engine/replica/follower.ts';
+import type { Partition } from '#engine/replica/partition.ts';
 import { checksum } from '#native/checksum.ts';
 import { leaderRecords } from '../../../support/samples/leader-records.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
@@ -66,6 +70,41 @@ test('a pending truncation is dropped when another fetcher takes over the partit
   partition.release();
   await cluster.until(() => outcome !== undefined, 'the change has ended');
   assert.deepEqual([outcome, partition.log.logEndOffset], ['gone', 5]);
+});
+
+/** Passes a response with one batch, or with none, to a follower whose log then reaches the leader's high watermark. */
+async function respondTo(cluster: ReplicaCluster, partition: Partition, isInIsr: boolean, batchCount: 0 | 1) {
+  const { log, leaderEpoch } = partition;
+  const batch = testBatch({ baseOffset: log.logEndOffset, partitionLeaderEpoch: leaderEpoch });
+  const records = leaderRecords(batchCount === 0 ? new Uint8Array(0) : batch);
+  const followed = new FollowedPartition(partition, leaderEpoch, checksum, { id: 1, mustHaveCommitted: isInIsr });
+  const response = { ...records, highWatermark: log.logEndOffset + batchCount };
+  assert.equal(await cluster.finish(new Promise((done) => followed.append(response, done))), 'ok');
+  await cluster.settle();
+}
+
+test("a follower expects its lost records until it has them or is at its leader's end, whatever the high watermark", async () => {
+  for (const lastBatchCount of [0, 1] as const) {
+    const { cluster, partition } = await durableFollower();
+    cluster.kill(1);
+    const { log } = partition;
+    await completed((done) => log.expectEnd(7, 0, done));
+    await respondTo(cluster, partition, false, 1);
+    assert.equal(log.expectedEnd?.offset, 7);
+    await respondTo(cluster, partition, false, lastBatchCount);
+    assert.equal(log.expectedEnd, null);
+  }
+});
+
+test('a follower that is replicated again keeps its old copy until it is in the ISR', async () => {
+  const { cluster, partition } = await durableFollower();
+  cluster.kill(1);
+  await cluster.finish(completed((done) => setLogAside(partition, 'it has missed a purge', done)));
+  for (let count = 0; count < 5; count++) await respondTo(cluster, partition, false, 1);
+  await respondTo(cluster, partition, false, 0);
+  assert.equal(partition.log.oldCopies.length, 1);
+  await respondTo(cluster, partition, true, 0);
+  assert.deepEqual([partition.log.oldCopies, partition.log.expectedEnd], [[], null]);
 });
 
 test('a log that has lost durable records opens only after the checkpoint file is updated', async () => {

@@ -5,14 +5,14 @@ import { test } from 'node:test';
 import type { StandardAcl } from '#engine/metadata/acls.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
-import { batchMaxTimestamp } from '#engine/protocol/records/batch-view.ts';
+import { batchIdentity, batchMaxTimestamp } from '#engine/protocol/records/batch-view.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { ForkCheck } from '#engine/replica/recovery/fork-check.ts';
 import { type PeerCalls, PeerLogs } from '#engine/replica/recovery/peer-logs.ts';
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { freshSeeds } from '../../../support/samples/seeds.ts';
-import { testBatch } from '../../../support/worlds/log-fixture.ts';
+import { readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { allowAll, clusterTopic, ReplicaCluster, withAcls } from '../../../support/worlds/replica-cluster.ts';
 
 /** The number of batches that are written in each leader epoch. */
@@ -255,4 +255,28 @@ test('a leader whose reads keep failing is followed in the end, with the reason'
   assert.deepEqual(await check.run('leader'), { kind: 'retry' });
   for (let attempt = 0; attempt < 50; attempt++) await check.run('leader');
   assert.deepEqual(await check.run('leader'), { kind: 'refused', errorCode: errorCode.KAFKA_STORAGE_ERROR });
+});
+
+test('a comparison reads its batch again if the log moves to another directory meanwhile', async (t) => {
+  const cluster = await ReplicaCluster.start({ nodes: 1, partitions: 1, directories: 2 });
+  await write(cluster, 1, 3);
+  const partition = replica(cluster, 1);
+  const { log } = partition;
+  const last = (await readFrom(log, log.logEndOffset - 1)) as { bytes: Uint8Array };
+  const peers = {
+    identityAt: async () => batchIdentity(last.bytes, 0),
+    rangeOf: () => assert.fail('the last batch was not compared'),
+  };
+  let resume = () => {};
+  const holdRead: typeof log.locate = (...request) => void (resume = () => log.locate(...request));
+  t.mock.method(log, 'locate', holdRead, { times: 1 });
+  const readFailed = t.mock.method(partition, 'readFailed');
+  const check = new ForkCheck(peers as unknown as PeerLogs, 2, { partition, leaderEpoch: 0, isCurrent: true });
+  const finding = check.run('leader');
+  const other = cluster.nodes.get(1)!.partitionsIn(clusterTopic, 0).length;
+  assert.equal(await cluster.moveLog(1, clusterTopic, 0, other), 0);
+  await cluster.until(() => partition.isOpen && partition.log !== log, 'the log has moved');
+  await cluster.run(10);
+  resume();
+  assert.deepEqual([await cluster.finish(finding), readFailed.mock.callCount()], [{ kind: 'none' }, 0]);
 });

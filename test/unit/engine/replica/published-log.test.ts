@@ -1,6 +1,8 @@
 /** The offsets and the size that other threads see agree with each other, and with the log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PublishedLog } from '#engine/replica/published-log.ts';
+import { SharedTable } from '#engine/ring/shared-columns.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
@@ -37,4 +39,35 @@ test('an append publishes the true size although a removal of segments has not b
   assert.ok(log.sizeBytes < beforeBytes);
   await cluster.produceAndWait(1, 0, testBatch());
   assert.equal(runtime.sizeBytes(row), log.sizeBytes);
+});
+
+test('a log writes nothing to a row that has been given to another partition', async (t) => {
+  const cluster = await ReplicaCluster.start();
+  await cluster.produceAndWait(1, 0, testBatch());
+  const { log, row, runtime } = leaderIn(cluster);
+  const setters = (['setInt32', 'setInt64'] as const).map((name) => t.mock.method(SharedTable.prototype, name).mock);
+  const writeCount = () => setters.reduce((sum, mock) => sum + mock.callCount(), 0);
+  const operations: ((published: PublishedLog) => void)[] = [
+    (published) => published.all(0),
+    (published) => published.list(0),
+    (published) => published.changed('appended'),
+    (published) => published.changed('end'),
+    (published) => published.changed('start'),
+    (published) => published.recoveryPoint(),
+    (published) => published.retention(),
+    (published) => published.endConfirmed(),
+    (published) => published.closing(),
+    (published) => published.closed(),
+    (published) => published.lost(),
+  ];
+  for (const operation of operations) {
+    for (const isForgotten of [true, false]) {
+      const published = new PublishedLog(row, runtime);
+      published.begin(log);
+      if (isForgotten) published.forget();
+      const before = writeCount();
+      operation(published);
+      assert.equal(writeCount() === before, isForgotten, String(operation));
+    }
+  }
 });

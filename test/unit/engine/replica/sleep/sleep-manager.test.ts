@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sleepLimits } from '#engine/base/partition-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import type { Partition } from '#engine/replica/partition.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
 import { SessionConsumer } from '../../../../support/worlds/session-consumer.ts';
@@ -305,4 +306,25 @@ test('a restarted follower gives priority to rejoining the ISR that a producer i
   while (await isRefused()) await cluster.run(5);
   assert.ok(inSyncCount() < partitions / 2, `${inSyncCount()} replicas have rejoined first`);
   await cluster.until(() => inSyncCount() === partitions, 'all replicas rejoin');
+});
+
+test('the fetches of a closed partition are remembered until 1,024 other partitions with fetches have closed', async () => {
+  const cluster = await start();
+  const manager = cluster.nodes.get(1)!.shards[0]!.replicas.sleepManager!;
+  const partitionAt = (row: number, repeated?: object) => {
+    const sleepState = { isAsleep: true, neededMs: 0, begin: () => {} };
+    return { identity: { row }, sleepState, readFailures: { repeated } } as unknown as Partition;
+  };
+  const isRememberedAfter = (count: number, fetchesOfOthers?: object) => {
+    const fetches = {};
+    manager.closed(partitionAt(100, fetches));
+    for (let index = 1; index <= count; index++) manager.closed(partitionAt(100 + index, fetchesOfOthers));
+    const reopened = partitionAt(100);
+    manager.made(reopened);
+    for (let index = 1; index <= count; index++) manager.made(partitionAt(100 + index));
+    return reopened.readFailures.repeated === fetches;
+  };
+  assert.equal(isRememberedAfter(2000), true);
+  assert.equal(isRememberedAfter(1023, {}), true);
+  assert.equal(isRememberedAfter(1024, {}), false);
 });

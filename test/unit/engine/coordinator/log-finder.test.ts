@@ -22,13 +22,14 @@ async function find(
   offline: readonly number[] = [],
   nodeId = 1,
   replicas = [1],
+  checkpointedOffset = 7,
 ) {
   const writer = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 4096, topicBuckets: 16 });
   writer.createTopic({ name: 't', id: topicId, isInternal: false, config: encodeTopicConfig(new Map()) }, [
     partitionState({ replicas, directories: replicas.map(() => firstDirectory) }),
   ]);
   const metadata = new SharedMetadata(writer.describe());
-  const lines = formatOffsetCheckpoint([{ topic: 't', partition: 0, offset: 7 }]);
+  const lines = formatOffsetCheckpoint([{ topic: 't', partition: 0, offset: checkpointedOffset }]);
   const disks = names.map((directories, index) => {
     const files = { 'recovery-point-offset-checkpoint': lines, 'replication-offset-checkpoint': lines };
     const disk = new SimulatedDisk({ root: `/d${index}`, directories: [...directories], files });
@@ -147,4 +148,13 @@ test('existing stray logs are kept, and cause a warning at each start', async ()
 test('after a crash, a checkpoint entry without a log means data loss, unless the log was deleted', async () => {
   const recoveryPointOf = async (...names: string[]) => (await find([names], -1, [], 1, [1, 2])).recoveryPoint;
   assert.deepEqual([await recoveryPointOf(), await recoveryPointOf(`t-0.${'ab'.repeat(16)}-delete`)], [7, 0]);
+});
+
+test('a checkpoint entry at offset 0 shows no loss, so its replica stays without a log directory', async () => {
+  const foundAt = async (offset: number) => {
+    const { current, counts } = await find([[]], -1, [], 1, [1, 2], offset);
+    return [current, counts];
+  };
+  assert.deepEqual(await foundAt(0), [-1, [0]]);
+  assert.deepEqual(await foundAt(1), [0, [1]]);
 });

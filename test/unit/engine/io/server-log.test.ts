@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { mkdtempDisposableSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { rotateIfFull, serverLogWriter } from '#engine/io/server-log.ts';
+import { rotateIfFull, serverLogPath, serverLogWriter } from '#engine/io/server-log.ts';
 
 test('a writer follows rotations, which keep nine old files', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'server-log-'));
@@ -30,4 +30,19 @@ test('a failure is reported once, and writing resumes after it', () => {
   rmSync(directory);
   write('c');
   assert.deepEqual([failures.length, readFileSync(join(directory, 'server.log'), 'utf8')], [1, 'c']);
+});
+
+test('server.log is written in LOG_DIR, and only if that is set', (t) => {
+  const env: NodeJS.ProcessEnv = {};
+  t.mock.property(process, 'env', env);
+  const pathWith = (directory: string | undefined) => {
+    env.LOG_DIR = directory;
+    return serverLogPath();
+  };
+  assert.deepEqual(['/var/log/kafka', 'logs', '', undefined].map(pathWith), [
+    '/var/log/kafka/server.log',
+    resolve('logs/server.log'),
+    null,
+    null,
+  ]);
 });

@@ -78,3 +78,18 @@ test('an unsupported version gets a version 0 response with the supported versio
     [[18, 0, 5]],
   );
 });
+
+test('from version 5, a client that expects another cluster or node is told to bootstrap again', async () => {
+  const clusterId = 'cluster-cluster-cluster';
+  for (const [expected, code] of [
+    [{}, errorCode.NONE],
+    [{ clusterId, nodeId: 1 }, errorCode.NONE],
+    [{ clusterId, nodeId: 2 }, errorCode.REBOOTSTRAP_REQUIRED],
+    [{ clusterId: 'another', nodeId: 1 }, errorCode.REBOOTSTRAP_REQUIRED],
+    [{ clusterId }, errorCode.INVALID_REQUEST],
+    [{ nodeId: 1 }, errorCode.INVALID_REQUEST],
+  ] as const) {
+    const response = await apiVersions(new FakeBroker(), 5, expected);
+    assert.deepEqual([response.errorCode, response.apiKeys.length > 0], [code, code === 0], JSON.stringify(expected));
+  }
+});

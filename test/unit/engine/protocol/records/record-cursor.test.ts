@@ -52,6 +52,18 @@ test('invalid framing is reported without throwing', () => {
   assert(faults > 10);
 });
 
+test('a record whose header count lies beyond its end is not returned, even if nobody reads its headers', () => {
+  const header = builderWith(plainRecords(2)).build(checksum);
+  // The length, attributes, timestamp, offset, a null key and a value of one byte. The next byte would count 3 headers.
+  const records = Uint8Array.of(12, 0, 0, 0, 1, 2, 0x61, 6);
+  const cursor = new RecordCursor();
+  cursor.openInflated(header, 0, records);
+  assert.deepEqual([cursor.next(), cursor.fault], [false, 'invalid header count in record 0']);
+  // With one more byte, the record includes its header count.
+  cursor.openInflated(header, 0, records.with(0, 14).with(7, 0));
+  assert.deepEqual([cursor.next(), cursor.fault], [true, null]);
+});
+
 test('corrupt bytes never make the cursor throw or read beyond the batch', () => {
   const cursor = new RecordCursor();
   fc.assert(

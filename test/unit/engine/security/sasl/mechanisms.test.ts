@@ -96,6 +96,20 @@ test('a delegation token authenticates as its owner until it expires', async () 
   assert.equal((await login('none')).kind, 'refused');
 });
 
+test('SCRAM names the password or token that a session has used, so that its removal can end the session', async () => {
+  const users = await usersWith('alice', 'x');
+  const credentialOf = async (name: string, password: string, isToken: boolean) => {
+    const client = new ScramClient(sha512, { name, password, isToken }, digests);
+    const step = await run(client, new ScramServer(sha512, users, digests));
+    assert(step.kind === 'authenticated');
+    return step.credential;
+  };
+  const hmac = toBase64(tokenHmac(digests, secret, 'good'));
+  assert.deepEqual(await credentialOf('good', hmac, true), { kind: 'token', id: 'good' });
+  const digest = Uint8Array.from(users.find(sha512, 'alice')!.credential.storedKey);
+  assert.deepEqual(await credentialOf('alice', 'x', false), { kind: 'password', name: 'alice', digest });
+});
+
 test('CVE-2017-12610: a SASL authzid cannot impersonate another user', async () => {
   const plain = plainServer(new Map([['alice', 'a']]), digests);
   assert.equal((await plain.next(utf8('bob\0alice\0a'))).kind, 'refused');

@@ -30,3 +30,22 @@ test("the last change is the log's last lasting record, and never the time at wh
   assert.equal(changedMsAfter(configRecord('a', '2'), 2000, 'log'), 2000);
   assert.equal(changedMsAfter({ apiKey: recordKey.noOp, version: 0, message: {} }, 3000, 'log'), 2000);
 });
+
+test('a summary has the topics and ACLs that were created and not deleted', () => {
+  const [first, second] = ['AAAAAAAAAAAAAAAAAAAAAQ', 'AAAAAAAAAAAAAAAAAAAAAg'];
+  const records = (
+    [
+      [recordKey.topic, { name: 'orders', topicId: first }],
+      [recordKey.topic, { name: 'payments', topicId: second }],
+      [recordKey.removeTopic, { topicId: first }],
+      [recordKey.accessControlEntry, { id: first }],
+      [recordKey.accessControlEntry, { id: second }],
+      [recordKey.removeAccessControlEntry, { id: first }],
+    ] as const
+  ).map(([apiKey, message]) => ({ apiKey, version: 0, message }));
+  const place = { baseOffset: 0, epoch: 1, timestampMs: 1000 };
+  const others = [configRecord('a', '1'), configRecord('a', '2')];
+  const summary = new MetadataSummary(metadataCodec);
+  summary.add(new MetadataBatchWriter(checksum, metadataCodec).batch(place, [...records, ...others], 1000)!, 0, 'log');
+  assert.deepEqual([[...summary.topics.values()], summary.aclCount], [['payments'], 1]);
+});

@@ -72,12 +72,15 @@ test('a pending truncation is dropped when another fetcher takes over the partit
   assert.deepEqual([outcome, partition.log.logEndOffset], ['gone', 5]);
 });
 
+function following(partition: Partition, isInIsr: boolean): FollowedPartition {
+  return new FollowedPartition(partition, partition.leaderEpoch, checksum, { id: 1, mustHaveCommitted: isInIsr });
+}
+
 /** Passes a response with one batch, or with none, to a follower whose log then reaches the leader's high watermark. */
-async function respondTo(cluster: ReplicaCluster, partition: Partition, isInIsr: boolean, batchCount: 0 | 1) {
-  const { log, leaderEpoch } = partition;
+async function respondTo(cluster: ReplicaCluster, followed: FollowedPartition, batchCount: 0 | 1) {
+  const { log, leaderEpoch } = followed.partition;
   const batch = testBatch({ baseOffset: log.logEndOffset, partitionLeaderEpoch: leaderEpoch });
   const records = leaderRecords(batchCount === 0 ? new Uint8Array(0) : batch);
-  const followed = new FollowedPartition(partition, leaderEpoch, checksum, { id: 1, mustHaveCommitted: isInIsr });
   const response = { ...records, highWatermark: log.logEndOffset + batchCount };
   assert.equal(await cluster.finish(new Promise((done) => followed.append(response, done))), 'ok');
   await cluster.settle();
@@ -89,21 +92,52 @@ test("a follower expects its lost records until it has them or is at its leader'
     cluster.kill(1);
     const { log } = partition;
     await completed((done) => log.expectEnd(7, 0, done));
-    await respondTo(cluster, partition, false, 1);
+    await respondTo(cluster, following(partition, false), 1);
     assert.equal(log.expectedEnd?.offset, 7);
-    await respondTo(cluster, partition, false, lastBatchCount);
+    await respondTo(cluster, following(partition, false), lastBatchCount);
     assert.equal(log.expectedEnd, null);
   }
+});
+
+test('a follower counts as caught up once, when it is in the ISR and has its lost records back', async (t) => {
+  const { cluster, partition } = await durableFollower();
+  cluster.kill(1);
+  const { mock } = t.mock.method(partition.host.uncleanRecovery!, 'caughtUp');
+  await respondTo(cluster, following(partition, false), 0);
+  assert.equal(mock.callCount(), 0);
+  await completed((done) => partition.log.expectEnd(7, 0, done));
+  const followed = following(partition, true);
+  const counts: number[] = [];
+  for (let count = 0; count < 3; count++) {
+    await respondTo(cluster, followed, 1);
+    counts.push(mock.callCount());
+  }
+  assert.deepEqual(counts, [0, 1, 1]);
+});
+
+test('a follower does not count as caught up if it has left its leader during the last append', async (t) => {
+  const { cluster, partition } = await durableFollower();
+  cluster.kill(1);
+  const { mock } = t.mock.method(partition.host.uncleanRecovery!, 'caughtUp');
+  const followed = following(partition, true);
+  const { log } = partition;
+  const submit: typeof log.submit = (done) => {
+    followed.end();
+    log.submit(done);
+  };
+  t.mock.method(log, 'submit', submit, { times: 1 });
+  await respondTo(cluster, followed, 1);
+  assert.deepEqual([log.logEndOffset, mock.callCount()], [6, 0]);
 });
 
 test('a follower that is replicated again keeps its old copy until it is in the ISR', async () => {
   const { cluster, partition } = await durableFollower();
   cluster.kill(1);
   await cluster.finish(completed((done) => setLogAside(partition, 'it has missed a purge', done)));
-  for (let count = 0; count < 5; count++) await respondTo(cluster, partition, false, 1);
-  await respondTo(cluster, partition, false, 0);
+  for (let count = 0; count < 5; count++) await respondTo(cluster, following(partition, false), 1);
+  await respondTo(cluster, following(partition, false), 0);
   assert.equal(partition.log.oldCopies.length, 1);
-  await respondTo(cluster, partition, true, 0);
+  await respondTo(cluster, following(partition, true), 0);
   assert.deepEqual([partition.log.oldCopies, partition.log.expectedEnd], [[], null]);
 });
 

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { neverCompacted } from '#engine/base/compaction-state.ts';
+import { fetchEntry, fetchEntryWords, getCompaction } from '#engine/base/fetch-entry.ts';
+import { type FetchReader, readerId } from '#engine/base/fetch-reader.ts';
+import { putWide } from '#engine/base/words.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { evaluateCompaction } from '#engine/replica/compaction/fetched-compaction.ts';
+import type { Partition } from '#engine/replica/partition.ts';
 import { checksum } from '#native/checksum.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
 
@@ -26,4 +32,32 @@ async function retainedOffsetsWith(policy: string): Promise<number[]> {
 test('a replica outside the ISR holds back purges only if its topic is compacted', async () => {
   assert.deepEqual((await retainedOffsetsWith('compact')).map(Number.isFinite), [true, true]);
   assert.deepEqual((await retainedOffsetsWith('delete')).map(Number.isFinite), [false, false]);
+});
+
+/** A fetch from a leader that has compacted its log up to offset 10, and whose ISR is 1 and 2. */
+function fetchAs(replicaId: number, fetchOffset: number) {
+  const holders: number[] = [];
+  const sourceState = { ...neverCompacted, compactedOffset: 10 };
+  const partition = {
+    log: { mayBeCompacted: true, compactedOffset: 10, forCopies: () => ({ sourceState }) },
+    replication: {
+      retainedOffset: Number.POSITIVE_INFINITY,
+      purgeHolds: { fetched: (id: number) => holders.push(id) },
+    },
+    leadership: { isr: [1, 2] },
+  };
+  const words = new Int32Array(fetchEntryWords);
+  putWide(words, fetchEntry.fetchOffset, fetchOffset);
+  evaluateCompaction(words, 0, partition as unknown as Partition, { replicaId } as FetchReader);
+  return { holds: holders.length > 0, getsState: getCompaction(words, 0) !== undefined };
+}
+
+test('a follower outside the ISR holds back purges, and learns of the compaction that it has not passed', () => {
+  for (const id of [0, 3]) assert.deepEqual(fetchAs(id, 9), { holds: true, getsState: true });
+  assert.deepEqual(fetchAs(2, 10), { holds: false, getsState: false });
+});
+
+test('a replica that only compares logs learns of any compaction, a consumer of none, and neither holds purges', () => {
+  assert.deepEqual(fetchAs(readerId.comparer, 10), { holds: false, getsState: true });
+  assert.deepEqual(fetchAs(readerId.consumer, 9), { holds: false, getsState: false });
 });

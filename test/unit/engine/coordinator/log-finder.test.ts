@@ -2,7 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
 import { LogFinder } from '#engine/coordinator/log-finder.ts';
+
+
+import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { futureDirectoryName } from '#engine/log/files/file-names.ts';
+
+
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { lostDirectory } from '#engine/replica/log-directory.ts';
@@ -22,16 +27,20 @@ async function find(
   offline: readonly number[] = [],
   nodeId = 1,
   replicas = [1],
-  checkpointedOffset = 7,
+  checkpointed: Partial<Record<keyof typeof checkpointFileNames, number>> = { recoveryPoint: 7, highWatermark: 7 },
 ) {
   const writer = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 4096, topicBuckets: 16 });
   writer.createTopic({ name: 't', id: topicId, isInternal: false, config: encodeTopicConfig(new Map()) }, [
     partitionState({ replicas, directories: replicas.map(() => firstDirectory) }),
   ]);
   const metadata = new SharedMetadata(writer.describe());
-  const lines = formatOffsetCheckpoint([{ topic: 't', partition: 0, offset: checkpointedOffset }]);
+  const files = Object.fromEntries(
+    Object.entries(checkpointed).map(([kind, offset]) => [
+      checkpointFileNames[kind as keyof typeof checkpointed],
+      formatOffsetCheckpoint([{ topic: 't', partition: 0, offset }]),
+    ]),
+  );
   const disks = names.map((directories, index) => {
-    const files = { 'recovery-point-offset-checkpoint': lines, 'replication-offset-checkpoint': lines };
     const disk = new SimulatedDisk({ root: `/d${index}`, directories: [...directories], files });
     if (offline.includes(index)) disk.fail('broken');
     return disk;
@@ -150,11 +159,19 @@ test('after a crash, a checkpoint entry without a log means data loss, unless th
   assert.deepEqual([await recoveryPointOf(), await recoveryPointOf(`t-0.${'ab'.repeat(16)}-delete`)], [7, 0]);
 });
 
-test('a checkpoint entry at offset 0 shows no loss, so its replica stays without a log directory', async () => {
-  const foundAt = async (offset: number) => {
-    const { current, counts } = await find([[]], -1, [], 1, [1, 2], offset);
-    return [current, counts];
-  };
-  assert.deepEqual(await foundAt(0), [-1, [0]]);
-  assert.deepEqual(await foundAt(1), [0, [1]]);
+test('a missing log is a loss only if a checkpoint shows that it had committed records', async () => {
+  const isLost = async (checkpointed: Parameters<typeof find>[5]) =>
+    (await find([[]], -1, [], 1, [1, 2], checkpointed)).current !== -1;
+  assert.equal(await isLost({ highWatermark: 1 }), true);
+  assert.equal(await isLost({ logStartOffset: 1 }), true);
+  assert.equal(await isLost({ highWatermark: 0, logStartOffset: 0 }), false);
+  assert.equal(await isLost({ recoveryPoint: 1, cleanedOffset: 1 }), false);
+});
+
+test('the start waits for new checkpoint files only if the old ones name a log that does not exist', async (t) => {
+  const { mock } = t.mock.method(LogCheckpoints.prototype, 'write');
+  await find([['t-0']], -1);
+  assert.equal(mock.callCount(), 0);
+  await find([[]], -1);
+  assert.equal(mock.callCount(), 1);
 });

@@ -8,11 +8,12 @@ import { readSettings, sizeThreadPool } from '#engine/coordinator/settings.ts';
 const { config } = readSettings([]);
 
 /** Sizes the pool under `ulimit -u`. `wanted` is the size that the warning at startup names, or empty without one. */
-function poolWith(t: TestContext, maxProcesses: number | 'unlimited', given: NodeJS.ProcessEnv = {}) {
+function poolWith(t: TestContext, maxProcesses: number | 'unlimited', given: NodeJS.ProcessEnv = {}, hasExecve = true) {
   const env = { ...given };
   t.mock.property(process, 'env', env);
   t.mock.property(process, 'execArgv', []);
-  const execve = t.mock.method(process as Required<typeof process>, 'execve', () => {});
+  const execve = t.mock.fn<NonNullable<typeof process.execve>>();
+  t.mock.property(process, 'execve', hasExecve ? execve : undefined);
   t.mock.method(fs, 'readFileSync', (path: string) =>
     path === '/proc/self/limits' ? `Max processes ${maxProcesses}` : '',
   );
@@ -38,5 +39,6 @@ test('the pool takes at most half of the threads that the process may start, and
 test('the process starts again if a preloaded module may have used the pool, unless the operator has sized it', (t) => {
   const preloads = { NODE_OPTIONS: '--require ./agent.js' };
   assert.equal(poolWith(t, 'unlimited', preloads).restartCount, 1);
+  assert.equal(poolWith(t, 'unlimited', preloads, false).restartCount, 0);
   assert.deepEqual(poolWith(t, 2, { ...preloads, UV_THREADPOOL_SIZE: '9' }), { size: 9, wanted: '', restartCount: 0 });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskError } from '#engine/base/disk.ts';
-import { LogError } from '#engine/log/log-error.ts';
+import { LogError } from '#engine/log/common/log-error.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { ReadFailures } from '#engine/replica/read-failures.ts';

@@ -14,7 +14,7 @@ async function logBeforeItsMarker() {
   const disk = new SimulatedDisk({
     files: formattedFiles,
     defer: ({ kind }: DiskOperation, run: () => void) =>
-      void (gate.holdsSyncs && kind === 'sync' ? held.push(run) : run()),
+      void (gate.holdsSyncs && (kind === 'sync' || kind === 'truncate') ? held.push(run) : run()),
     fault: ({ path }) => (gate.failsSegment && path.endsWith('.log') ? { code: 'EIO' } : null),
   });
   const fixture = logFixture();
@@ -57,6 +57,16 @@ test('a log whose flush fails while its marker waits stores no durable marker, a
   log.close(() => void (isClosed = true));
   await turn();
   assert.deepEqual([hasMarker(), isClosed], [false, true]);
+});
+
+test('a log stores no durable marker while it is removing the remains of a failed write', async () => {
+  const { log, gate, hasMarker, finishSyncs } = await logBeforeItsMarker();
+  gate.failsSegment = true;
+  const appended = assert.rejects(appendTo(log));
+  await turn();
+  await finishSyncs();
+  await appended;
+  assert.equal(hasMarker(), false);
 });
 
 test('a log that is closed while its marker waits stores no durable marker', async () => {

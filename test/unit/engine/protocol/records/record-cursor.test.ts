@@ -52,16 +52,24 @@ test('invalid framing is reported without throwing', () => {
   assert(faults > 10);
 });
 
-test('a record whose header count lies beyond its end is not returned, even if nobody reads its headers', () => {
+test('a malformed record is not returned, even if nobody reads its headers, and the fault names its field', () => {
   const header = builderWith(plainRecords(2)).build(checksum);
-  // The length, attributes, timestamp, offset, a null key and a value of one byte. The next byte would count 3 headers.
-  const records = Uint8Array.of(12, 0, 0, 0, 1, 2, 0x61, 6);
+  // A record has a length, attributes, a timestamp, an offset, a key, a value and a header count, in zigzag encoding.
+  const cases: readonly (readonly [string | null, readonly number[]])[] = [
+    [null, [14, 0, 0, 0, 1, 2, 0x61, 0]],
+    // A timestamp, and then an offset, whose varint is too long.
+    ['key length', [32, 0, ...Array(10).fill(0x80), 0, 0, 1, 1, 0]],
+    ['key length', [22, 0, 0, ...Array(5).fill(0x80), 0, 1, 1, 0]],
+    ['value length', [14, 0, 0, 0, 1, 6, 0x61, 0, 0, 0]],
+    ['header count', [12, 0, 0, 0, 1, 2, 0x61, 6]],
+    ['header count', [14, 0, 0, 0, 1, 2, 0x61, 1]],
+    ['record length', [16, 0, 0, 0, 1, 2, 0x61, 0, 0]],
+  ];
   const cursor = new RecordCursor();
-  cursor.openInflated(header, 0, records);
-  assert.deepEqual([cursor.next(), cursor.fault], [false, 'invalid header count in record 0']);
-  // With one more byte, the record includes its header count.
-  cursor.openInflated(header, 0, records.with(0, 14).with(7, 0));
-  assert.deepEqual([cursor.next(), cursor.fault], [true, null]);
+  for (const [field, bytes] of cases) {
+    cursor.openInflated(header, 0, Uint8Array.from(bytes));
+    assert.deepEqual([cursor.next(), cursor.fault], [field === null, field && `invalid ${field} in record 0`]);
+  }
 });
 
 test('corrupt bytes never make the cursor throw or read beyond the batch', () => {

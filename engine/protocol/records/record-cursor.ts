@@ -110,6 +110,7 @@ export class RecordCursor {
     this.attributes = this.bytes[this.position++];
     this.timestampDelta = this.readVarlong();
     this.offsetDelta = this.readVarint();
+    // A broken varint does not advance the position, so a broken timestamp or offset also breaks the key length.
     this.keyLength = this.readVarint();
     this.keyAt = this.position;
     if (!this.skip(this.keyLength)) return this.fail('key length');
@@ -119,7 +120,6 @@ export class RecordCursor {
     this.headerCount = this.readVarint();
     this.headersAt = this.position;
     if (!(this.headerCount >= 0) || this.position > this.recordEnd) return this.fail('header count');
-    if (Number.isNaN(this.timestampDelta) || Number.isNaN(this.offsetDelta)) return this.fail('varint');
     if (this.headerCount === 0 && this.position !== this.recordEnd) return this.fail('record length');
     this.index++;
     this.headersLeft = this.headerCount;

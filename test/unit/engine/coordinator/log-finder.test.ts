@@ -3,10 +3,8 @@ import { test } from 'node:test';
 import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
 import { LogFinder } from '#engine/coordinator/log-finder.ts';
 
-
 import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { futureDirectoryName } from '#engine/log/files/file-names.ts';
-
 
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';

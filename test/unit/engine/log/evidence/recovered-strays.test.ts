@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { completed } from '#engine/base/promised.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { batchLayout } from '#engine/protocol/batch-layout.ts';
+import { batchBytes, type Files, openStored, pathOf, storedLog } from '../stored-log.ts';
+
+const crashed = { cleanShutdown: false, recoveryPoint: 1, highWatermark: 0, replicaCount: 3, isAfterSystemCrash: true };
+
+type Opened = Awaited<ReturnType<typeof openStored>>;
+
+/** A log of ten batches with a hole at offset 5, and the batches from there on as the leader has them. */
+async function logWithHole() {
+  const files = await storedLog();
+  const rest = Buffer.concat([files[pathOf(4)].subarray(batchBytes), files[pathOf(8)]]);
+  files[pathOf(4)].fill(0, batchBytes, 2 * batchBytes);
+  return { files, rest };
+}
+
+function copy(log: PartitionLog, batches: Uint8Array): Promise<void> {
+  for (let at = 0; at < batches.length; at += batchBytes) log.stage(batches, at, batchBytes);
+  return completed((done) => log.submit(done));
+}
+
+function stateOf({ disk, logger }: Opened) {
+  const paths = Object.keys(disk.contents());
+  return {
+    hasStray: paths.some((path) => path.includes('-stray/')),
+    isListed: paths.includes('topic-0/recovered-strays'),
+    claimCount: logger.lines.filter(({ message }) => message.includes('only copy')).length,
+  };
+}
+
+const deleted = { hasStray: false, isListed: false, claimCount: 0 };
+const reported = { hasStray: true, isListed: false, claimCount: 1 };
+const reopened = ({ disk }: Opened) => openStored({ ...disk.contents() } as Files, crashed);
+
+test('the stray log of a power failure claims nothing, and is deleted once its batches are back', async () => {
+  const { files, rest } = await logWithHole();
+  const first = await openStored(files, crashed);
+  assert.deepEqual(stateOf(first), { hasStray: true, isListed: true, claimCount: 0 });
+  const second = await reopened(first);
+  await copy(second.log, rest);
+  await second.log.forRepair().settleStrays(() => false);
+  assert.deepEqual(stateOf(second), deleted);
+});
+
+test('it is reported if the log lacks a batch, unless that was uncommitted at the last crash', async () => {
+  const outcome = async (isUncommitted: boolean, restarts: boolean) => {
+    const { files, rest } = await logWithHole();
+    const first = await openStored(files, crashed);
+    const opened = restarts ? await reopened(first) : first;
+    await copy(opened.log, rest.subarray(0, -batchBytes));
+    await opened.log.forRepair().settleStrays(() => isUncommitted);
+    return stateOf(opened);
+  };
+  assert.deepEqual(
+    [await outcome(false, false), await outcome(true, true), await outcome(true, false)],
+    [reported, reported, deleted],
+  );
+});
+
+test('it is reported if the log has other records at the same offsets and epochs', async () => {
+  const { files, rest } = await logWithHole();
+  const opened = await openStored(files, crashed);
+  rest[2 * batchBytes + batchLayout.crc] ^= 1;
+  await copy(opened.log, rest);
+  await opened.log.forRepair().settleStrays(() => true);
+  assert.deepEqual(stateOf(opened), reported);
+});
+
+test('a hole that no power failure explains is reported at once', async () => {
+  for (const change of [{ isAfterSystemCrash: false }, { recoveryPoint: 7 }, { replicaCount: 1 }])
+    assert.deepEqual(stateOf(await openStored((await logWithHole()).files, { ...crashed, ...change })), reported);
+});
+
+test('it is deleted if the leader has compacted its batches meanwhile', async () => {
+  const { files, rest } = await logWithHole();
+  const opened = await openStored(files, { ...crashed, config: { cleanupCompact: true } });
+  await copy(opened.log, rest.subarray(-batchBytes));
+  await opened.log.forRepair().settleStrays(() => false);
+  assert.deepEqual(stateOf(opened), deleted);
+});

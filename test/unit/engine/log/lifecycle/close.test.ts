@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { logLimits } from '#engine/base/limits.ts';
+import { completed, promised } from '#engine/base/promised.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
+import { offsetFileName } from '#engine/log/files/file-names.ts';
+import { decodeProducerSnapshot } from '#engine/log/producers/producer-snapshot.ts';
+import { checksum } from '#native/checksum.ts';
+import { checkPartitionFiles } from '../../../../support/nodes/check-partition-files.ts';
+import { appendTo, logFixture, openTestLog, testBatch } from '../../../../support/worlds/log-fixture.ts';
+import { RecordingDisk } from '../../../../support/worlds/recording-disk.ts';
+import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
+
+test("each producer's last five batches are still deduplicated after a clean close", async () => {
+  const disk = new SimulatedDisk();
+  const log = await openTestLog(disk, logFixture());
+  for (let i = 0; i < 7; i++) {
+    await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: 2 * i, count: 2, valueBytes: 5000 });
+    await appendTo(log, { producerId: 8n, producerEpoch: 0, baseSequence: i });
+  }
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
+  const again = await openTestLog(disk.copy(), logFixture());
+  const verdicts = [];
+  for (const i of [1, 2, 3, 4, 5, 6, 7]) {
+    const bytes = testBatch({ producerId: 7n, producerEpoch: 0, baseSequence: 2 * i, count: 2 });
+    await promised((done) => again.recallBatches(bytes, 0, done));
+    verdicts.push(again.producers.check(bytes, 0, 'client'));
+  }
+  assert.deepEqual(verdicts, ['out-of-order-sequence-number', ...Array.from({ length: 5 }, () => 'duplicate'), 'ok']);
+});
+
+const config = { segmentBytes: 1000, indexIntervalBytes: 100 };
+
+test('the indexes survive a power failure after a clean close', async () => {
+  const disk = new SimulatedDisk();
+  const log = await openTestLog(disk, logFixture(), { config });
+  for (let i = 0; i < 12; i++) await appendTo(log, { valueBytes: 80, timestampMs: 1_000_100 - (i % 5) });
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
+  const files = Object.entries(disk.crash({ survives: () => false }).contents());
+  const inLog = new Map(files.map(([path, bytes]) => [path.slice('topic-0/'.length), bytes]));
+  const checked = checkPartitionFiles(inLog, { isClosed: true, indexIntervalBytes: config.indexIntervalBytes });
+  assert.equal(checked.endOffset, 12);
+  assert.ok(checked.segments > 1);
+});
+
+test('a log that was not written to is closed without a sync', async () => {
+  const disk = new SimulatedDisk();
+  const log = await openTestLog(disk, logFixture(), { config });
+  for (let i = 0; i < 12; i++) await appendTo(log, { valueBytes: 80 });
+  await completed((done) => log.flush(done));
+  await completed((done) => log.close(done));
+  const kinds: string[] = [];
+  const second = disk.copy({
+    fault: ({ kind }) => {
+      kinds.push(kind);
+      return null;
+    },
+  });
+  const again = await openTestLog(second, logFixture(), { config });
+  await completed((done) => again.close(done));
+  assert.ok(kinds.includes('read') && !kinds.includes('sync') && !kinds.includes('syncDirectory'), kinds.join());
+});
+
+test('a clean stop syncs each file of a log once, and its directory once', async () => {
+  const disk = new RecordingDisk<never>(new SimulatedDisk());
+  const log = await openTestLog(disk, logFixture());
+  for (let i = 0; i < 3; i++) await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: i });
+  const before = disk.recorded.length;
+  await completed((done) => log.flushForClose(done));
+  const flushed = disk.recorded.length;
+  await completed((done) => log.close(done));
+  const steps = disk.recorded.slice(before);
+  assert.deepEqual(disk.recorded.slice(flushed), [], 'nothing is left to the close');
+  const synced = steps.flatMap((step) => (step.kind === 'sync' ? [step.path.slice('topic-0/'.length)] : []));
+  // An empty offset index needs no sync.
+  const names = ['00000000000000000000.log', '00000000000000000000.timeindex', '00000000000000000003.snapshot.tmp'];
+  assert.deepEqual(synced.sort(), [...names, 'leader-epoch-checkpoint.tmp']);
+  assert.equal(steps.filter(({ kind }) => kind === 'syncDirectory').length, 1);
+});
+
+test('the producer snapshot for a new segment is encoded incrementally, with the state at the roll', async () => {
+  const disk = new SimulatedDisk();
+  const fixture = logFixture();
+  const log = await openTestLog(disk, fixture, { config: { segmentBytes: 1_000_000 } });
+  const producers = logLimits.producersPerSlice * 2 + 2;
+  for (let id = 0; id < producers; id++) {
+    const batch = testBatch({ producerId: BigInt(id), producerEpoch: 0, baseSequence: 0, baseOffset: id });
+    log.stage(batch, 0, batch.length);
+  }
+  log.setConfig({ ...defaultLogConfig, segmentBytes: 1000 });
+  const last = { producerId: BigInt(producers - 1), producerEpoch: 0 };
+  for (const baseSequence of [1, 2]) await appendTo(log, { ...last, baseSequence });
+  const path = `topic-0/${offsetFileName(producers, '.snapshot')}`;
+  let slices = 1;
+  for (; disk.contents()[path] === undefined && slices < 10; slices++) fixture.clock.advance(0);
+  assert.equal(slices, 3);
+  const snapshot = decodeProducerSnapshot(disk.contents()[path]!, checksum)!;
+  assert.equal(snapshot.size, producers);
+  assert.equal(snapshot.get(producers - 1)?.lastSequence, 0);
+});

@@ -1,0 +1,188 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { completed, promised } from '#engine/base/promised.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { violatedInvariant } from '#engine/log/state/invariants.ts';
+import type { LogState } from '#engine/log/state/log-state.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { appendTo, logFixture, openTestLog, testBatch } from '../../../../support/worlds/log-fixture.ts';
+import { privateField } from '../../../../support/worlds/private-field.ts';
+import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
+import { type DiskOperation, SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
+import { batchBytes, openStored, smallSegments, storedLog } from '../stored-log.ts';
+
+const stateOf = (log: PartitionLog) => privateField<LogState>(log, 'state');
+const set = Object.assign;
+
+/** Segments begin at 0, 4 and 8. The log ends at 12, with a new epoch and an open transaction from 10 on. */
+async function exampleState(): Promise<LogState> {
+  const { log } = await openStored(await storedLog());
+  const transactional = { producerId: 7n, producerEpoch: 0, isTransactional: true, partitionLeaderEpoch: 3 };
+  for (const baseSequence of [0, 1]) await appendTo(log, { ...transactional, baseSequence });
+  return stateOf(log);
+}
+
+const activeIndexes = ({ activeSegment }: LogState) => activeSegment!.indexes!;
+const withEpochs =
+  (...pairs: [number, number][]) =>
+  ({ epochs }: LogState) =>
+    epochs.replaceWith(
+      pairs.map(([epoch, startOffset]) => ({ epoch, startOffset })),
+      false,
+    );
+
+type Bug = [relation: string, plant: (state: LogState) => unknown];
+
+const inConstantTime: Bug[] = [
+  ['log start offset <= high watermark', ({ offsets }) => set(offsets, { logStartOffset: 11 })],
+  ['log start offset <= high watermark', ({ offsets }) => offsets.commit(Number.NaN)],
+  ['high watermark <= log end offset', ({ offsets }) => offsets.commit(13)],
+  ['log end offset <= staged end offset', ({ offsets }) => offsets.write(13)],
+  ['flushed offset <= log end offset', ({ offsets }) => offsets.flush(13)],
+  ['cleaned offset <= log end offset', ({ offsets }) => set(offsets, { cleanedOffset: 13 })],
+  ['a log without segments is empty', (state) => state.replaceSegments(0, 3)],
+  ['the active segment is in use', ({ segments }) => set(segments[2], { isGone: true })],
+  ['base offset of the active segment <= staged end offset', ({ segments }) => set(segments[2], { baseOffset: 13 })],
+  ['written bytes <= staged bytes', ({ segments }) => segments[2].sizeBytes++],
+];
+
+const exhaustive: Bug[] = [
+  ['the first segment contains the log start offset, unless the log is tiered', (state) => state.replaceSegments(0, 1)],
+  ['base offsets ascend', ({ segments }) => set(segments[1], { baseOffset: 8 })],
+  ['no segment of the log is gone', ({ segments }) => set(segments[0], { isGone: true })],
+  ['written bytes <= staged bytes', ({ segments }) => segments[0].sizeBytes++],
+  ['only unwritten offsets have staged bytes', ({ segments }) => segments[2].stagedBytes++],
+  ['a flushed segment is sealed and written', ({ segments }) => set(segments[2], { isFlushed: true })],
+  ['the indexes of the active segment are loaded', ({ segments }) => set(segments[2], { indexes: null })],
+  ['the offset index ends within its segment', (state) => activeIndexes(state).offsets.append(12, 3 * batchBytes + 1)],
+  [
+    'the offset index ends within its segment',
+    (state) => activeIndexes(state).offsets.append(11, state.activeSegment!.stagedBytes),
+  ],
+  ['the time index ends within its segment', (state) => activeIndexes(state).times.maybeAppend(1e12, 12)],
+  [
+    'an abort is indexed with its marker',
+    (state) =>
+      activeIndexes(state).transactions.append({
+        producerId: 7,
+        firstOffset: 10,
+        lastOffset: 12,
+        lastStableOffset: 13,
+      }),
+  ],
+  ['leader epochs ascend', withEpochs([3, 0], [3, 10])],
+  ['leader epochs begin in order, from the log start offset on', withEpochs([0, 5], [3, 4])],
+  ['leader epochs begin in order, from the log start offset on', ({ offsets }) => offsets.advanceStart(1)],
+  ['start offset of a leader epoch <= staged end offset', withEpochs([0, 0], [3, 13])],
+  ['the producer state ends at the staged end offset', ({ producers }) => producers.clear(11)],
+  [
+    'open transactions begin in order, within the log',
+    ({ producers }) => set(producers.openTransactions[0], { firstOffset: 12 }),
+  ],
+  ['producer snapshots ascend, within the log', ({ snapshots }) => snapshots.add([13])],
+  [
+    'an unwritten producer snapshot is listed',
+    ({ snapshots, producers }) => snapshots.add([], [{ endOffset: 11, producers: producers.beginSnapshot() }]),
+  ],
+];
+
+test('each invariant is named when it is violated, and production checks those that take constant time', async () => {
+  assert.equal(violatedInvariant(await exampleState(), true), null);
+  for (const bug of [...inConstantTime, ...exhaustive]) {
+    const [relation, plant] = bug;
+    const state = await exampleState();
+    plant(state);
+    assert.equal(violatedInvariant(state, true), relation);
+    assert.equal(violatedInvariant(state, false), inConstantTime.includes(bug) ? relation : null);
+  }
+});
+
+test('only the offsets are checked during an exclusive operation', async () => {
+  const state = await exampleState();
+  state.enter('changing');
+  state.replaceSegments(0, 3);
+  assert.equal(violatedInvariant(state, true), null);
+  assert.throws(() => state.enter('open'), /a log without segments is empty/);
+  state.offsets.commit(13);
+  assert.throws(() => state.enter('changing'), /high watermark <= log end offset/);
+});
+
+/** A log as in production, with records that are not flushed, and a high watermark beyond its end. */
+async function inconsistentLog() {
+  const fixture = logFixture();
+  const environment = { ...fixture.environment, checksAllInvariants: false };
+  const changes: string[] = [];
+  const fault = ({ kind, path }: DiskOperation): null => {
+    if (kind !== 'read') changes.push(`${kind} ${path}`);
+    return null;
+  };
+  const disk = new SimulatedDisk({ fault });
+  const log = await openTestLog(disk, { ...fixture, environment }, { config: { ...smallSegments, retentionBytes: 1 } });
+  for (let count = 0; count < 10; count++) await appendTo(log);
+  stateOf(log).offsets.commit(50);
+  changes.length = 0;
+  return { log, disk, changes, logger: fixture.logger };
+}
+
+const writingOperations: Record<string, (log: PartitionLog) => Promise<unknown>> = {
+  'an append': (log) => appendTo(log),
+  'a flush': (log) => completed((done) => log.flush(done)),
+  retention: (log) => promised((done) => log.applyRetention(1e12, done)),
+  'a truncation': (log) => completed((done) => log.truncateTo(3, done)),
+  'a checkpoint of unclean epochs': (log) =>
+    completed((done) => log.setUncleanEpochs({ unclean: 1, unverified: 1 }, done)),
+  'a checkpoint of compaction': (log) => completed((done) => log.forCopies().endSettingAside(done)),
+};
+
+for (const [name, run] of Object.entries(writingOperations)) {
+  test(`after a violation, ${name} fails and writes nothing, and the directory stays online`, async () => {
+    const { log, disk, changes, logger } = await inconsistentLog();
+    await assert.rejects(run(log), { reason: 'invariant', message: /high watermark <= log end offset/ });
+    await completed((done) => log.close(done));
+    assert.deepEqual([changes.filter((change) => !change.startsWith('close')), disk.isOnline()], [[], true]);
+    assert.equal(logger.lines.filter(({ message }) => message.includes('violates an invariant')).length, 1);
+  });
+}
+
+test('closing a log finds a violation before it writes the last snapshot', async () => {
+  const { log, disk } = await inconsistentLog();
+  const before = disk.contents();
+  await completed((done) => log.close(done));
+  assert.deepEqual(disk.contents(), before);
+});
+
+test('a leader that violates an invariant is replaced, checkpoints no wrong offset, and returns with a restart', async () => {
+  const cluster = await ReplicaCluster.start({ partitions: 2 });
+  cluster.features = [{ name: 'metadata.version', level: 17 }];
+  cluster.publish();
+  for (const partition of [0, 1]) await cluster.produceAndWait(cluster.state(partition).leader, partition, testBatch());
+  const node = cluster.nodes.get(1)!;
+  const state = stateOf(node.partition(clusterTopic, 0).log);
+  set(state.environment, { checksAllInvariants: false });
+  state.offsets.commit(50);
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
+  await cluster.until(() => cluster.state(0).leader === 2, 'another replica leads');
+  await cluster.produceAndWait(cluster.state(1).leader, 1, testBatch());
+  assert.equal(node.partition(clusterTopic, 1).log.logEndOffset, 2, 'other logs of the directory go on');
+  await node.writeCheckpoints();
+  const checkpoint = new TextDecoder().decode(cluster.disks.get(1)!.contents()['replication-offset-checkpoint']);
+  assert.match(checkpoint, new RegExp(`^${clusterTopic} 0 1$`, 'm'));
+  cluster.kill(1);
+  await cluster.restart(1);
+  await cluster.until(() => cluster.state(0).isr.includes(1), 'the replica is in sync again');
+});
+
+test('the cleaned offset of a log whose directory has vanished does not cover its next records', async () => {
+  const log = await openTestLog(new SimulatedDisk(), logFixture(), { logStartOffset: 2, cleanedOffset: 9 });
+  assert.equal(log.cleanedOffset, 2);
+});
+
+test('a truncation inside a batch leaves no cleaned offset beyond the end of the log', async () => {
+  const disk = new SimulatedDisk();
+  const log = await openTestLog(disk, logFixture());
+  for (const count of [2, 5]) await appendTo(log, { count });
+  await completed((done) => log.close(done));
+  const cleaned = await openTestLog(disk, logFixture(), { cleanedOffset: 7, highWatermark: 7 });
+  await completed((done) => cleaned.truncateTo(4, done));
+  assert.deepEqual([cleaned.logEndOffset, cleaned.cleanedOffset], [2, 2]);
+});

@@ -41,7 +41,13 @@ export class BoundedLog {
       this.events.set(event, all);
     }
     const own = all.sources.get(source) ?? addSource(all.sources, source);
-    if (isRepeated || own.written >= maxLinesPerMinute || all.written >= sourcesAtLimit * maxLinesPerMinute) {
+    // The last lines are kept for the first line of each further source, which several floods would otherwise hide.
+    const reserved = own.written === 0 ? 0 : Math.min(maxLinesPerMinute, Math.max(0, maxSources - all.sources.size));
+    if (
+      isRepeated ||
+      own.written >= maxLinesPerMinute ||
+      all.written + reserved >= sourcesAtLimit * maxLinesPerMinute
+    ) {
       own.omitted += 1;
       return false;
     }

@@ -87,7 +87,10 @@ export class ControllerRequests {
       request = call.request.decode(new Reader(body), version) as never;
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      clientLog.warn({ ...from, version, error: error.message }, 'a request to the controller cannot be read');
+      clientLog.warn(
+        { ...from, client: from.identity.host, version, error: error.message },
+        'a request to the controller cannot be read',
+      );
       respond(null);
       return;
     }
@@ -126,8 +129,9 @@ export class ControllerRequests {
       encodeResponse(call.response, writer, response, version);
     } catch (error) {
       const message = 'a controller response could not be encoded';
-      if (isTooLong(error)) clientLog.warn({ ...from, version, error: error.message }, message);
-      else clientLog.error({ ...from, version, error }, message);
+      if (isTooLong(error))
+        clientLog.warn({ ...from, client: from.identity.host, version, error: error.message }, message);
+      else clientLog.error({ ...from, client: from.identity.host, version, error }, message);
       return null;
     }
     return writer.toBytes();

@@ -295,7 +295,10 @@ export class Controller {
       // Some batches of the decision may be written already: for the client that is like a lost response.
       const rejection = appendError(error);
       if (rejection === null) {
-        this.#options.clientLog.error({ ...from, version, error }, 'the controller could not write metadata records');
+        this.#options.clientLog.error(
+          { ...from, client: from.identity.host, version, error },
+          'the controller could not write metadata records',
+        );
         this.#options.observer?.failed();
         send(null);
       } else refuse(errorCodes[rejection]);
@@ -321,7 +324,10 @@ export class Controller {
       return call.decide(context, request);
     } catch (error) {
       const { version } = context;
-      this.#options.clientLog.error({ ...from, version, error }, 'a request to the controller could not be processed');
+      this.#options.clientLog.error(
+        { ...from, client: from.identity.host, version, error },
+        'a request to the controller could not be processed',
+      );
       this.#options.observer?.failed();
       return null;
     }

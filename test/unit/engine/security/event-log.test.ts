@@ -59,3 +59,10 @@ test('a config with the name stack hides no other change in the text format', ()
   const line = { configs: { stack: '[hidden]', 'log.retention.ms': '1' }, msg: 'configs were changed' };
   assert.match(textLine(JSON.stringify(line)), /^.*"log.retention.ms":"1".*\n$/);
 });
+
+test('the floods of several users hide no other user', () => {
+  const { lines, deny } = fixture();
+  for (let count = 0; count < 5000; count++) deny(`User:${count % 5}`, `topic-${count}`);
+  deny('User:quiet', 'orders');
+  assert.match(lines.at(-1)!.message, /^Principal = User:quiet is Denied/);
+});

@@ -24,6 +24,7 @@ export class Authentication implements SaslAuthentication {
   readonly takesFrames: boolean;
   private readonly begunAtMs: number;
   private state: 'running' | 'failed' = 'running';
+  private isFailureLogged = false;
   private readonly services: AuthenticationServices;
   private readonly peer: Peer;
   private readonly mechanism: string;
@@ -60,7 +61,10 @@ export class Authentication implements SaslAuthentication {
   take(message: Uint8Array, exchange: ExchangePort, onResponse: (response: AuthenticationResult) => void): void {
     const failed = (error: unknown): void => {
       this.state = 'failed';
-      this.services.logger.error({ err: error, mechanism: this.mechanism }, 'authentication failed unexpectedly');
+      this.services.logger.error(
+        { err: error, client: this.peer.identity.host, mechanism: this.mechanism },
+        'authentication failed unexpectedly',
+      );
       exchange.abort('authentication failed unexpectedly');
     };
     const took = (step: SaslStep): void => this.handleStep(step, exchange, onResponse);
@@ -98,8 +102,10 @@ export class Authentication implements SaslAuthentication {
     exchange: ExchangePort,
     onResponse: (response: AuthenticationResult) => void,
   ): void {
-    if (step.kind === 'challenge') onResponse({ kind: 'response', bytes: step.bytes, sessionMs: 0 });
-    else if (step.kind === 'refused') this.reject(step.reason, step.told ?? this.genericError, exchange, onResponse);
+    if (step.kind === 'challenge') {
+      if (this.server.rejection != null) this.logFailure(this.server.rejection);
+      onResponse({ kind: 'response', bytes: step.bytes, sessionMs: 0 });
+    } else if (step.kind === 'refused') this.reject(step.reason, step.told ?? this.genericError, exchange, onResponse);
     else this.finish(step, exchange, onResponse);
   }
 
@@ -154,23 +160,32 @@ export class Authentication implements SaslAuthentication {
     onResponse: (response: AuthenticationResult) => void,
   ): void {
     this.state = 'failed';
-    failAfterDelay(this.services, this.listener, this.peer.identity, exchange, `${this.mechanism}: ${reason}`, () =>
-      onResponse({ kind: 'refused', message }),
-    );
+    this.logFailure(reason);
+    respondAfterDelay(this.services, this.listener, exchange, () => onResponse({ kind: 'refused', message }));
+  }
+
+  private logFailure(reason: string): void {
+    if (!this.isFailureLogged) logFailure(this.services, this.peer.identity, `${this.mechanism}: ${reason}`);
+    this.isFailureLogged = true;
   }
 }
 
-/** Logs that authentication failed, responds after the configured delay, and then closes the connection. */
-export function failAfterDelay(
-  { clock, logger, count }: AuthenticationServices,
-  { failureDelayMs }: SaslListener,
+export function logFailure(
+  { logger, count }: AuthenticationServices,
   { host: client, listenerName: listener }: Identity,
-  exchange: ExchangePort,
   reason: string,
-  respond: () => void,
 ): void {
   count('failedAuthentications');
   logger.warn({ client, listener, reason }, 'client authentication failed');
+}
+
+/** Responds to a failed authentication after the configured delay, and then closes the connection. */
+export function respondAfterDelay(
+  { clock }: AuthenticationServices,
+  { failureDelayMs }: SaslListener,
+  exchange: ExchangePort,
+  respond: () => void,
+): void {
   exchange.releaseRequest();
   clock.schedule(failureDelayMs, () => {
     if (exchange.isGone) return;

@@ -3,7 +3,7 @@ import type { SaslHandshakeRequest } from '../../protocol/generated/sasl-handsha
 import type { SaslHandshakeResponse } from '../../protocol/generated/sasl-handshake-response.js';
 import type { Respond } from '../api-response.ts';
 import type { Request } from '../request.ts';
-import { Authentication, type AuthenticationServices, failAfterDelay } from '../sasl-authentication.ts';
+import { Authentication, type AuthenticationServices, logFailure, respondAfterDelay } from '../sasl-authentication.ts';
 
 /**
  * SaslHandshake, versions 0 and 1: the client names its mechanism. After version 0 the mechanism's messages come as bare
@@ -18,13 +18,20 @@ export function handleSaslHandshake(
   const { authentication, saslSession } = peer;
   const isRenewable = saslSession !== undefined && services.clock.monotonicMs() >= saslSession.renewableAtMs;
   if (peer.isAuthenticated && (authentication !== undefined || !isRenewable)) {
+    const { host: client, listenerName: listener } = peer.identity;
+    const reason =
+      saslSession === undefined
+        ? 'the listener does not use SASL, so the client needs another security.protocol or port'
+        : 'the session cannot be re-authenticated now';
+    services.logger.warn({ client, listener, reason }, 'a SaslHandshake was refused');
     respond({ errorCode: errorCode.ILLEGAL_SASL_STATE, mechanisms: [] });
     return;
   }
   const listener = services.sasl.of(peer.identity.listenerName);
   const { mechanisms } = listener;
   const refuse = (code: number, why: string): void => {
-    failAfterDelay(services, listener, peer.identity, exchange, why, () => respond({ errorCode: code, mechanisms }));
+    logFailure(services, peer.identity, why);
+    respondAfterDelay(services, listener, exchange, () => respond({ errorCode: code, mechanisms }));
   };
   if (authentication?.isRunning === true) {
     refuse(errorCode.ILLEGAL_SASL_STATE, 'a second SaslHandshake arrived before authentication was complete');

@@ -36,6 +36,8 @@ export interface SaslSession {
 
 /** The server's side of one SASL exchange. After a failure or a success it accepts no further message. */
 export interface SaslServer {
+  /** Why the exchange will fail, if a challenge has told the client so. Many clients then just disconnect. */
+  readonly rejection?: string | null;
   next(message: Uint8Array): SaslStep | Promise<SaslStep>;
 }
 

@@ -21,14 +21,14 @@ const invalidToken = '{"status":"invalid_token"}';
 export class OauthServer implements SaslServer {
   private readonly tokens: TokenChecker;
   /** Set when the client was told that its token is invalid. The client then ends the exchange itself. */
-  private reason: string | null = null;
+  rejection: string | null = null;
 
   constructor(tokens: TokenChecker) {
     this.tokens = tokens;
   }
 
   next(message: Uint8Array): SaslStep | Promise<SaslStep> {
-    if (this.reason !== null) return refused(this.reason, invalidToken);
+    if (this.rejection !== null) return refused(this.rejection, invalidToken);
     const first = parseFirst(decodeUtf8(message, 0, message.length));
     if (first === null) return refused('Invalid OAUTHBEARER client first message');
     return this.tokens.check(first.token).then((checked) => this.respond(checked, first.authorizationId));
@@ -36,7 +36,7 @@ export class OauthServer implements SaslServer {
 
   private respond(checked: CheckedToken | string, authorizationId: string): SaslStep {
     if (typeof checked === 'string') {
-      this.reason = checked;
+      this.rejection = checked;
       return { kind: 'challenge', bytes: utf8(invalidToken) };
     }
     const { name, expiresAtMs } = checked;

@@ -1,6 +1,7 @@
 /* The OpenSSL functions that tls.c uses. Node exports them, and they have not changed since OpenSSL 3.0. */
 #pragma once
 #include <stddef.h>
+#include <time.h>
 
 typedef struct ssl_st SSL;
 typedef struct ssl_ctx_st SSL_CTX;
@@ -11,6 +12,10 @@ typedef struct x509_store_st X509_STORE;
 typedef struct x509_st X509;
 typedef struct X509_name_st X509_NAME;
 typedef struct x509_store_ctx_st X509_STORE_CTX;
+typedef struct X509_crl_st X509_CRL;
+typedef struct x509_revoked_st X509_REVOKED;
+typedef struct asn1_string_st ASN1_TIME;
+typedef struct stack_st OPENSSL_STACK;
 
 #define optional extern __attribute__((weak))
 optional unsigned int OPENSSL_version_major(void);
@@ -60,6 +65,27 @@ optional void X509_STORE_CTX_set_error(X509_STORE_CTX *chain, int error);
 optional int X509_STORE_CTX_get_error_depth(const X509_STORE_CTX *chain);
 optional int X509_STORE_CTX_get_num_untrusted(const X509_STORE_CTX *chain);
 optional X509 *X509_STORE_CTX_get_current_cert(const X509_STORE_CTX *chain);
+optional void SSL_CTX_set_cert_verify_callback(SSL_CTX *context, int (*verify)(X509_STORE_CTX *, void *), void *data);
+optional int X509_verify_cert(X509_STORE_CTX *chain);
+optional OPENSSL_STACK *X509_STORE_CTX_get0_chain(const X509_STORE_CTX *chain);
+optional int X509_STORE_CTX_get1_issuer(X509 **issuer, X509_STORE_CTX *chain, X509 *certificate);
+optional void X509_STORE_CTX_set0_crls(X509_STORE_CTX *chain, OPENSSL_STACK *lists);
+optional X509_CRL *X509_STORE_CTX_get0_current_crl(const X509_STORE_CTX *chain);
+optional X509_CRL *d2i_X509_CRL(X509_CRL **into, const unsigned char **at, long length);
+optional int X509_CRL_up_ref(X509_CRL *list);
+optional void X509_CRL_free(X509_CRL *list);
+optional int X509_CRL_verify(X509_CRL *list, EVP_PKEY *key);
+optional int X509_CRL_get0_by_cert(X509_CRL *list, X509_REVOKED **entry, X509 *certificate);
+optional int X509_CRL_get_ext_by_NID(const X509_CRL *list, int id, int after);
+optional const ASN1_TIME *X509_CRL_get0_lastUpdate(const X509_CRL *list);
+optional const ASN1_TIME *X509_CRL_get0_nextUpdate(const X509_CRL *list);
+optional int X509_cmp_time(const ASN1_TIME *one, time_t *other);
+optional OPENSSL_STACK *OPENSSL_sk_new_null(void);
+optional OPENSSL_STACK *OPENSSL_sk_deep_copy(const OPENSSL_STACK *stack, void *(*copy)(const void *), void (*drop)(void *));
+optional void OPENSSL_sk_pop_free(OPENSSL_STACK *stack, void (*drop)(void *));
+optional int OPENSSL_sk_push(OPENSSL_STACK *stack, const void *item);
+optional int OPENSSL_sk_num(const OPENSSL_STACK *stack);
+optional void *OPENSSL_sk_value(const OPENSSL_STACK *stack, int index);
 optional int X509_check_issued(X509 *issuer, X509 *certificate);
 optional int X509_cmp(const X509 *one, const X509 *other);
 optional int X509_verify(X509 *certificate, EVP_PKEY *key);

@@ -1,6 +1,7 @@
 /* Makes OpenSSL accept the certificate chains that Java accepts, and remembers which certificate it refused. */
 #pragma once
 #include "node-openssl.h"
+#include "tls-revocation.h"
 
 enum { not_yet_valid = 9, has_expired = 10, invalid_purpose = 26, may_not_sign = 32, key_too_small = 66 };
 enum { unknown_critical_extension = 34 };
@@ -46,7 +47,7 @@ static int is_no_error_in_java(X509_STORE_CTX *chain) {
 
 static int judge(int is_good, X509_STORE_CTX *chain) {
   if (is_good) return 1;
-  if (is_no_error_in_java(chain)) {
+  if (is_no_error_in_java(chain) || is_harmless_list_error(chain)) {
     X509_STORE_CTX_set_error(chain, 0);
     return 1;
   }
@@ -83,4 +84,27 @@ static void verify_like_java(SSL_CTX *context, int allows_weak) {
   X509_STORE_set_check_issued(store, is_issued_by);
   X509_STORE_set_verify_cb(store, allows_weak ? judge_allowing_weak : judge);
   if (allows_weak) SSL_CTX_set_security_level(context, 1);
+}
+
+static int verify_with_lists(X509_STORE_CTX *chain, void *data) {
+  (void)data;
+  if (step_source != NULL) step_lists = take_lists(step_source, 1);
+  /* Without its lists, OpenSSL refuses the chain. */
+  if (are_whole(step_lists)) X509_STORE_CTX_set0_crls(chain, step_lists.complete);
+  int is_good = X509_verify_cert(chain) == 1;
+  int depth = is_good ? find_revoked(chain) : -1;
+  if (depth >= 0) {
+    X509 *certificate = OPENSSL_sk_value(X509_STORE_CTX_get0_chain(chain), depth);
+    X509_STORE_CTX_set_error(chain, is_revoked);
+    X509_NAME_oneline(X509_get_subject_name(certificate), refused_subject, subject_bytes);
+  }
+  X509_STORE_CTX_set0_crls(chain, NULL);
+  free_lists(step_lists);
+  step_lists = (Lists){0};
+  return is_good && depth < 0;
+}
+
+static void check_revocations(SSL_CTX *context) {
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(context), check_lists | check_whole_chain);
+  SSL_CTX_set_cert_verify_callback(context, verify_with_lists, NULL);
 }

@@ -14,6 +14,7 @@
 
 #include "addon.h"
 #include "node-openssl.h"
+#include "tls-revocation.h"
 #include "tls-sender.h"
 #include "tls-trust.h"
 
@@ -187,7 +188,9 @@ static int is_known(void) {
          BIO_meth_new != NULL && SSL_free_buffers != NULL && SSL_CTX_set_num_tickets != NULL &&
          SSL_get1_peer_certificate != NULL && SSL_set_default_read_buffer_len != NULL &&
          TLS_method != NULL && SSL_set_connect_state != NULL && SSL_get_verify_result != NULL &&
-         X509_verify_cert_error_string != NULL && SSL_CTX_set_ciphersuites != NULL && PEM_read_bio_PrivateKey != NULL;
+         X509_verify_cert_error_string != NULL && SSL_CTX_set_ciphersuites != NULL && PEM_read_bio_PrivateKey != NULL &&
+         SSL_CTX_set_cert_verify_callback != NULL && d2i_X509_CRL != NULL && X509_CRL_get0_by_cert != NULL &&
+         X509_STORE_CTX_get0_current_crl != NULL && X509_STORE_CTX_get1_issuer != NULL && OPENSSL_sk_deep_copy != NULL;
 }
 
 /* isKnown(): 1 if Node has an OpenSSL that this file can use */
@@ -197,20 +200,21 @@ static napi_value call_is_known(napi_env env, napi_callback_info info) {
 }
 
 /*
- * context(key, chain, trusted, ciphers, suites, min, max, allowsWeak): creates an SSL_CTX for connections to share. The
- * key and certificates are in PEM. `trusted` may be empty for a server, and `key` for a client. Returns null if this OpenSSL
- * version is unsupported or rejects the settings.
+ * context(key, chain, trusted, ciphers, suites, min, max, allowsWeak, checksRevocations): creates an SSL_CTX for
+ * connections to share. The key and certificates are in PEM. `trusted` may be empty for a server, and `key` for a client.
+ * Returns null if this OpenSSL version is unsupported or rejects the settings.
  */
 static napi_value call_context(napi_env env, napi_callback_info info) {
-  napi_value given[8], value;
-  size_t count = 8;
+  napi_value given[9], value;
+  size_t count = 9;
   int32_t versions[2];
-  bool allows_weak;
-  if (napi_get_cb_info(env, info, &count, given, NULL, NULL) != napi_ok || count < 8 ||
+  bool allows_weak, checks_revocations;
+  if (napi_get_cb_info(env, info, &count, given, NULL, NULL) != napi_ok || count < 9 ||
+      napi_get_value_bool(env, given[8], &checks_revocations) != napi_ok ||
       napi_get_value_bool(env, given[7], &allows_weak) != napi_ok ||
       napi_get_value_int32(env, given[5], &versions[0]) != napi_ok ||
       napi_get_value_int32(env, given[6], &versions[1]) != napi_ok)
-    return refuse(env, "context takes five texts, two versions and a flag");
+    return refuse(env, "context takes five texts, two versions and two flags");
   char *texts[5];
   int is_good = is_known();
   for (int i = 0; i < 5; i++) is_good &= (texts[i] = take_text(env, given[i])) != NULL;
@@ -223,6 +227,7 @@ static napi_value call_context(napi_env env, napi_callback_info info) {
     SSL_CTX_set_num_tickets(context, 0);
     SSL_CTX_ctrl(context, control_automatic_dh, 1, NULL);
     verify_like_java(context, allows_weak);
+    if (checks_revocations) check_revocations(context);
     is_good = SSL_CTX_ctrl(context, control_min, versions[0], NULL) == 1 &&
               SSL_CTX_ctrl(context, control_max, versions[1], NULL) == 1 &&
               (texts[3][0] == 0 || SSL_CTX_set_cipher_list(context, texts[3]) == 1) &&
@@ -319,10 +324,15 @@ static napi_value call_handshake(napi_env env, napi_callback_info info) {
   return number(env, continue_handshake(ssl, tls->reason));
 }
 
-/* One handshake step in libuv's pool. An exiting thread waits for its pending steps before closing their sockets. */
+/*
+ * One handshake step in libuv's pool, or without `ssl` the parsing of revocation lists. An exiting thread waits for its
+ * pending steps before closing their sockets.
+ */
 typedef struct {
   napi_async_work work;
   napi_ref done;
+  napi_ref lists; /* keeps the bytes of `source` alive; NULL without revocation lists */
+  ListSource source;
   Tls *tls;
   SSL *ssl;
   int32_t slot;
@@ -333,13 +343,22 @@ typedef struct {
 static void run_step(napi_env env, void *data) {
   (void)env;
   Step *step = data;
-  step->result = continue_handshake(step->ssl, step->reason);
+  if (step->ssl == NULL) {
+    Lists lists = take_lists(&step->source, 0);
+    step->result = are_whole(lists) ? 0 : failed;
+    free_lists(lists);
+  } else {
+    step_source = step->lists == NULL ? NULL : &step->source;
+    step->result = continue_handshake(step->ssl, step->reason);
+    step_source = NULL;
+  }
   /* Node's own jobs use this thread's error queue too. */
   clear_errors();
 }
 
 static void free_step(napi_env env, Step *step) {
   if (step->done != NULL) napi_delete_reference(env, step->done);
+  if (step->lists != NULL) napi_delete_reference(env, step->lists);
   if (step->work != NULL) napi_delete_async_work(env, step->work);
   free(step);
 }
@@ -347,32 +366,71 @@ static void free_step(napi_env env, Step *step) {
 static void finish_step(napi_env env, napi_status status, void *data) {
   Step *step = data;
   napi_value done, global, result = number(env, status == napi_ok ? step->result : -ECANCELED);
-  step->tls->connections[step->slot] = step->ssl;
-  memcpy(step->tls->reason, step->reason, reason_bytes);
+  if (step->ssl != NULL) {
+    step->tls->connections[step->slot] = step->ssl;
+    memcpy(step->tls->reason, step->reason, reason_bytes);
+  }
   if (result != NULL && napi_get_reference_value(env, step->done, &done) == napi_ok && napi_get_global(env, &global) == napi_ok)
     napi_call_function(env, global, done, 1, &result, NULL);
   free_step(env, step);
 }
 
-/* handshakeInPool(slot, done): empties the slot until the step completes, so that other calls on it are rejected. */
+/* `lists` has the key of a ListSource, followed by its DER. Returns false if it is anything else. */
+static int give_lists(napi_env env, Step *step, napi_value lists) {
+  napi_typedarray_type type;
+  void *bytes;
+  size_t length;
+  if (napi_get_typedarray_info(env, lists, &type, &length, &bytes, NULL, NULL) != napi_ok || type != napi_uint8_array ||
+      length < 2 * digest_bytes)
+    return 0;
+  step->source.key = bytes;
+  step->source.der = step->source.key + 2 * digest_bytes;
+  step->source.length = length - 2 * digest_bytes;
+  return napi_create_reference(env, lists, 1, &step->lists) == napi_ok;
+}
+
+static int queue_step(napi_env env, Step *step, napi_value done) {
+  napi_value name;
+  return napi_create_reference(env, done, 1, &step->done) == napi_ok &&
+         napi_create_string_utf8(env, "handshake", NAPI_AUTO_LENGTH, &name) == napi_ok &&
+         napi_create_async_work(env, NULL, name, run_step, finish_step, step, &step->work) == napi_ok &&
+         napi_queue_async_work(env, step->work) == napi_ok;
+}
+
+/*
+ * handshakeInPool(slot, done, lists, maxAheadSeconds): empties the slot until the step completes, so that other calls on
+ * it are rejected. `lists` may be null.
+ */
 static napi_value call_handshake_in_pool(napi_env env, napi_callback_info info) {
-  napi_value given[2], name;
+  napi_value given[4];
+  napi_valuetype of_lists;
   Tls *tls;
-  SSL *ssl = begin(env, info, given, 2, &tls);
-  if (ssl == NULL) return refuse(env, "handshakeInPool takes a slot in use and a function");
+  SSL *ssl = begin(env, info, given, 4, &tls);
+  if (ssl == NULL) return refuse(env, "handshakeInPool takes a slot in use, a function, revocation lists and seconds");
   Step *step = malloc(sizeof *step);
   if (step == NULL) return refuse(env, "there is no memory for a handshake");
   *step = (Step){.tls = tls, .ssl = ssl};
-  if (napi_get_value_int32(env, given[0], &step->slot) != napi_ok ||
-      napi_create_reference(env, given[1], 1, &step->done) != napi_ok ||
-      napi_create_string_utf8(env, "handshake", NAPI_AUTO_LENGTH, &name) != napi_ok ||
-      napi_create_async_work(env, NULL, name, run_step, finish_step, step, &step->work) != napi_ok ||
-      napi_queue_async_work(env, step->work) != napi_ok) {
+  if (napi_get_value_int32(env, given[0], &step->slot) != napi_ok || napi_typeof(env, given[2], &of_lists) != napi_ok ||
+      (of_lists != napi_null && !give_lists(env, step, given[2])) ||
+      napi_get_value_int32(env, given[3], &step->source.max_ahead_seconds) != napi_ok || !queue_step(env, step, given[1])) {
     free_step(env, step);
     return refuse(env, "a handshake could not be queued in libuv's pool");
   }
   vacate(tls, step->slot);
   return NULL;
+}
+
+/* parseLists(lists, done): parses revocation lists in the pool, ahead of the handshakes of all threads. */
+static napi_value call_parse_lists(napi_env env, napi_callback_info info) {
+  napi_value given[2];
+  size_t count = 2;
+  Step *step = calloc(1, sizeof *step);
+  if (step == NULL) return refuse(env, "there is no memory to parse revocation lists");
+  if (is_known() && napi_get_cb_info(env, info, &count, given, NULL, NULL) == napi_ok && count >= 2 &&
+      give_lists(env, step, given[0]) && queue_step(env, step, given[1]))
+    return NULL;
+  free_step(env, step);
+  return refuse(env, "parseLists takes revocation lists and a function");
 }
 
 /*
@@ -636,7 +694,7 @@ NAPI_MODULE_INIT() {
       {"write", call_write}, {"hasPending", call_has_pending}, {"certificate", call_certificate}, {"shutDown", call_shut_down},
       {"close", call_close}, {"reason", call_reason}, {"isKnown", call_is_known}, {"offer", call_offer},
       {"hold", call_hold}, {"discard", call_discard}, {"take", call_take}, {"connect", call_connect},
-      {"handshakeInPool", call_handshake_in_pool},
+      {"handshakeInPool", call_handshake_in_pool}, {"parseLists", call_parse_lists},
   };
   if (!export_functions(env, exports, functions, sizeof functions / sizeof *functions)) return NULL;
   Tls *tls = calloc(1, sizeof *tls);

@@ -20,6 +20,7 @@ export interface NativeTls {
     minVersion: number,
     maxVersion: number,
     allowsWeakCertificates: boolean,
+    checksRevocations: boolean,
   ): unknown;
   /** Begins the server's side of a connection. `verify`: the sum of `verifyPeer` and `verifyPresence`, or 0. */
   accept(slot: number, fd: number, context: unknown, verify: number): number;
@@ -29,8 +30,19 @@ export interface NativeTls {
   handshake(slot: number): number;
   /**
    * Runs `handshake` in libuv's pool. Until `done` is called, the slot must not be used and its socket must stay open.
+   * A context that checks revocations needs `lists`, which may be dated up to `maxAheadSeconds` ahead.
    */
-  handshakeInPool(slot: number, done: (result: number) => void): void;
+  handshakeInPool(
+    slot: number,
+    done: (result: number) => void,
+    lists: Uint8Array | null,
+    maxAheadSeconds: number,
+  ): void;
+  /**
+   * Parses revocation lists in libuv's pool, once for all threads. `lists` has the SHA-256 digests of the file's path and
+   * of the lists, and then the lists in DER. The result is 0, or `tlsFailure` if one is malformed.
+   */
+  parseLists(lists: Uint8Array, done: (result: number) => void): void;
   /** After a short read, any further bytes trigger a poll event. */
   read(slot: number, into: Uint8Array): number;
   /** Stops after `maxBytes`. After EAGAIN or a short write, the retry must begin with the same remaining bytes. */

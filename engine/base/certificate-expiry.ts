@@ -39,3 +39,12 @@ export function rejectionWarnings(certificates: readonly CertificateExpiry[]): s
     },
   );
 }
+
+/** A sentence without its full stop for each problem of the stores in use. */
+export function storeWarnings(certificates: readonly CertificateExpiry[]): string[] {
+  const all = certificates.flatMap(({ listener, problems = [] }) => problems.map((text) => ({ listener, text })));
+  return Array.from(
+    Map.groupBy(all, ({ text }) => text),
+    ([text, uses]) => `${text} (${[...new Set(uses.map(({ listener }) => listener))].join(', ')})`,
+  );
+}

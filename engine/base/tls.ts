@@ -42,6 +42,36 @@ export interface TlsSettings extends TlsParameters {
   readonly crlLocation?: string;
 }
 
+/** One of a file's revocation lists. */
+export interface RevocationList {
+  readonly issuer: string;
+  readonly thisUpdateMs: number;
+  /** Null if the list never expires. */
+  readonly nextUpdateMs: number | null;
+  readonly isDelta: boolean;
+  /** Why the list cannot be used, as the end of a sentence. */
+  readonly defect: string | null;
+  /** Where `RevocationLists.bytes` has its DER. */
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface RevocationLists {
+  /** In the form that native TLS takes. The memory is shared, so that sending it to a thread copies nothing. */
+  readonly bytes: Uint8Array;
+  /** Identifies the lists' content. */
+  readonly digest: string;
+  readonly lists: readonly RevocationList[];
+}
+
+/** A part of a store or of a file of revocation lists that has no effect. */
+export interface UnusedInput {
+  /** A sentence without its full stop. */
+  readonly text: string;
+  /** The file is truncated or corrupt. A node starts with it, as release 0.8.0 did, but does not reload it. */
+  readonly isDamage: boolean;
+}
+
 /** The certificates that one side of a connection presents and trusts, in PEM. */
 export interface TlsMaterial extends TlsParameters {
   /** Null if this side presents no certificate. */
@@ -51,7 +81,8 @@ export interface TlsMaterial extends TlsParameters {
   /** Null uses Node's default CAs. */
   readonly trusted: readonly string[] | null;
   /** The revocation lists against which clients' certificates are checked. */
-  readonly crls?: readonly string[];
+  readonly crls?: RevocationLists;
+  readonly unused?: readonly UnusedInput[];
   /** For a listener: what differs when the node connects to the listener of that name on other nodes. */
   readonly asClient?: Pick<TlsMaterial, 'key' | 'chain' | 'trusted'>;
   /** Names the configured protocols and cipher suites that are not used. */
@@ -78,4 +109,6 @@ export interface CertificateExpiry {
   readonly notAfterMs: number;
   /** Why the listener's changed stores were rejected, so that this certificate stays in use. */
   readonly rejection?: string;
+  /** What the listener's stores lack, or have without effect. Only the listener's first certificate has these. */
+  readonly problems?: readonly string[];
 }

@@ -1,7 +1,10 @@
 import { type StatWatcher, unwatchFile, watchFile } from 'node:fs';
+import { storeWarnings } from '../base/certificate-expiry.ts';
 import type { Logger } from '../base/logger.ts';
 import type { CertificateExpiry, TlsMaterial, TlsSettings } from '../base/tls.ts';
 import { systemClock } from '../io/clock.ts';
+import { NotValidYet } from '../io/tls/store-error.ts';
+import type { Problem } from '../io/tls/usability.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
@@ -25,6 +28,8 @@ export interface TlsStoresOptions {
 
 const defaultCheckIntervalMs = 5000;
 const expiryCheckMs = 60_000;
+/** A timer does not follow a corrected clock, so stores that are not valid yet are read again at least this often. */
+const maxRetryMs = 600_000;
 
 /**
  * The key stores and trust stores of a node's listeners, and of its connections to other nodes. They are read at the
@@ -44,6 +49,12 @@ export class TlsStores {
   private readonly otherDates = new Map<string, readonly CertificateExpiry[]>();
   /** Why the last reading of its stores failed, by listener or other user. */
   private readonly rejections = new Map<string, string>();
+  /** The problems of the stores in use, by listener or other user. */
+  private readonly problems = new Map<string, readonly Problem[]>();
+  private loggedProblems = new Set<string>();
+  /** When the rejected stores of a listener become valid. */
+  private readonly validFromMs = new Map<string, number>();
+  private retryTimer: NodeJS.Timeout | undefined;
   private readonly expiryLog: ExpiryLog;
   private expiryTimer: NodeJS.Timeout | undefined;
 
@@ -95,6 +106,7 @@ export class TlsStores {
   close(): void {
     this.isClosed = true;
     clearInterval(this.expiryTimer);
+    clearTimeout(this.retryTimer);
     for (const path of this.watched.keys()) unwatchFile(path);
     this.watched.clear();
   }
@@ -126,6 +138,7 @@ export class TlsStores {
   private reload(): void {
     const { listeners } = this;
     this.reading = this.reading.then(() => {
+      this.validFromMs.clear();
       for (const listener of this.materials.keys()) if (!listeners.includes(listener)) this.materials.delete(listener);
     });
     for (const listener of listeners) this.reading = this.reading.then(() => this.renew(listener));
@@ -137,12 +150,19 @@ export class TlsStores {
     if (this.listeners.length === 0 && others.size === 0 && this.expiryTimer === undefined) return;
     const { certificateDates } = await import('../io/tls/certificate-dates.ts');
     const { loadMaterial } = await import('../io/tls/load-material.ts');
+    const { listenerCircumstances } = await import('../io/tls/listener-material.ts');
+    const { materialProblems } = await import('../io/tls/usability.ts');
+    this.problems.clear();
+    for (const [listener, material] of this.materials)
+      this.problems.set(listener, materialProblems(material, listenerCircumstances(material)));
     for (const user of this.otherDates.keys()) if (!others.has(user)) this.otherDates.delete(user);
     for (const [user, textOf] of others) {
       try {
         const settings = tlsSettings(textOf, user === httpListener ? 'server' : 'client');
         this.watch(settings);
-        this.otherDates.set(user, certificateDates(new Map([[user, await loadMaterial(settings)]])));
+        const material = await loadMaterial(settings);
+        this.otherDates.set(user, certificateDates(new Map([[user, material]])));
+        this.problems.set(user, materialProblems(material, { nowMs: Date.now(), isNative: false }));
         this.rejections.delete(user);
       } catch (error) {
         const reason = (error as Error).message;
@@ -151,14 +171,37 @@ export class TlsStores {
       }
     }
     if (this.isClosed) return;
-    const certificates = [...certificateDates(this.materials), ...[...this.otherDates.values()].flat()].map((each) => {
-      const rejection = this.rejections.get(each.listener);
-      return rejection === undefined ? each : { ...each, rejection };
-    });
+    const certificates = this.withFindings([
+      ...certificateDates(this.materials),
+      ...[...this.otherDates.values()].flat(),
+    ]);
+    const warnings = new Set(storeWarnings(certificates));
+    for (const warning of warnings.difference(this.loggedProblems)) this.options.logger.warn({}, warning);
+    this.loggedProblems = warnings;
+    this.reloadWhenValid();
     this.options.dated?.(certificates);
     this.expiryLog.check(certificates);
     clearInterval(this.expiryTimer);
     this.expiryTimer = setInterval(() => this.expiryLog.check(certificates), expiryCheckMs).unref();
+  }
+
+  private withFindings(certificates: readonly CertificateExpiry[]): CertificateExpiry[] {
+    const unreported = new Map(this.problems);
+    return certificates.map((each) => {
+      const rejection = this.rejections.get(each.listener);
+      const problems = unreported.get(each.listener)?.map(({ text }) => text) ?? [];
+      unreported.delete(each.listener);
+      return { ...each, ...(rejection !== undefined && { rejection }), ...(problems.length > 0 && { problems }) };
+    });
+  }
+
+  /** No file changes when a store or list that is dated ahead becomes valid. */
+  private reloadWhenValid(): void {
+    clearTimeout(this.retryTimer);
+    const ends = [...this.problems.values()].flat().flatMap(({ untilMs }) => untilMs ?? []);
+    const waitMs = Math.min(...ends, ...this.validFromMs.values()) - Date.now();
+    if (waitMs === Number.POSITIVE_INFINITY) return;
+    this.retryTimer = setTimeout(() => this.reload(), Math.min(Math.max(waitMs, 1), maxRetryMs)).unref();
   }
 
   /** The `ssl.` settings of the gateway, OAuth and mirrors, which read their stores themselves. */
@@ -181,14 +224,20 @@ export class TlsStores {
       const material = await this.read(listener);
       this.rejections.delete(listener);
       const before = this.materials.get(listener);
-      if (JSON.stringify(material) === JSON.stringify(before) || this.isClosed) return;
+      if (contentOf(material) === contentOf(before) || this.isClosed) return;
       this.materials.set(listener, material);
       renewed(listener, material);
       logger.info({ listener }, 'new connections use new certificates');
     } catch (error) {
       const reason = (error as Error).message;
       this.rejections.set(listener, reason);
+      if (error instanceof NotValidYet) this.validFromMs.set(listener, error.untilMs);
       logger.error({ listener, reason }, 'the new certificates cannot be used; the old ones stay in use');
     }
   }
+}
+
+/** The digest of revocation lists stands for their bytes, which may be many megabytes. */
+function contentOf(material: TlsMaterial | undefined): string {
+  return JSON.stringify({ ...material, crls: material?.crls && { ...material.crls, bytes: null } });
 }

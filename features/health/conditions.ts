@@ -56,6 +56,16 @@ export function rejectedStoreWarnings(node: number, rejected: DescribeLogDirsRes
   }));
 }
 
+/** These do not fail `status --check`, which the same files passed with release 0.8.0. */
+export function storeProblemWarnings(node: number, problems: DescribeLogDirsResponse['storeProblems']): Diagnostic[] {
+  return (problems?.warnings ?? []).map((warning) => ({
+    what: `On broker ${node}, ${printable(warning)}.`,
+    advice: 'Correct the file. The broker reloads it when it changes.',
+    broker: node,
+    isAdvanceNotice: true,
+  }));
+}
+
 export function pinnedLoadWarnings(node: number, pinned: DescribeLogDirsResponse['pinnedLoad']): Diagnostic[] {
   if (pinned == null) return [];
   const { what, advice } = pinnedLoadWarning(pinned.shard, pinned.recommendedShards);
@@ -76,6 +86,7 @@ export async function brokerConditions(client: Client): Promise<Diagnostic[]> {
       ofControllers = response.controllerExpiries?.certificates ?? ofControllers;
       return [
         ...rejectedStoreWarnings(node, response.rejectedStores),
+        ...storeProblemWarnings(node, response.storeProblems),
         ...conditionWarnings(node, response.condition),
         ...pinnedLoadWarnings(node, response.pinnedLoad),
       ];

@@ -13,6 +13,7 @@ import {
   controllerWarnings,
   pinnedLoadWarnings,
   rejectedStoreWarnings,
+  storeProblemWarnings,
 } from '#features/health/conditions.ts';
 import { warningsOf } from '#features/health/corruption.ts';
 import { directoryWarnings } from '#features/health/directories.ts';
@@ -109,13 +110,18 @@ async function* examineLogs(member: Member, protection: SecuritySettings): Async
     for (const warning of scrub ? warningsOf(member.nodeId, scrub) : [])
       yield { isGood: true, isWarning: true, ...warning };
     const ofCondition = { topics: [], includeCondition: true as const };
-    const { condition, rejectedStores, pinnedLoad } = await broker.call(apiKey.DescribeLogDirs, ofCondition, {
-      timeoutMs: probeTimeoutMs,
-    });
+    const { condition, rejectedStores, storeProblems, pinnedLoad } = await broker.call(
+      apiKey.DescribeLogDirs,
+      ofCondition,
+      {
+        timeoutMs: probeTimeoutMs,
+      },
+    );
     const directories = await broker.call(apiKey.DescribeLogDirs, { topics: [] }, { timeoutMs: probeTimeoutMs });
     for (const { what, advice } of [
       ...directoryWarnings(member.nodeId, directories),
       ...rejectedStoreWarnings(member.nodeId, rejectedStores),
+      ...storeProblemWarnings(member.nodeId, storeProblems),
       ...conditionWarnings(member.nodeId, condition),
       ...pinnedLoadWarnings(member.nodeId, pinnedLoad),
     ])

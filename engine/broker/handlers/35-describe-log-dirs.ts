@@ -1,5 +1,5 @@
 import type { PartitionRow, TopicRow } from '../../base/brands.ts';
-import { rejectionWarnings } from '../../base/certificate-expiry.ts';
+import { rejectionWarnings, storeWarnings } from '../../base/certificate-expiry.ts';
 import { limits } from '../../base/limits.ts';
 import { unknownSize } from '../../metadata/columns/partition-runtime.ts';
 import { isCordoned } from '../../metadata/config/cordoned.ts';
@@ -219,10 +219,11 @@ function conditionFields(monitoring: MonitoringServices | undefined) {
   const [condition, pinnedLoad] = [monitoring.condition(), monitoring.pinnedLoad()];
   const certificates = condition.certificates.filter(({ controller }) => controller === undefined);
   const others = condition.certificates.filter(({ controller }) => controller !== undefined);
-  const warnings = rejectionWarnings(certificates);
+  const [warnings, problems] = [rejectionWarnings(certificates), storeWarnings(certificates)];
   return {
     condition: { ...condition, certificates },
     ...(warnings.length > 0 && { rejectedStores: { warnings } }),
+    ...(problems.length > 0 && { storeProblems: { warnings: problems } }),
     ...(pinnedLoad !== null && { pinnedLoad }),
     ...(others.length > 0 && { controllerExpiries: { certificates: others } }),
   };

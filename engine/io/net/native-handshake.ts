@@ -1,6 +1,7 @@
 import { getSystemErrorName } from 'node:util';
 import { pollIn, pollOut, watchNothing } from '#native/sockets.ts';
 import { type NativeTls, tlsFailure, wantsRead, wantsWrite } from '#native/tls.ts';
+import { maxClockAheadMs } from '../../base/clock-ahead.ts';
 import { type Handshake, handshakes } from './handshakes.ts';
 import type { PolledSocket, SocketTable } from './native-sockets.ts';
 import { peerCertificate } from './native-tls.ts';
@@ -12,6 +13,8 @@ export interface NativeHandshakeOptions {
   /** The context created by `tls`. */
   readonly context: unknown;
   readonly verify: number;
+  /** The bytes of the listener's revocation lists; null if it has none. */
+  readonly lists: Uint8Array | null;
   /**
    * Transfers ownership of the slot to the caller. `certificate` is the client's, in DER; null if it presented none.
    */
@@ -99,13 +102,15 @@ export class NativeHandshake implements PolledSocket, PendingConnection, Handsha
     if (this.#isStepping) return;
     this.#isStepping = true;
     this.#watch(watchNothing);
-    handshakes.step((stepped) =>
-      this.#options.tls.handshakeInPool(this.#slot, (result) => {
+    const { tls, lists } = this.#options;
+    handshakes.step((stepped) => {
+      const done = (result: number): void => {
         this.#isStepping = false;
         this.#afterStep(result);
         stepped();
-      }),
-    );
+      };
+      tls.handshakeInPool(this.#slot, done, lists, maxClockAheadMs / 1000);
+    });
   }
 
   #afterStep(result: number): void {

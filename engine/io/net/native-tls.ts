@@ -52,7 +52,6 @@ export const tlsOffers = {
 
 /** Null if this thread has no native TLS, or native TLS does not support these settings. */
 export function nativeContext(material: TlsMaterial, side: 'server' | 'client'): NativeContext | null {
-  if (material.crls !== undefined) return null;
   const known = threadTls();
   const { key, chain, clientCertificates, minVersion, maxVersion } = material;
   const { trusted } = currentTrust(material);
@@ -75,6 +74,7 @@ export function nativeContext(material: TlsMaterial, side: 'server' | 'client'):
     tlsVersions[min],
     tlsVersions[max],
     material.allowsWeakCertificates === true,
+    material.crls !== undefined,
   );
   return context === null ? null : { ...known, context };
 }

@@ -22,6 +22,7 @@ const handshakeRecord = 0x16;
 interface NativeServer extends NativeContext {
   /** OpenSSL's verify mode for client certificates. */
   readonly verify: number;
+  readonly lists: Uint8Array | null;
 }
 
 /** Terminates TLS for one listener on this thread. It opens no port, but is handed accepted connections. */
@@ -31,8 +32,8 @@ export class TlsServer {
   /** Created on first use. */
   #server: Server | null = null;
   #native: NativeServer | null | undefined;
-  /** Keyed by client address and port, which is all that identifies a connection in the events of Node's server. */
-  readonly #waiting = new Map<string, HandshakeCallbacks>();
+  /** Keyed by the unencrypted socket, which outlasts the address of a connection that Node has refused. */
+  readonly #waiting = new WeakMap<Socket, HandshakeCallbacks>();
   readonly #refused: (client: string, reason: string) => void;
 
   constructor(material: TlsMaterial, refused: (client: string, reason: string) => void) {
@@ -53,10 +54,11 @@ export class TlsServer {
   get native(): NativeServer | null {
     this.#dropExpired();
     if (this.#native !== undefined) return this.#native;
-    const { clientCertificates } = this.#material;
+    const { clientCertificates, crls } = this.#material;
     const context = nativeContext(this.#material, 'server');
     const presence = clientCertificates === 'required' ? verifyPresence : 0;
-    this.#native = context && { ...context, verify: clientCertificates === 'none' ? 0 : verifyPeer + presence };
+    const verify = clientCertificates === 'none' ? 0 : verifyPeer + presence;
+    this.#native = context && { ...context, verify, lists: crls?.bytes ?? null };
     return this.#native;
   }
 
@@ -67,10 +69,9 @@ export class TlsServer {
 
   /** Begins the handshake when the client's first byte arrives. */
   accept(socket: Socket, secured: HandshakeCallbacks): void {
-    const key = keyOf(socket);
     const { remoteAddress = '' } = socket;
     const fail = (reason: string): void => {
-      if (this.#waiting.get(key) === waiting) this.#waiting.delete(key);
+      this.#waiting.delete(socket);
       this.#refused(remoteAddress, reason);
       secured.failed(reason);
       socket.destroy();
@@ -88,7 +89,7 @@ export class TlsServer {
         socket.destroy();
       } else if (first[0] === handshakeRecord) {
         socket.unshift(first);
-        this.#waiting.set(key, waiting);
+        this.#waiting.set(socket, waiting);
         this.#dropExpired();
         this.#server ??= this.#create();
         this.#server.emit('connection', socket);
@@ -97,10 +98,7 @@ export class TlsServer {
     const handshake: Handshake = { begin, giveUp: fail };
     handshakes.add(handshake);
     socket.once('readable', () => handshakes.ready(handshake));
-    socket.once('close', () => {
-      handshakes.done(handshake);
-      if (this.#waiting.get(key) === waiting) this.#waiting.delete(key);
-    });
+    socket.once('close', () => handshakes.done(handshake));
   }
 
   #dropExpired(): void {
@@ -128,7 +126,9 @@ export class TlsServer {
     (server as unknown as { _sharedCreds: SecureContext })._sharedCreds = createSecureContext(options);
     server.on('secureConnection', (socket) => this.#secure(socket));
     server.on('tlsClientError', (error, socket) => {
-      this.#take(socket)?.failed(reasonOf(error));
+      // Node closes the connection of an untrusted client, and then reports only that it has closed.
+      if (socket.authorizationError) this.#take(socket)?.failed(untrusted(socket));
+      else if ((error as NodeJS.ErrnoException).code !== 'ECONNRESET') this.#take(socket)?.failed(reasonOf(error));
       socket.destroy();
     });
     return server;
@@ -142,20 +142,20 @@ export class TlsServer {
     else if (socket.authorized) secured.secure(socket, certificate.raw);
     else {
       // Certificates are optional here, but an untrusted one is refused, as with `required`.
-      secured.failed(`the client's certificate is not trusted: ${socket.authorizationError}`);
+      secured.failed(untrusted(socket));
     }
   }
 
-  #take(socket: Socket): HandshakeCallbacks | undefined {
-    const key = keyOf(socket);
+  #take(socket: TLSSocket): HandshakeCallbacks | undefined {
+    const key = (socket as unknown as { _parent: Socket })._parent;
     const secured = this.#waiting.get(key);
     this.#waiting.delete(key);
     return secured;
   }
 }
 
-function keyOf({ remoteAddress, remotePort }: Socket): string {
-  return `${remoteAddress} ${remotePort}`;
+function untrusted({ authorizationError }: TLSSocket): string {
+  return `the client's certificate is not trusted: ${authorizationError}`;
 }
 
 /** OpenSSL's reason, without error numbers and source lines. */

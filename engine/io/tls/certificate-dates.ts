@@ -3,7 +3,6 @@ import { getCACertificates } from 'node:tls';
 import { revocationStore } from '../../base/certificate-expiry.ts';
 import type { CertificateExpiry, TlsMaterial } from '../../base/tls.ts';
 import { pemBlocks } from './pem.ts';
-import { revocationListExpiry } from './revocation-lists.ts';
 
 const bare = (pem: string): string => pem.replaceAll(/\s/g, '');
 
@@ -16,7 +15,7 @@ export function certificateDates(materials: ReadonlyMap<string, TlsMaterial>): C
     const key = JSON.stringify([entry.listener, entry.store, entry.subject, entry.serial]);
     if (entry.notAfterMs < (found.get(key)?.notAfterMs ?? Number.POSITIVE_INFINITY)) found.set(key, entry);
   };
-  for (const [listener, { chain, trusted, asClient, crls = [] }] of materials) {
+  for (const [listener, { chain, trusted, asClient, crls }] of materials) {
     const stores = [
       ['keystore', pemBlocks(`${chain ?? ''}${asClient?.chain ?? ''}`).map(({ text }) => text)],
       ['truststore', (trusted ?? []).filter((text) => !ofNode.has(bare(text)))],
@@ -29,8 +28,9 @@ export function certificateDates(materials: ReadonlyMap<string, TlsMaterial>): C
         add({ listener, store, subject, serial, notAfterMs: validToDate.getTime() });
       }
     }
-    for (const expiry of crls.flatMap((pem) => revocationListExpiry(pem) ?? []))
-      add({ listener, store: revocationStore, serial: '', ...expiry });
+    // An expired delta list still revokes, and locks nobody out.
+    for (const { issuer: subject, nextUpdateMs: notAfterMs, isDelta } of crls?.lists ?? [])
+      if (notAfterMs !== null && !isDelta) add({ listener, store: revocationStore, serial: '', subject, notAfterMs });
   }
   return [...found.values()];
 }

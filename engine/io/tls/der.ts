@@ -64,10 +64,11 @@ function indefiniteElement(bytes: Uint8Array, at: number, depth: number): Elemen
 }
 
 /** The children of a constructed element. Throws DerError. */
-export function elementsOf(parent: Element | undefined): Element[] {
+export function elementsOf(parent: Element | undefined, maxCount = Number.POSITIVE_INFINITY): Element[] {
   if (parent === undefined) throw new DerError('an element is missing');
   const found: Element[] = [];
   for (let at = 0; at < parent.content.length; ) {
+    if (found.length === maxCount) throw new DerError('an element has too many parts');
     const next = element(parent.content, at);
     found.push(next);
     at += next.whole.length;

@@ -21,7 +21,10 @@ const texts: Readonly<Record<number, (bytes: Buffer) => string>> = {
   [tags.printable]: fromUtf8,
   [tags.ia5]: fromUtf8,
   [tags.teletex]: (bytes) => bytes.toString('latin1'),
-  [tags.bmp]: (bytes) => Buffer.from(bytes).swap16().toString('utf16le'),
+  [tags.bmp]: (bytes) =>
+    Buffer.from(bytes.subarray(0, bytes.length & ~1))
+      .swap16()
+      .toString('utf16le'),
 };
 
 /**

@@ -3,10 +3,12 @@ import type { TlsMaterial } from '../../base/tls.ts';
 import type { EffectiveBrokerConfig } from '../../metadata/config/resolve.ts';
 import { listenerValues } from '../../security/protocols.ts';
 import { type TextOf, textsOf, tlsSettings } from '../../security/tls-settings.ts';
+import { nativeContext } from '../net/native-tls.ts';
 import { loadMaterial } from './load-material.ts';
 import { checkSameNames } from './same-names.ts';
-import { KeyStoreError } from './store-error.ts';
+import { KeyStoreError, NotValidYet } from './store-error.ts';
 import { checkMutualTrust } from './trial-handshake.ts';
+import { type Circumstances, checkReplacement } from './usability.ts';
 
 /** `before` is the current material of a running listener. Throws ConfigError or KeyStoreError. */
 export async function listenerMaterial(
@@ -26,7 +28,12 @@ export async function listenerMaterial(
       alternatives: values.boolean('ssl.allow.san.changes'),
     });
   }
+  if (before !== undefined) checkReplacement(before, material, listenerCircumstances(material));
   return material;
+}
+
+export function listenerCircumstances(material: TlsMaterial): Circumstances {
+  return { nowMs: Date.now(), isNative: material.crls !== undefined && nativeContext(material, 'server') !== null };
 }
 
 async function forBothSides(text: TextOf): Promise<TlsMaterial> {
@@ -55,6 +62,8 @@ export async function storesProblem(
       const renewed = await listenerMaterial(wanted, listener, material);
       if (listener === wanted.fixed.interBrokerListenerName) await checkMutualTrust(material, renewed);
     } catch (error) {
+      // Apache Kafka accepts such a store too. The listener keeps its old one until the new one is valid.
+      if (error instanceof NotValidYet && listener !== wanted.fixed.interBrokerListenerName) continue;
       return `The new certificates of listener ${listener} cannot be used: ${(error as Error).message}`;
     }
   }

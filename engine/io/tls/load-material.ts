@@ -1,5 +1,5 @@
 import { getCiphers } from 'node:tls';
-import type { TlsMaterial, TlsSettings } from '../../base/tls.ts';
+import type { TlsMaterial, TlsSettings, UnusedInput } from '../../base/tls.ts';
 import { javaOptions } from '../java-options.ts';
 import { defaultClientTrust, defaultServerTrust } from './default-trust.ts';
 import { readRevocationLists } from './revocation-lists.ts';
@@ -11,16 +11,24 @@ export async function loadMaterial(settings: TlsSettings): Promise<TlsMaterial> 
   const { keyStore, trustStore, side, obsoleteVersions, crlLocation, ...terms } = settings;
   const { ciphers, unsupported } = supportedCiphers(terms.ciphers);
   const skipped = [...obsoleteVersions, ...unsupported];
-  const [entry, trusted] = await Promise.all([readKeyStore(keyStore, side), readTrustStore(trustStore)]);
+  const found: UnusedInput[] = [];
+  const entry = await readKeyStore(keyStore, side, found);
+  const configured = await readTrustStore(trustStore, found);
   const verifiesClients = side === 'server' && terms.clientCertificates !== 'none';
-  const crls = verifiesClients ? await readRevocationLists(crlLocation, javaOptions()) : undefined;
+  const trusted = configured ?? (verifiesClients ? await defaultServerTrust() : (await defaultClientTrust()).trusted);
+  const crls = verifiesClients
+    ? await readRevocationLists(crlLocation, javaOptions(), trusted ?? [], found)
+    : undefined;
+  // One file may be both the key store and the trust store.
+  const unused = [...new Map(found.map((each) => [each.text, each])).values()];
   return {
     ...terms,
     ...(crls && { crls }),
+    ...(unused.length > 0 && { unused }),
     ciphers,
     key: entry?.key ?? null,
     chain: entry?.chain ?? null,
-    trusted: trusted ?? (verifiesClients ? await defaultServerTrust() : (await defaultClientTrust()).trusted),
+    trusted,
     ...(skipped.length > 0 && {
       warning: `these TLS protocols and cipher suites are obsolete or unknown, and are not used: ${skipped.join(', ')}`,
     }),

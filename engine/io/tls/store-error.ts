@@ -7,3 +7,13 @@ export class KeyStoreError extends Error {
 export class WrongPassword extends Error {
   override readonly name = 'WrongPassword';
 }
+
+/** A store or revocation list that cannot replace the one in use yet, as when its issuer's clock is ahead. */
+export class NotValidYet extends KeyStoreError {
+  readonly untilMs: number;
+
+  constructor(message: string, untilMs: number) {
+    super(message);
+    this.untilMs = untilMs;
+  }
+}

@@ -1,9 +1,9 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
-import type { StoreSettings, TlsSide } from '../../base/tls.ts';
+import type { StoreSettings, TlsSide, UnusedInput } from '../../base/tls.ts';
 import { DerError } from './der.ts';
 import { jceksMagic, jksMagic, readJks, unsealedKey } from './jks.ts';
-import { pemBlocks } from './pem.ts';
+import { type PemBlock, pemBlocks } from './pem.ts';
 import { type Pkcs12Content, readPkcs12 } from './pkcs12.ts';
 import { KeyStoreError, WrongPassword } from './store-error.ts';
 
@@ -29,13 +29,19 @@ interface Content {
   readonly certificates: readonly X509Certificate[];
   /** Whether a certificate is in the chain of one of the store's keys. */
   readonly isOfKey: (certificate: X509Certificate) => boolean;
+  readonly unused?: readonly UnusedInput[];
 }
 
 /**
  * The key of a key store that suits this side best, with its certificates; null if no store is configured. The format
- * follows from the content, not from the name or the configured type. Throws KeyStoreError.
+ * follows from the content, not from the name or the configured type. Parts that have no effect are added to `unused`.
+ * Throws KeyStoreError.
  */
-export async function readKeyStore(settings: StoreSettings, side: TlsSide = 'server'): Promise<KeyEntry | null> {
+export async function readKeyStore(
+  settings: StoreSettings,
+  side: TlsSide = 'server',
+  unused: UnusedInput[] = [],
+): Promise<KeyEntry | null> {
   const { location, key: keyText, keyPassword, certificates } = settings;
   if (keyText === null && location === null) return null;
   const where = keyText === null ? location! : 'ssl.keystore.key';
@@ -44,6 +50,7 @@ export async function readKeyStore(settings: StoreSettings, side: TlsSide = 'ser
     keyText === null
       ? await readStore(settings, location!)
       : pemContent(`${keyText}\n${certificates}`, keyPassword, where);
+  unused.push(...(content.unused ?? []));
   const [entry] = content.keys.toSorted((a, b) => rankOf(a.certificate, side) - rankOf(b.certificate, side));
   if (entry === undefined) throw new KeyStoreError(`${where} has no private key`);
   const { key, certificate } = entry;
@@ -63,14 +70,20 @@ function rankOf(certificate: X509Certificate | undefined, side: TlsSide): number
 
 /**
  * The certificates of a trust store; null if none is configured. As in Java, a key store can serve as a trust store, in
- * which case only each key's leaf certificate is trusted. Throws KeyStoreError.
+ * which case only each key's leaf certificate is trusted. Parts that have no effect are added to `unused`. Throws
+ * KeyStoreError.
  */
-export async function readTrustStore(settings: StoreSettings): Promise<string[] | null> {
+export async function readTrustStore(settings: StoreSettings, unused: UnusedInput[] = []): Promise<string[] | null> {
   const { location, certificates: texts } = settings;
   if (texts === null && location === null) return null;
   const where = texts === null ? location! : 'ssl.truststore.certificates';
-  const { keys, certificates, isOfKey } =
-    texts === null ? await readStore(settings, location!) : pemContent(texts, null, where);
+  const {
+    keys,
+    certificates,
+    isOfKey,
+    unused: parts = [],
+  } = texts === null ? await readStore(settings, location!) : pemContent(texts, null, where);
+  unused.push(...parts);
   const own = keys.flatMap(({ certificate }) => certificate ?? []);
   const trusted = [...certificates.filter((each) => !isOfKey(each)), ...own];
   if (trusted.length === 0) throw new KeyStoreError(`${where} has no certificate`);
@@ -158,7 +171,22 @@ function pemContent(text: string, password: string | null, where: string): Conte
       ),
     ];
   });
-  return { keys, certificates, isOfKey: (each) => keys.some(({ certificate }) => certificate === each) };
+  const isOfKey = (each: X509Certificate): boolean => keys.some(({ certificate }) => certificate === each);
+  return { keys, certificates, isOfKey, unused: unusedBlocks(text, blocks, where) };
+}
+
+/** Parameters, public keys and signing requests are not named, because nobody expects them to have an effect. */
+function unusedBlocks(text: string, blocks: readonly PemBlock[], where: string): UnusedInput[] {
+  const found: UnusedInput[] = [];
+  const markerCount = text.match(/-----(BEGIN|END) /g)?.length ?? 0;
+  if (markerCount > 2 * blocks.length)
+    found.push({ text: `${where} has an incomplete PEM block, which is not used`, isDamage: true });
+  for (const label of new Set(blocks.map((block) => block.label))) {
+    const advice = label === 'X509 CRL' ? ': revocation lists belong in millrace.ssl.crl.location' : '';
+    if (!/(CERTIFICATE|KEY|PARAMETERS|REQUEST)$/.test(label))
+      found.push({ text: `${where} has a block ${label}, which is not used${advice}`, isDamage: false });
+  }
+  return found;
 }
 
 function parsed<T>(parse: () => T, what: string): T {

@@ -7,6 +7,9 @@ import { contextOptions } from '../net/tls-options.ts';
 import { pemBlocks } from './pem.ts';
 import { KeyStoreError } from './store-error.ts';
 
+/** Node parses revocation lists on the calling shard, so a trial does without those that would stall it. */
+const maxListBytes = 256 * 1024;
+
 /** Stores are rolled out broker by broker, so the old and new ones must trust each other. Throws KeyStoreError. */
 export async function checkMutualTrust(before: TlsMaterial, wanted: TlsMaterial): Promise<void> {
   // The check is meaningless if the broker does not trust its own current certificate.
@@ -27,7 +30,9 @@ function optionsFacing(own: TlsMaterial, peer: TlsMaterial): ReturnType<typeof c
       each.checkIssued(authority) && !each.verify(authority.publicKey);
     return !chain.some(isNamesake);
   });
-  return contextOptions({ ...own, trusted: trusted ?? null });
+  const { crls, ...rest } = own;
+  const fits = crls !== undefined && crls.bytes.length <= maxListBytes;
+  return contextOptions({ ...rest, ...(fits && { crls }), trusted: trusted ?? null });
 }
 
 async function handshakeProblem(ofPeer: TlsMaterial, ofServer: TlsMaterial): Promise<string | null> {

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '#client/client.ts';
 import { NoResponse } from '#client/errors.ts';
-import { readRevocationLists, revocationListExpiry } from '#engine/io/tls/revocation-lists.ts';
+import { parseRevocationFile } from '#engine/io/tls/revocation-file.ts';
+import { readRevocationLists } from '#engine/io/tls/revocation-lists.ts';
 import { clientSettings } from '#features/common/connect.ts';
 import { findProgram } from '../../support/nodes/find-program.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
@@ -52,14 +53,28 @@ test('a certificate is refused once the list names it, a broken list does not ad
   openssl(`${ca} -revoke revoked.pem`);
   writeFileSync(at('list'), openssl(`${ca} -gencrl`));
   await until(async () => !(await isServed(revoked)));
+  await until(() => /certificate revoked \(\/CN=revoked\)/.test(node.output()));
   writeFileSync(at('list'), 'nothing');
   await until(() => node.output().includes('has no usable revocation list'));
   assert.deepEqual([await isServed(kept), await isServed(revoked)], [true, false]);
   assert.doesNotMatch(node.output(), /the revocation list of/);
   writeFileSync(at('list'), openssl(`${ca} -gencrl -crl_lastupdate 200101000000Z -crl_nextupdate 200102030405Z`));
-  const warning = /"warn".*the revocation list of CN=.* expired at 2020-01-02T03:04:05.000Z, after which/;
-  await until(() => warning.test(node.output()));
+  await until(() =>
+    /the revocation list of CN=.* expired at 2020-01-02T03:04:05.000Z.*the old ones stay in use/.test(node.output()),
+  );
+  assert.deepEqual([await isServed(kept), await isServed(revoked)], [true, false]);
+  // A list must be in use before it expires, so a slow machine gets a longer one.
+  for (
+    let seconds = 8;
+    !/"warn".*the revocation list of CN=.* expire[sd] at .*, after which/.test(node.output());
+    seconds *= 2
+  ) {
+    const endMs = Date.now() + seconds * 1000;
+    const end = `${new Date(endMs).toISOString().replace(/\D/g, '').slice(2, 14)}Z`;
+    writeFileSync(at('list'), openssl(`${ca} -gencrl -crl_nextupdate ${end}`));
+    await until(() => Date.now() > endMs);
+  }
   await until(async () => !(await isServed(kept)));
-  const late = openssl(`${ca} -gencrl -crl_nextupdate 20600102030405Z`).toString();
-  assert.equal(revocationListExpiry(late)?.notAfterMs, Date.UTC(2060, 0, 2, 3, 4, 5));
+  const late = openssl(`${ca} -gencrl -crl_nextupdate 20600102030405Z`);
+  assert.equal(parseRevocationFile(late).lists[0].nextUpdateMs, Date.UTC(2060, 0, 2, 3, 4, 5));
 });

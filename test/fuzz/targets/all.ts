@@ -6,6 +6,7 @@ import { logFilesTarget } from './log-files.ts';
 import { metadataFilesTarget } from './metadata-files.ts';
 import { recordFormatsTarget } from './record-formats.ts';
 import { requestsTarget } from './requests.ts';
+import { revocationFilesTarget } from './revocation-files.ts';
 import { saslMessagesTarget } from './sasl-messages.ts';
 import { smallFilesTarget } from './small-files.ts';
 
@@ -20,4 +21,5 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   metadataFilesTarget,
   recordFormatsTarget,
   journalsTarget,
+  revocationFilesTarget,
 ];

@@ -34,8 +34,10 @@ export interface BareTerms {
 
 const dayMs = 86_400_000;
 const isTrue = der(0x01, Buffer.from([0xff]));
-const named = (name: string) => sequence(der(tags.set, sequence(oid('2.5.4.3'), der(tags.utf8, Buffer.from(name)))));
-const time = (ms: number) => der(0x17, Buffer.from(`${new Date(ms).toISOString().replace(/\D/g, '').slice(2, 14)}Z`));
+export const named = (name: string) =>
+  sequence(der(tags.set, sequence(oid('2.5.4.3'), der(tags.utf8, Buffer.from(name)))));
+export const time = (ms: number) =>
+  der(0x17, Buffer.from(`${new Date(ms).toISOString().replace(/\D/g, '').slice(2, 14)}Z`));
 const algorithms = {
   rsa: { sha1: '1.2.840.113549.1.1.5', sha256: '1.2.840.113549.1.1.11' },
   ec: { sha1: '1.2.840.10045.4.1', sha256: '1.2.840.10045.4.3.2' },

@@ -349,8 +349,8 @@ describe('native TLS', { skip: threadTls() === null && 'tls.c was not compiled' 
     const { tls } = threadTls()!;
     const { handshakeInPool } = tls;
     const count = 2 * handshakeLimits.stepsAtOnce;
-    const closeMeanwhile: typeof handshakeInPool = (slot, done) => {
-      handshakeInPool(slot, done);
+    const closeMeanwhile: typeof handshakeInPool = (...step) => {
+      handshakeInPool(...step);
       accepted.at(-1)!.transport.destroy();
     };
     t.mock.method(tls, 'handshakeInPool', closeMeanwhile, { times: count });

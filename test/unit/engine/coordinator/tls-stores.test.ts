@@ -1,0 +1,132 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { expiryWarnings, rejectionWarnings, storeWarnings } from '#engine/base/certificate-expiry.ts';
+import type { CertificateExpiry } from '#engine/base/tls.ts';
+import { TlsStores } from '#engine/coordinator/tls-stores.ts';
+import { threadTls } from '#engine/io/net/native-tls.ts';
+import { pemText } from '#engine/io/tls/pem.ts';
+import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { der, sequence } from '#features/common/certificates/der-writer.ts';
+import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
+import { until } from '../../../support/nodes/until.ts';
+import { type BareTerms, bareCertificate, extension } from '../../../support/samples/bare-certificates.ts';
+import { revocationList as list, listInPem } from '../../../support/samples/revocation-lists.ts';
+import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
+
+const skip = threadTls() === null && 'tls.c was not compiled';
+const [root, other, namesake] = ['root', 'other', 'root'].map((name) => bareCertificate(name, { isAuthority: true }));
+const keyStore = (terms: BareTerms = {}): string => {
+  const { key, certificate } = bareCertificate('node', { issuer: root, ...terms });
+  return `${key}${certificate}`;
+};
+type Files = Partial<Record<'keys' | 'trust' | 'lists', string | Buffer>>;
+const good = { keys: keyStore(), trust: root.certificate, lists: list(root) };
+const both = (...parts: Buffer[]): Buffer => Buffer.concat(parts);
+
+async function start(t: TestContext, first: Files = {}) {
+  const directory = makeTempDir();
+  const write = (files: Files): void => {
+    for (const [name, content] of Object.entries({ ...good, ...files })) writeFileSync(join(directory, name), content);
+  };
+  write(first);
+  const own = {
+    'listener.security.protocol.map': 'PLAINTEXT:SSL,CONTROLLER:PLAINTEXT',
+    'ssl.keystore.location': join(directory, 'keys'),
+    'ssl.truststore.location': join(directory, 'trust'),
+    'ssl.client.auth': 'required',
+    'millrace.ssl.crl.location': join(directory, 'lists'),
+  };
+  const config = parseBrokerConfig(new Map([...builtInProperties(), ...Object.entries(own)]));
+  const seen = { dated: [] as readonly CertificateExpiry[], renewals: 0, logger: new MemoryLogger() };
+  const stores = new TlsStores({
+    config,
+    logger: seen.logger,
+    renewed: () => seen.renewals++,
+    dated: (all) => (seen.dated = all),
+    checkIntervalMs: 3_600_000,
+  });
+  t.after(() => stores.close());
+  await stores.load();
+  /** Resolves to the reason for which the files were rejected, which is empty if they are used. */
+  const reload = async (files: Files): Promise<string> => {
+    write(files);
+    stores.imageChanged({ configs: () => new Map() });
+    await stores.settled;
+    return rejectionWarnings(seen.dated).join();
+  };
+  return { seen, reload };
+}
+
+const indirect = extension('2.5.29.28', sequence(der(0x84, Buffer.from([0xff]))), true);
+const truncatedCa = `${root.certificate}${other.certificate.slice(0, 200)}`;
+/** Files with which a node starts and warns, but which never replace good ones. */
+const unusable: [Files, RegExp][] = [
+  [{ lists: list(root, { startMinutes: 600 }) }, /list of CN=root is dated .* ahead of this node's clock/],
+  [{ lists: list(root, { endMinutes: -1 }) }, /list of CN=root expired at/],
+  [{ lists: list(namesake) }, /list of CN=root is not signed by the CA of that name/],
+  [{ lists: list(other) }, /no complete revocation list of CN=root|no list of any CA in the truststore/],
+  [{ lists: list(root, { number: 2, baseNumber: 1 }) }, /delta list/],
+  [{ lists: list(root, { extensions: [indirect] }) }, /list of CN=root is indirect/],
+  [{ lists: list(root, { extensions: [extension('1.2.3', sequence(), true)] }) }, /critical extension 1.2.3/],
+  [
+    { lists: both(list(root), list(other).subarray(0, 90)) },
+    /lists has bytes from position \d+ that are no whole list/,
+  ],
+  [{ keys: keyStore({ startDays: 1 }) }, /certificate of CN=node is not valid until/],
+  [{ keys: keyStore({ days: -1 }) }, /certificate of CN=node .*expired at/],
+  [{ keys: `${good.keys}${root.certificate.slice(0, 200)}` }, /keys has an incomplete PEM block/],
+  [{ trust: truncatedCa }, /trust has an incomplete PEM block/],
+  [
+    { trust: bareCertificate('root', { isAuthority: true, renews: root, startDays: 1 }).certificate },
+    /CN=root is not valid until/,
+  ],
+  [
+    { trust: bareCertificate('root', { isAuthority: true, renews: root, days: -1 }).certificate },
+    /CN=root .*expired at/,
+  ],
+];
+
+test('a file that is unusable or not valid yet never replaces a good one', { skip }, async (t) => {
+  const { seen, reload } = await start(t);
+  assert.deepEqual(storeWarnings(seen.dated), []);
+  for (const [files, reason] of unusable) assert.match(await reload(files), reason);
+  assert.equal(seen.renewals, 0);
+  assert.equal(await reload({ lists: list(root, { startMinutes: 5 }) }), '');
+  assert.equal(seen.renewals, 1);
+});
+
+test('a node starts with such a file, and warns in its log and its status', { skip }, async (t) => {
+  const withoutEffect: [Files, RegExp][] = [
+    [{ trust: `${root.certificate}${listInPem(list(root))}` }, /block X509 CRL, which is not used/],
+    [{ trust: `${root.certificate}${pemText('PKCS7', 'AAAA')}` }, /block PKCS7, which is not used/],
+    [{ trust: `${root.certificate}${other.certificate}` }, /no complete revocation list of CN=other, whose/],
+    [{ lists: both(listInPem(list(root)), Buffer.from(root.certificate)) }, /not used: CERTIFICATE/],
+    [{ lists: both(list(root), list(root, { number: 5, baseNumber: 4 })) }, /without the complete list number 4/],
+  ];
+  for (const [files, reason] of [...unusable, ...withoutEffect]) {
+    const { dated, logger } = (await start(t, files)).seen;
+    assert.match([...storeWarnings(dated), ...expiryWarnings(dated, Date.now())].join(), reason);
+    assert.match(JSON.stringify(logger.lines.filter(({ level }) => level === 'warn')), reason);
+  }
+});
+
+test('a fault that a node has started with does not keep its other files from being renewed', { skip }, async (t) => {
+  const { seen, reload } = await start(t, { trust: truncatedCa, lists: list(root, { endMinutes: -2 }) });
+  assert.equal(await reload({ trust: truncatedCa, lists: list(root, { endMinutes: -1 }) }), '');
+  assert.equal(await reload({ trust: other.certificate }), '');
+  assert.equal(await reload({ trust: other.certificate, lists: list(other) }), '');
+  assert.deepEqual([seen.renewals, storeWarnings(seen.dated)], [3, []]);
+});
+
+test('a certificate from a clock that is ahead is used once it is valid, without a further change', async (t) => {
+  const { seen, reload } = await start(t);
+  const keys = keyStore({ startDays: 1 });
+  const validFromMs = Date.now() + 86_400_000;
+  const now = t.mock.method(Date, 'now', () => validFromMs - 2000);
+  assert.match(await reload({ keys }), /not valid until/);
+  assert.equal(seen.renewals, 0);
+  now.mock.mockImplementation(() => validFromMs);
+  await until(() => seen.renewals === 1 && rejectionWarnings(seen.dated).length === 0);
+});

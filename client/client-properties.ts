@@ -116,7 +116,8 @@ function loginOf(properties: ReadonlyMap<string, string>, jaas: string | null): 
     );
   }
   const values = {
-    textOrNull: (key: string) => properties.get(key) ?? null,
+    // Strimzi's login handler is for nodes only, because it would let a mirror's properties name a broker's files.
+    textOrNull: (key: string) => (key === 'sasl.login.callback.handler.class' ? null : (properties.get(key) ?? null)),
     list: (key: string) => (properties.get(key) ?? '').split(',').map((each) => each.trim()),
   };
   const mechanism = properties.get('sasl.mechanism') ?? 'GSSAPI';

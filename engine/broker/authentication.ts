@@ -5,7 +5,7 @@ import type { CredentialRecords } from '../security/sasl/credential-table.ts';
 import { StoredScramUsers } from '../security/sasl/credentials.ts';
 import type { Kerberos } from '../security/sasl/kerberos.ts';
 import type { TokenChecker } from '../security/sasl/oauth-server.ts';
-import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
+import type { ValidatorSettings } from '../security/sasl/oauth-settings.ts';
 import { type SaslConfig, SaslListeners } from '../security/sasl/sasl-listeners.ts';
 import type { AuthenticationServices } from './sasl-authentication.ts';
 
@@ -23,7 +23,7 @@ export interface AuthenticationOptions {
   readonly digests: Digests;
   readonly credentials: CredentialRecords;
   /** Creates a listener's OAuth token validator. */
-  readonly tokenChecker: (settings: OauthSettings) => TokenChecker;
+  readonly tokenChecker: (settings: ValidatorSettings) => TokenChecker;
   readonly kerberos: Kerberos;
   /** Returns the same object as long as nothing has changed. */
   readonly config: () => SaslConfig;

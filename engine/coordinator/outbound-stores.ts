@@ -1,7 +1,7 @@
 import { clientPrefix, clientPropertiesShape, parseStored } from '../base/mirror.ts';
 import type { EffectiveBrokerConfig } from '../metadata/config/resolve.ts';
 import { listenerValues, protocolOf, usesSasl } from '../security/protocols.ts';
-import { providerSslOptions } from '../security/sasl/oauth-settings.ts';
+import { providerSslOptions, strimziSslOptions } from '../security/sasl/oauth-settings.ts';
 
 type SslOptions = Readonly<Record<string, string | undefined>>;
 
@@ -17,6 +17,10 @@ export function outboundStores(config: EffectiveBrokerConfig, listeners: readonl
     const values = listenerValues(config, listener, 'OAUTHBEARER');
     if (providerUrlKeys.some((key) => values.textOrNull(key)?.startsWith('https:')))
       found.set(`the OAuth login module of ${listener}`, providerSslOptions(values));
+    for (const mechanism of ['OAUTHBEARER', 'PLAIN']) {
+      const options = strimziSslOptions(listenerValues(config, listener, mechanism));
+      if (options !== null) found.set(`Strimzi's ${mechanism} handler of ${listener}`, options);
+    }
   }
   for (const [key, text] of config.fixed.isBroker ? config.dynamic.clusterWide : []) {
     if (!key.startsWith(clientPrefix)) continue;

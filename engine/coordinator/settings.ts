@@ -9,12 +9,13 @@ import { serverLogPath } from '../io/server-log.ts';
 import { resolveNodeProperties } from '../io/unsupported-classes.ts';
 import { type BrokerConfig, parseBrokerConfig } from '../metadata/config/broker-config.ts';
 import { builtInNode } from '../metadata/config/built-in-node.ts';
-import { keysOfJavaOptions } from '../metadata/config/java-options.ts';
+import { keysOfJavaOptions, systemProperties } from '../metadata/config/java-options.ts';
 import { saslListeners } from '../metadata/config/listeners.ts';
 import { withClientPort } from '../metadata/config/moved-port.ts';
 import { decodeProperties, parseProperties } from '../metadata/config/properties.ts';
 import { mechanismNames } from '../security/sasl/mechanisms.ts';
 import { allowStrimziUrls } from '../security/sasl/oauth-settings.ts';
+import { strimziOverrides, strimziOverridesKey } from '../security/sasl/strimzi-options.ts';
 import { type CommandLine, readCommandLine, UsageError } from './command-line.ts';
 import { plannedShards } from './planned-shards.ts';
 import { unsupported } from './supported.ts';
@@ -84,6 +85,8 @@ function propertiesOf({ file, overrides, port }: CommandLine): Map<string, strin
     mechanisms: mechanismNames,
   });
   const properties = new Map([...ofJava, ...given]);
+  const ofProcess = strimziOverrides(process.env, systemProperties(javaOptions()));
+  if (ofProcess !== null) properties.set(strimziOverridesKey, `${given.get(strimziOverridesKey) ?? ''}&${ofProcess}`);
   allowStrimziUrls(properties);
   return port === undefined ? properties : withClientPort(properties, port);
 }

@@ -1,13 +1,10 @@
 import { isLoopback } from '../base/host-address.ts';
 import type { Logger } from '../base/logger.ts';
 import { digests } from '../io/digests.ts';
-import { javaOptions } from '../io/java-options.ts';
 import { kerberos } from '../io/kerberos.ts';
 import { fetchToken } from '../io/oauth-token.ts';
 import { unsupportedPlugins } from '../io/unsupported-classes.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
-import { strimziValidator } from '../metadata/config/guard-classes.ts';
-import { systemProperties } from '../metadata/config/java-options.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import { listenerValues, usesSasl } from '../security/protocols.ts';
@@ -21,18 +18,7 @@ import { saslProblems } from '../security/sasl/sasl-listeners.ts';
  */
 export function unsupported(config: BrokerConfig): string[] {
   // Classes come first, because they often explain the other problems.
-  return [...unsupportedPlugins(config.originals), ...strimziOverrides(config), ...authenticationProblems(config)];
-}
-
-/** In Strimzi's handler, variables and system properties override the login module, and may be stricter. */
-function strimziOverrides({ originals }: BrokerConfig): string[] {
-  if (!originals.values().some((value) => value.trim() === strimziValidator)) return [];
-  const names = [...Object.keys(process.env), ...systemProperties(javaOptions()).keys()];
-  const overrides = names.filter((name) =>
-    /^oauth[._](check|custom|fallback|introspection|jwks|username|valid)/i.test(name),
-  );
-  if (overrides.length === 0) return [];
-  return [`${overrides.join(', ')}: Strimzi's options are read only from sasl.jaas.config, so move them there`];
+  return [...unsupportedPlugins(config.originals), ...authenticationProblems(config)];
 }
 
 /** Settings that keep clients from authenticating to this node, or this node from authenticating to others. */

@@ -27,6 +27,7 @@ export interface TlsStoresOptions {
 }
 
 const defaultCheckIntervalMs = 5000;
+const crlKey = 'millrace.ssl.crl.location';
 const expiryCheckMs = 60_000;
 /** A timer does not follow a corrected clock, so stores that are not valid yet are read again at least this often. */
 const maxRetryMs = 600_000;
@@ -153,6 +154,8 @@ export class TlsStores {
     const { listenerCircumstances } = await import('../io/tls/listener-material.ts');
     const { materialProblems } = await import('../io/tls/usability.ts');
     this.problems.clear();
+    for (const user of this.rejections.keys())
+      if (!others.has(user) && !this.listeners.includes(user)) this.rejections.delete(user);
     for (const [listener, material] of this.materials)
       this.problems.set(listener, materialProblems(material, listenerCircumstances(material)));
     for (const user of this.otherDates.keys()) if (!others.has(user)) this.otherDates.delete(user);
@@ -187,12 +190,25 @@ export class TlsStores {
 
   private withFindings(certificates: readonly CertificateExpiry[]): CertificateExpiry[] {
     const unreported = new Map(this.problems);
-    return certificates.map((each) => {
+    // Findings travel with certificates, so the first one carries those of the stores that could never be read.
+    const unread = [...this.rejections].filter(([user]) => !this.materials.has(user) && !this.otherDates.has(user));
+    const ofNode = [
+      ...unread.map(([user, reason]) => `the certificates of ${user} cannot be read: ${reason}`),
+      ...this.idleLists(),
+    ];
+    return certificates.map((each, index) => {
       const rejection = this.rejections.get(each.listener);
-      const problems = unreported.get(each.listener)?.map(({ text }) => text) ?? [];
+      const own = unreported.get(each.listener)?.map(({ text }) => text) ?? [];
+      const problems = index === 0 ? [...own, ...ofNode] : own;
       unreported.delete(each.listener);
       return { ...each, ...(rejection !== undefined && { rejection }), ...(problems.length > 0 && { problems }) };
     });
+  }
+
+  private idleLists(): string[] {
+    const hasLists = this.materials.values().some(({ crls }) => crls !== undefined) || this.servesHttps;
+    const isSet = this.listeners.some((name) => listenerValues(this.effective, name).textOrNull(crlKey));
+    return isSet && !hasLists ? [`${crlKey} has no effect, because no listener asks for client certificates`] : [];
   }
 
   /** No file changes when a store or list that is dated ahead becomes valid. */

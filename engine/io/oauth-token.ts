@@ -1,17 +1,27 @@
 import { readFile } from 'node:fs/promises';
 import { type PeerFailures, reasonOf } from '../base/failure-log.ts';
-import { type OauthValues, sslOptionsOf, urlError } from '../security/sasl/oauth-settings.ts';
-import { requestFromProvider } from './provider-request.ts';
+import { strimziLogin } from '../metadata/config/guard-classes.ts';
+import { type OauthValues, type ProviderCredentials, sslOptionsOf, urlError } from '../security/sasl/oauth-settings.ts';
+import {
+  grantOf,
+  providerTrust,
+  type StrimziOptions,
+  secretOf,
+  strimziOptions,
+  strimziOverridesKey,
+  unenforcedOptions,
+} from '../security/sasl/strimzi-options.ts';
+import { authorizationOf, requestForClient, requestFromProvider, secretText } from './provider-request.ts';
 
 const urlKey = 'sasl.oauthbearer.token.endpoint.url';
 
 /** The parameters of a token request. */
 interface TokenRequest {
   readonly url: string;
-  readonly id: string;
-  readonly secret: string;
-  readonly scope: string | undefined;
-  readonly ssl: Readonly<Record<string, string>>;
+  readonly credentials: ProviderCredentials | undefined;
+  readonly form: Readonly<Record<string, string>>;
+  readonly ssl: Readonly<Record<string, string>> | undefined;
+  readonly skipsHostName?: boolean | undefined;
 }
 
 interface IssuedToken {
@@ -45,6 +55,29 @@ export async function fetchToken(
   wasRefused = false,
   failures?: PeerFailures,
 ): Promise<string> {
+  const isOfStrimzi =
+    values.textOrNull(urlKey) === null && values.textOrNull('sasl.login.callback.handler.class') === strimziLogin;
+  const request = isOfStrimzi
+    ? await strimziRequest(values, strimziOptions(options, values.textOrNull(strimziOverridesKey)))
+    : await kafkaRequest(values, options);
+  if (typeof request === 'string') return request;
+  const key = JSON.stringify(request);
+  const known = kept.get(key);
+  const nowMs = performance.now();
+  if (known !== undefined && nowMs < known.renewAtMs && !wasRefused) return known.token;
+  const renewed = renew(key, request);
+  const log = failures?.ofProvider(request.url);
+  renewed.then(
+    () => log?.succeeded(),
+    (failure: unknown) => log?.failed(reasonOf(failure)),
+  );
+  if (known === undefined || nowMs >= known.endsAtMs) return renewed;
+  // Each authentication retries the refresh. The error is thrown only once the old token has expired.
+  return known.token;
+}
+
+/** Returns the token itself if it is in a file. */
+async function kafkaRequest(values: OauthValues, options: ReadonlyMap<string, string>): Promise<TokenRequest | string> {
   const url = values.textOrNull(urlKey);
   if (url === null) throw new Error(`OAUTHBEARER needs ${urlKey}`);
   const error = urlError(urlKey, url, values);
@@ -54,20 +87,44 @@ export async function fetchToken(
   const secret = values.textOrNull('sasl.oauthbearer.client.credentials.client.secret') ?? options.get('clientSecret');
   if (id === undefined || secret === undefined) throw new Error('OAUTHBEARER needs a client id and a client secret');
   const scope = values.textOrNull('sasl.oauthbearer.scope') ?? options.get('scope');
-  const request = { url, id, secret, scope, ssl: sslOptionsOf(options) };
-  const key = JSON.stringify(request);
-  const known = kept.get(key);
-  const nowMs = performance.now();
-  if (known !== undefined && nowMs < known.renewAtMs && !wasRefused) return known.token;
-  const renewed = renew(key, request);
-  const log = failures?.ofProvider(url);
-  renewed.then(
-    () => log?.succeeded(),
-    (failure: unknown) => log?.failed(reasonOf(failure)),
-  );
-  if (known === undefined || nowMs >= known.endsAtMs) return renewed;
-  // Each authentication retries the refresh. The error is thrown only once the old token has expired.
-  return known.token;
+  const form = { grant_type: 'client_credentials', ...(scope !== undefined && { scope }) };
+  return { url, credentials: { id, secret }, form, ssl: sslOptionsOf(options) };
+}
+
+/** Chooses the grant as Strimzi's login handler does. Returns the token itself if the options have one. */
+async function strimziRequest(values: OauthValues, options: StrimziOptions): Promise<TokenRequest | string> {
+  const read = async (name: string): Promise<string | undefined> => {
+    const source = secretOf(options, name);
+    return source && secretText(source);
+  };
+  const unenforced = unenforcedOptions(options);
+  if (unenforced !== null) throw new Error(unenforced);
+  const token = await read('access.token');
+  if (token !== undefined) return token;
+  const [url, id, secret] = ['token.endpoint.uri', 'client.id', 'client.secret'].map((name) => options.get(name));
+  if (url === undefined || id === undefined)
+    throw new Error("Strimzi's login handler needs oauth.token.endpoint.uri and oauth.client.id");
+  const error = urlError('oauth.token.endpoint.uri', url, values);
+  if (error !== null) throw new Error(error);
+  const common = { url, ...providerTrust(options), credentials: secret === undefined ? undefined : { id, secret } };
+  const grant = { ...grantOf(options), ...(secret === undefined && { client_id: id }) };
+  const [refreshToken, username] = [await read('refresh.token'), options.get('password.grant.username')];
+  if (refreshToken !== undefined)
+    return { ...common, form: { ...grant, grant_type: 'refresh_token', refresh_token: refreshToken } };
+  if (username !== undefined) {
+    const password = options.get('password.grant.password') ?? '';
+    return { ...common, form: { ...grant, grant_type: 'password', username, password } };
+  }
+  if (secret !== undefined) return { ...common, form: grant };
+  const assertion = await read('client.assertion');
+  if (assertion === undefined) throw new Error("Strimzi's login handler needs oauth.client.secret or another grant");
+  const type = options.get('client.assertion.type') ?? 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer';
+  return { ...common, form: { ...grant, client_assertion: assertion, client_assertion_type: type } };
+}
+
+/** Gets a token with the credentials that a client has sent. It is not cached, so the provider judges each attempt. */
+export async function tokenForClient(request: TokenRequest): Promise<string> {
+  return (await requestToken(request, requestForClient)).token;
 }
 
 /** A `fetchToken` that logs and counts its failures, also those that a cached token hides from its caller. */
@@ -92,11 +149,12 @@ function renew(key: string, request: TokenRequest): Promise<string> {
   return made;
 }
 
-async function requestToken({ url, id, secret, scope, ssl }: TokenRequest): Promise<IssuedToken> {
-  const form = new URLSearchParams({ grant_type: 'client_credentials', ...(scope === undefined ? {} : { scope }) });
-  const authorization = `Basic ${Buffer.from(`${id}:${secret}`).toString('base64')}`;
-  const headers = { authorization, accept: 'application/json' };
-  return tokenIn(await requestFromProvider(url, { ssl, headers, form }), url);
+async function requestToken(
+  { url, credentials, form, ...trust }: TokenRequest,
+  send = requestFromProvider,
+): Promise<IssuedToken> {
+  const headers = { ...(await authorizationOf(credentials)), accept: 'application/json' };
+  return tokenIn(await send(url, { ...trust, headers, form: new URLSearchParams(form) }), url);
 }
 
 function tokenIn(response: string, url: string): IssuedToken {

@@ -12,7 +12,7 @@ import { Backoff } from '../base/backoff.ts';
 import { type PeerFailures, reasonOf } from '../base/failure-log.ts';
 import type { Logger } from '../base/logger.ts';
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
-import { providerTimeoutMs, requestFromProvider } from './provider-request.ts';
+import { authorizationOf, ProviderStatusError, providerTimeoutMs, requestFromProvider } from './provider-request.ts';
 import { verificationKeysOf } from './verification-keys.ts';
 
 /** How long token validation waits for new keys while the old ones can be used. */
@@ -35,10 +35,17 @@ export interface ProviderKeys {
 
 /**
  * A provider's signing keys. They are refreshed when they are old, or when a token names an unknown key. If a refresh
- * fails, the old keys stay in use: a provider outage must not lock out clients with valid tokens.
+ * fails, the old keys stay in use: a provider outage must not lock out clients with valid tokens. Only
+ * `keysExpiryMs` ends that.
  */
 export function providerKeys(settings: OauthSettings, logger: Logger, options: ProviderKeysOptions): ProviderKeys {
-  const { keysUrl: url, refreshMs, retryBackoffMs, retryBackoffMaxMs } = settings;
+  const {
+    keysUrl: url,
+    keysExpiryMs = Number.POSITIVE_INFINITY,
+    refreshMs,
+    retryBackoffMs,
+    retryBackoffMaxMs,
+  } = settings;
   const known = options.known?.get(url);
   const cache: JWKSCacheInput = known === undefined ? {} : { jwks: JSON.parse(known) as JSONWebKeySet, uat: 0 };
   const keys = createRemoteJWKSet(new URL(url), {
@@ -75,29 +82,46 @@ export function providerKeys(settings: OauthSettings, logger: Logger, options: P
       if (cache.uat === undefined) setTimeout(prefetch, Math.max(minPauseMs, notBeforeMs - Date.now())).unref();
     });
   };
+  const haveExpired = (): boolean => Date.now() >= cache.uat! + keysExpiryMs;
   const keyFor: JWTVerifyGetKey = async (header, token) => {
     if (cache.uat === undefined) return keys(header, token);
     if (Date.now() >= Math.max(cache.uat + refreshMs, notBeforeMs)) renewal ??= renew();
     if (renewal !== undefined) await Promise.race([renewal, pause(refreshWaitMs, undefined, { ref: false })]);
+    if (haveExpired()) await renewal;
+    if (haveExpired()) throw new Error('they could not be refreshed within oauth.jwks.expiry.seconds');
     return keys(header, token);
   };
   return { keyFor, prefetch };
 }
 
-async function fetchKeys({ keysUrl: url, ssl = {} }: OauthSettings, options: ProviderKeysOptions): Promise<string> {
+async function fetchKeys(settings: OauthSettings, options: ProviderKeysOptions): Promise<string> {
+  const { keysUrl: url } = settings;
   const log = options.failures?.ofProvider(url);
   try {
-    const headers = { accept: 'application/json, application/jwk-set+json' };
     // TextDecoder drops a byte order mark, which JSON.parse refuses.
     const text = url.startsWith('file:')
       ? new TextDecoder().decode(await readFile(new URL(url)))
-      : await requestFromProvider(url, { ssl, headers });
-    const keys = JSON.stringify(verificationKeysOf(JSON.parse(text)));
+      : await requestKeys(settings);
+    const keys = JSON.stringify(verificationKeysOf(JSON.parse(text), settings.ignoresKeyUse));
     log?.succeeded();
-    options.fetched?.(url, keys);
+    // Other listeners with the same URL must not get keys that are meant for encryption.
+    if (settings.ignoresKeyUse !== true) options.fetched?.(url, keys);
     return keys;
   } catch (error) {
     log?.failed(reasonOf(error));
     throw error;
+  }
+}
+
+async function requestKeys({ keysUrl, ssl, skipsHostName, credentials }: OauthSettings): Promise<string> {
+  const accept = 'application/json, application/jwk-set+json';
+  const request = (more: object) => requestFromProvider(keysUrl, { ssl, skipsHostName, headers: { accept, ...more } });
+  try {
+    return await request(await authorizationOf(credentials));
+  } catch (error) {
+    // Release 0.8.0 sent no client secret, and a provider whose keys are public may refuse a request that has one.
+    if (credentials === undefined || 'bearer' in credentials) throw error;
+    if (!((error as Error).cause instanceof ProviderStatusError)) throw error;
+    return request({}).catch(() => Promise.reject(error));
   }
 }

@@ -1,8 +1,11 @@
+import { readFile, stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { reasonOf } from '../base/failure-log.ts';
 import { proxyOfJavaOptions } from '../metadata/config/java-network.ts';
 import { ConfigError } from '../metadata/config/types.ts';
+import type { ProviderCredentials } from '../security/sasl/oauth-settings.ts';
+import type { SecretSource } from '../security/sasl/strimzi-options.ts';
 import { tlsSettings } from '../security/tls-settings.ts';
 import { javaOptions } from './java-options.ts';
 import { outboundOptions } from './net/host-lookup.ts';
@@ -13,20 +16,32 @@ import { KeyStoreError } from './tls/store-error.ts';
 /** Keys and tokens are short, so longer responses are rejected. */
 const maxBytes = 1024 * 1024;
 export const providerTimeoutMs = 10_000;
+const maxRedirects = 5;
+/** Clients that have not authenticated cause these requests, each of which holds a socket. */
+const maxRequestsForClients = 256;
+let requestsForClients = 0;
 
 export interface ProviderRequest {
   /** The `ssl.` options of the login module. */
-  readonly ssl: Readonly<Record<string, string>>;
+  readonly ssl: Readonly<Record<string, string>> | undefined;
+  readonly skipsHostName?: boolean | undefined;
   readonly headers: Readonly<Record<string, string>>;
   /** The body of a POST request. */
   readonly form?: URLSearchParams;
 }
 
+/** The provider has responded, but not with success. */
+export class ProviderStatusError extends Error {
+  override readonly name = 'ProviderStatusError';
+}
+
 /**
- * Sends a request to an OAuth provider, and returns the body of its response. It follows no redirect, and uses the
- * proxy of Java's options. Throws an Error that names the cause.
+ * Sends a request to an OAuth provider, and returns the body of its response. It follows redirects only within the
+ * URL's origin, because no other is known to be allowed, and uses the proxy of Java's options. Throws an Error that
+ * names the cause.
  */
-export async function requestFromProvider(url: string, { ssl, headers, form }: ProviderRequest): Promise<string> {
+export async function requestFromProvider(url: string, providerRequest: ProviderRequest): Promise<string> {
+  const { ssl = {}, skipsHostName, headers, form } = providerRequest;
   const isEncrypted = url.startsWith('https:');
   const { options, problem } = isEncrypted ? await tlsOptions(ssl) : { options: {}, problem: null };
   const { request, Agent } = isEncrypted
@@ -40,19 +55,65 @@ export async function requestFromProvider(url: string, { ssl, headers, form }: P
     form === undefined
       ? { headers: common }
       : { method: 'POST', headers: { ...common, 'content-type': 'application/x-www-form-urlencoded;charset=UTF-8' } };
-  try {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+  const identity = skipsHostName === true && { checkServerIdentity: () => undefined };
+  const send = (target: URL) =>
+    new Promise<IncomingMessage>((resolve, reject) => {
       const route = proxy === null ? {} : { agent: new Agent({ proxyEnv }) };
-      request(url, { ...outboundOptions, ...options, ...sent, ...route, signal }, resolve)
+      request(target, { ...outboundOptions, ...options, ...identity, ...sent, ...route, signal }, resolve)
         .on('error', reject)
         .end(form?.toString());
     });
-    return await bodyOf(response, url);
+  try {
+    let target = new URL(url);
+    for (let count = 0; count <= maxRedirects; count++) {
+      const response = await send(target);
+      const {
+        statusCode = 0,
+        headers: { location },
+      } = response;
+      // The other redirects would turn a POST request into a GET request.
+      const redirects = form === undefined ? [301, 302, 303, 307, 308] : [307, 308];
+      if (location === undefined || !redirects.includes(statusCode)) return await bodyOf(response, url);
+      response.destroy();
+      const next = new URL(location, target);
+      if (next.origin !== target.origin) throw new Error(`${url} redirects to another origin, ${next.origin}`);
+      target = next;
+    }
+    throw new Error(`${url} redirects more than ${maxRedirects} times`);
   } catch (error) {
     const reason = signal.aborted ? `there was no response within ${providerTimeoutMs} ms` : reasonOf(error);
     const notes = [proxy && `through the proxy ${proxy}`, problem].filter((note) => note !== null);
     throw new Error(notes.length === 0 ? reason : `${reason} (${notes.join('; ')})`, { cause: error });
   }
+}
+
+/** Like `requestFromProvider`, for a request that a client's authentication causes. */
+export async function requestForClient(url: string, request: ProviderRequest): Promise<string> {
+  if (requestsForClients >= maxRequestsForClients)
+    throw new Error(`${maxRequestsForClients} requests to the provider are in progress already`);
+  requestsForClients += 1;
+  try {
+    return await requestFromProvider(url, request);
+  } finally {
+    requestsForClients -= 1;
+  }
+}
+
+/** The header with these credentials; none without any. */
+export async function authorizationOf(
+  credentials: ProviderCredentials | undefined,
+): Promise<{ authorization?: string }> {
+  if (credentials === undefined) return {};
+  if ('bearer' in credentials) return { authorization: `Bearer ${await secretText(credentials.bearer)}` };
+  return { authorization: `Basic ${Buffer.from(`${credentials.id}:${credentials.secret}`).toString('base64')}` };
+}
+
+export async function secretText(source: SecretSource): Promise<string> {
+  if ('text' in source) return source.text;
+  const info = await stat(source.location);
+  if (!info.isFile() || info.size > maxBytes) throw new Error(`${source.location} is not a file with a token`);
+  // Trimming also removes a byte order mark.
+  return (await readFile(source.location, 'utf8')).trim();
 }
 
 async function bodyOf(response: IncomingMessage, url: string): Promise<string> {
@@ -64,7 +125,7 @@ async function bodyOf(response: IncomingMessage, url: string): Promise<string> {
     parts.push(part);
   }
   const { statusCode: status = 0 } = response;
-  if (status < 200 || status > 299) throw new Error(`${url} responded with status ${status}`);
+  if (status < 200 || status > 299) throw new ProviderStatusError(`${url} responded with status ${status}`);
   return new TextDecoder().decode(Buffer.concat(parts));
 }
 
@@ -72,7 +133,9 @@ async function bodyOf(response: IncomingMessage, url: string): Promise<string> {
  * Earlier releases ignored the `ssl.` options. So Node's own CAs stay trusted, and options that cannot be used are
  * only named if the request fails without them.
  */
-async function tlsOptions(ssl: ProviderRequest['ssl']): Promise<{ options: RequestOptions; problem: string | null }> {
+async function tlsOptions(
+  ssl: Readonly<Record<string, string>>,
+): Promise<{ options: RequestOptions; problem: string | null }> {
   const { loadMaterial } = await import('./tls/load-material.ts');
   const { withDefaultAuthorities } = await import('./tls/default-trust.ts');
   try {

@@ -11,10 +11,15 @@ const algorithmName = /^([RPEH]S\d|Ed|RSA[-1]|ECDH)/;
  * Reduces a key set to the public members of the keys that may verify signatures. Apache Kafka ignores optional members
  * that are null or do not matter, whereas jose would reject the key. Throws unless `set` is a key set.
  */
-export function verificationKeysOf(set: unknown): JSONWebKeySet {
+export function verificationKeysOf(set: unknown, ignoresUse = false): JSONWebKeySet {
   const keys = isObject(set) ? set.keys : undefined;
   if (!Array.isArray(keys)) throw new errors.JWKSInvalid('JSON Web Key Set malformed');
-  return { keys: keys.filter(isObject).filter(mayVerify).map(publicPartOf) };
+  return {
+    keys: keys
+      .filter(isObject)
+      .filter((key) => ignoresUse || mayVerify(key))
+      .map(publicPartOf),
+  };
 }
 
 function isObject(value: unknown): value is Members {

@@ -28,7 +28,7 @@ import type { OpenLog } from '../security/audit.ts';
 import type { EventLog } from '../security/event-log.ts';
 import type { NodeClientsOptions } from '../security/sasl/node-clients.ts';
 import type { TokenChecker } from '../security/sasl/oauth-server.ts';
-import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
+import type { ValidatorSettings } from '../security/sasl/oauth-settings.ts';
 import type { ControlCodec } from '../threads/mesh.ts';
 import type { ReplicationRates } from '../threads/shared-rate.ts';
 import type { ThreadMemory } from '../threads/thread-memory.ts';
@@ -147,7 +147,7 @@ export interface ShardEnvironment {
   readonly mirrorThread?: MirrorThreadCalls;
   readonly digests: Digests;
   /** Creates a listener's OAuth token validator. */
-  readonly tokenChecker: (settings: OauthSettings) => TokenChecker;
+  readonly tokenChecker: (settings: ValidatorSettings) => TokenChecker;
   /** Fetches this node's own OAuth token. */
   readonly fetchToken: NodeClientsOptions['fetchToken'];
   readonly kerberos: NodeClientsOptions['kerberos'];

@@ -25,6 +25,7 @@ const unitFiles = [
   'engine/io/net/listener',
   'engine/io/net/moving-tls',
   'engine/io/net/native-sockets',
+  'engine/io/net/revocation',
   'engine/io/net/tls',
   'engine/io/net/tls-like-java',
 ].map((name) => `test/unit/${name}.test.ts`);

@@ -3,6 +3,8 @@ import { invalidValue } from './types.ts';
 
 const security = 'org.apache.kafka.common.security';
 export const strimziValidator = 'io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler';
+export const strimziOverPlain = 'io.strimzi.kafka.oauth.server.plain.JaasServerOauthOverPlainValidatorCallbackHandler';
+export const strimziLogin = 'io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler';
 
 /**
  * Keys for Java plugins that authorize, identify or meter clients. Millrace cannot load Java classes, and running
@@ -24,6 +26,7 @@ const guards: Readonly<Record<string, readonly string[]>> = {
     `${security}.authenticator.AbstractLogin$DefaultLoginCallbackHandler`,
     `${security}.oauthbearer.OAuthBearerLoginCallbackHandler`,
     `${security}.oauthbearer.secured.OAuthBearerLoginCallbackHandler`,
+    strimziLogin,
   ],
   'sasl.login.class': [
     `${security}.authenticator.DefaultLogin`,
@@ -43,6 +46,7 @@ const guards: Readonly<Record<string, readonly string[]>> = {
     `${security}.oauthbearer.OAuthBearerValidatorCallbackHandler`,
     `${security}.oauthbearer.secured.OAuthBearerValidatorCallbackHandler`,
     strimziValidator,
+    strimziOverPlain,
   ],
   'ssl.engine.factory.class': [`${security}.ssl.DefaultSslEngineFactory`],
 };

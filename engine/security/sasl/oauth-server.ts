@@ -14,6 +14,8 @@ export interface TokenChecker {
   prepare?(): void;
   /** Returns the reason as a text if the token is invalid. The text contains no part of the token. */
   check(token: string): Promise<CheckedToken | string>;
+  /** For OAuth over PLAIN with a token endpoint: gets a token with a client's credentials, and checks it. */
+  checkClient?(id: string, secret: string): Promise<CheckedToken | string>;
 }
 
 const invalidToken = '{"status":"invalid_token"}';

@@ -33,7 +33,10 @@ export function plainServer(users: PlainUsers, digests: Digests): SaslServer {
   return { next: (message) => check(message, users, digests) };
 }
 
-function check(message: Uint8Array, users: PlainUsers, digests: Digests): SaslStep {
+/** Returns the refusal if the message is malformed. */
+export function parsePlain(
+  message: Uint8Array,
+): { authorizationId: string; name: string; password: string } | SaslStep {
   const parts = decodeUtf8(message, 0, message.length).split('\0');
   if (parts.length !== 3) {
     const text = `Invalid SASL/PLAIN response: expected 3 tokens, got ${parts.length}`;
@@ -42,6 +45,13 @@ function check(message: Uint8Array, users: PlainUsers, digests: Digests): SaslSt
   const [authorizationId = '', name = '', password = ''] = parts;
   if (name === '') return authenticationFailure('username not specified');
   if (password === '') return authenticationFailure('password not specified');
+  return { authorizationId, name, password };
+}
+
+function check(message: Uint8Array, users: PlainUsers, digests: Digests): SaslStep {
+  const parsed = parsePlain(message);
+  if ('kind' in parsed) return parsed;
+  const { authorizationId, name, password } = parsed;
   const expected = users.get(name);
   // Digests have equal lengths, so comparing takes the same time for known and unknown users.
   const given = digests.hash('sha256', utf8(password));

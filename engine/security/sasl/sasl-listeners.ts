@@ -10,8 +10,9 @@ import type { Kerberos, ServiceKey } from './kerberos.ts';
 import { kerberosRulesError, kerberosRulesKey, shortNamer } from './kerberos-names.ts';
 import { kerberosOptions, serviceKeyOf } from './kerberos-settings.ts';
 import { mechanismNames, scramMechanism } from './mechanisms.ts';
+import { oauthOverPlainServer } from './oauth-over-plain.ts';
 import { OauthServer, type TokenChecker } from './oauth-server.ts';
-import { type OauthSettings, oauthSettings } from './oauth-settings.ts';
+import { isOauthOverPlain, oauthSettings, type ValidatorSettings } from './oauth-settings.ts';
 import { plainChecker, plainServer, plainUsers } from './plain.ts';
 import { ScramServer, type ScramUsers } from './scram-server.ts';
 
@@ -21,7 +22,7 @@ export type SaslConfig = Pick<EffectiveBrokerConfig, 'fixed' | 'dynamic' | 'valu
 export interface SaslListenersOptions {
   readonly digests: Digests;
   readonly users: ScramUsers;
-  readonly tokenChecker: (settings: OauthSettings) => TokenChecker;
+  readonly tokenChecker: (settings: ValidatorSettings) => TokenChecker;
   readonly kerberos: Kerberos;
   /** Returns the same object as long as nothing has changed. */
   readonly config: () => SaslConfig;
@@ -110,17 +111,17 @@ export class SaslListeners {
       const shortName = shortNamer(values.list(kerberosRulesKey));
       return { start: () => new GssapiServer(kerberos, key, shortName) };
     }
-    if (name === 'PLAIN') {
+    if (name === 'PLAIN' && !isOauthOverPlain(values)) {
       const known = plainUsers(parseJaas(values.text('sasl.jaas.config')));
       return { start: () => plainServer(known, digests), isCurrent: plainChecker(known, digests) };
     }
     const settings = oauthSettings(values);
     if (typeof settings === 'string') return undefined;
     const checker = this.checkerFor(settings);
-    return { start: () => new OauthServer(checker) };
+    return { start: () => (name === 'PLAIN' ? oauthOverPlainServer(checker) : new OauthServer(checker)) };
   }
 
-  private checkerFor(settings: OauthSettings): TokenChecker {
+  private checkerFor(settings: ValidatorSettings): TokenChecker {
     const key = JSON.stringify(settings);
     const known = this.checkers.get(key);
     if (known !== undefined) return known;
@@ -149,8 +150,8 @@ function saslProblem(name: string, values: ConfigValues): string | null {
   if (!mechanismNames.includes(name)) {
     return `${name} is not a supported SASL mechanism; this release supports ${mechanismNames.join(', ')}`;
   }
-  if (name === 'PLAIN') return plainProblem(values);
-  if (name !== 'OAUTHBEARER') return null;
+  if (name === 'PLAIN' && !isOauthOverPlain(values)) return plainProblem(values);
+  if (name !== 'OAUTHBEARER' && name !== 'PLAIN') return null;
   const settings = oauthSettings(values);
   return typeof settings === 'string' ? settings : null;
 }

@@ -1,5 +1,6 @@
 import type { FuzzTarget } from '../support/target.ts';
 import { batchesTarget } from './batches.ts';
+import { claimChecksTarget } from './claim-checks.ts';
 import { fetchResponsesTarget } from './fetch-responses.ts';
 import { journalsTarget } from './journals.ts';
 import { logFilesTarget } from './log-files.ts';
@@ -22,4 +23,5 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   recordFormatsTarget,
   journalsTarget,
   revocationFilesTarget,
+  claimChecksTarget,
 ];

@@ -8,6 +8,7 @@ import { TlsStores } from '#engine/coordinator/tls-stores.ts';
 import { threadTls } from '#engine/io/net/native-tls.ts';
 import { pemText } from '#engine/io/tls/pem.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { strimziValidator } from '#engine/metadata/config/guard-classes.ts';
 import { der, sequence } from '#features/common/certificates/der-writer.ts';
 import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
 import { until } from '../../../support/nodes/until.ts';
@@ -25,7 +26,7 @@ type Files = Partial<Record<'keys' | 'trust' | 'lists', string | Buffer>>;
 const good = { keys: keyStore(), trust: root.certificate, lists: list(root) };
 const both = (...parts: Buffer[]): Buffer => Buffer.concat(parts);
 
-async function start(t: TestContext, first: Files = {}) {
+async function start(t: TestContext, first: Files = {}, more: Record<string, string> = {}) {
   const directory = makeTempDir();
   const write = (files: Files): void => {
     for (const [name, content] of Object.entries({ ...good, ...files })) writeFileSync(join(directory, name), content);
@@ -37,6 +38,7 @@ async function start(t: TestContext, first: Files = {}) {
     'ssl.truststore.location': join(directory, 'trust'),
     'ssl.client.auth': 'required',
     'millrace.ssl.crl.location': join(directory, 'lists'),
+    ...more,
   };
   const config = parseBrokerConfig(new Map([...builtInProperties(), ...Object.entries(own)]));
   const seen = { dated: [] as readonly CertificateExpiry[], renewals: 0, logger: new MemoryLogger() };
@@ -129,4 +131,22 @@ test('a certificate from a clock that is ahead is used once it is valid, without
   assert.equal(seen.renewals, 0);
   now.mock.mockImplementation(() => validFromMs);
   await until(() => seen.renewals === 1 && rejectionWarnings(seen.dated).length === 0);
+});
+
+test('a list that no listener uses, and an unreadable truststore of an OAuth handler, are reported', async (t) => {
+  const prefix = 'listener.name.plaintext.oauthbearer.sasl';
+  const { seen } = await start(
+    t,
+    {},
+    {
+      'listener.security.protocol.map': 'PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT',
+      [`${prefix}.server.callback.handler.class`]: strimziValidator,
+      [`${prefix}.jaas.config`]:
+        'a.B required oauth.jwks.endpoint.uri="https://127.0.0.1:1" oauth.ssl.truststore.location="/absent";',
+    },
+  );
+  assert.match(
+    storeWarnings(seen.dated).join(),
+    /handler of PLAINTEXT cannot be read: .*absent.*crl.location has no effect/,
+  );
 });

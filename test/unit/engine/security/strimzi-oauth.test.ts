@@ -59,8 +59,8 @@ test("tokens are validated and named as Strimzi's options say", async () => {
 test('all unsupported classes and options are refused at once, the classes with their replacements', () => {
   const classes = { 'client.quota.callback.class': 'a.Quota', 'ssl.engine.factory.class': 'a.Ssl' };
   assert.throws(
-    () => settingsOf('oauth.custom.claim.check="@.a" oauth.check.audience="maybe"', classes),
-    /a.Quota.*kafka-configs.sh\n.*a.Ssl.*ssl.keystore.location.*\n.*enforced: oauth.custom.claim.check, oauth.check.audience/,
+    () => settingsOf('oauth.custom.claim.check="@..a" oauth.check.audience="maybe"', classes),
+    /a.Quota.*kafka-configs.sh\n.*a.Ssl.*ssl.keystore.location.*\n.*enforced: oauth.custom.claim.check \(its syntax near character 1 .*\), oauth.check.audience/,
   );
   assert.throws(() => settingsOf('oauth.jwks.endpoint.uri="file:/keys"'), /needs oauth.valid.issuer.uri/);
 });

@@ -17,7 +17,7 @@ enum { check_lists = 0x4, check_whole_chain = 0x8, is_self_signed = 0x2000, delt
 enum { entry_revokes = 1, entry_releases = 2 };
 enum { digest_bytes = 32 };
 
-/* The lists of one file. OpenSSL would take a newer delta list for a complete one, so it gets only `complete`. */
+/* The lists of one file. OpenSSL applies a delta list only if an extension announces it, so it gets only `complete`. */
 typedef struct {
   OPENSSL_STACK *complete, *deltas;
 } Lists;

@@ -15,21 +15,14 @@ export function contextOptions(material: TlsMaterial): SecureContextOptions {
     dhparam: 'auto',
     ...(offered === null ? {} : { ciphers: offered }),
     ...(key === null || chain === null ? {} : { key, cert: chain }),
-    ...(material.crls && { crl: completeLists(material.crls) }),
+    ...(material.crls && { crl: listsInPem(material.crls) }),
     // A certificate in the trust store is trusted even if its issuer is unknown.
     ...(trusted === null ? {} : { ca: [...trusted], allowPartialTrustChain: true }),
   };
 }
 
-/**
- * OpenSSL would take a newer delta list for the complete one, and forget the earlier revocations. Without any list Node
- * would check nothing, so delta lists stay if there is no other.
- */
-function completeLists({ bytes, lists }: RevocationLists): string[] {
-  const complete = lists.filter(({ isDelta }) => !isDelta);
-  return (complete.length > 0 ? complete : lists).map(({ start, end }) =>
-    pemText('X509 CRL', Buffer.from(bytes.subarray(start, end)).toString('base64')),
-  );
+export function listsInPem({ bytes, lists }: RevocationLists): string[] {
+  return lists.map(({ start, end }) => pemText('X509 CRL', Buffer.from(bytes.subarray(start, end)).toString('base64')));
 }
 
 /** Node takes OpenSSL's security level only as part of a list that has ciphers for TLS 1.2. */

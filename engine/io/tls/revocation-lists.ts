@@ -5,8 +5,8 @@ import { createSecureContext } from 'node:tls';
 import { loadNativeTls } from '#native/tls.ts';
 import type { RevocationList, RevocationLists, UnusedInput } from '../../base/tls.ts';
 import { systemProperties } from '../../metadata/config/java-options.ts';
+import { listsInPem } from '../net/tls-options.ts';
 import { subjectOf } from './distinguished-name.ts';
-import { pemText } from './pem.ts';
 import { type ParsedList, parseRevocationFile, type RevocationFile } from './revocation-file.ts';
 import { KeyStoreError } from './store-error.ts';
 
@@ -130,14 +130,11 @@ async function signatureDefect({ signed }: ParsedList, issuers: readonly X509Cer
 }
 
 /** Native code keeps what it has parsed for the handshakes of all threads. */
-async function isWellFormed({ bytes, lists }: RevocationLists): Promise<boolean> {
+async function isWellFormed(lists: RevocationLists): Promise<boolean> {
   const native = loadNativeTls();
-  if (native?.isKnown() === 1) return (await new Promise((resolve) => native.parseLists(bytes, resolve))) === 0;
-  const crl = lists.map(({ start, end }) =>
-    pemText('X509 CRL', Buffer.from(bytes.subarray(start, end)).toString('base64')),
-  );
+  if (native?.isKnown() === 1) return (await new Promise((resolve) => native.parseLists(lists.bytes, resolve))) === 0;
   try {
-    createSecureContext({ crl });
+    createSecureContext({ crl: listsInPem(lists) });
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ERR_CRYPTO_OPERATION_FAILED') return false;

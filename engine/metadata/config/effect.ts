@@ -24,11 +24,7 @@ export function hasEffect(name: string): boolean {
  * Ignored keys that cause no warning. The callback handlers that Apache Kafka needs for OAUTHBEARER are built in, and a
  * store's type is detected from its content.
  */
-export const unnamedKeys: ReadonlySet<string> = new Set([
-  'sasl.login.callback.handler.class',
-  'ssl.keystore.type',
-  'ssl.truststore.type',
-]);
+export const unnamedKeys: ReadonlySet<string> = new Set(['ssl.keystore.type', 'ssl.truststore.type']);
 
 /**
  * Keys whose change is accepted and described while a broker runs, as in Apache Kafka, but that are only read at

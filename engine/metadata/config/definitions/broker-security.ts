@@ -17,7 +17,7 @@ sasl.kerberos.principal.to.local.rules | LIST | DEFAULT | list | medium | per-br
 sasl.kerberos.service.name | STRING | null | | medium | per-broker | The service name in the brokers' Kerberos principals, such as kafka in kafka/host@REALM.
 sasl.kerberos.ticket.renew.jitter | DOUBLE | 0.05 | | medium | per-broker, no effect | The random jitter added to the ticket renewal time.
 sasl.kerberos.ticket.renew.window.factor | DOUBLE | 0.8 | | medium | per-broker, no effect | The fraction of a ticket's lifetime after which it is renewed.
-sasl.login.callback.handler.class | CLASS | null | | medium | read-only, no effect | The Java callback handler for the SASL login.
+sasl.login.callback.handler.class | CLASS | null | | medium | read-only | The Java callback handler for the SASL login.
 sasl.login.class | CLASS | null | | medium | read-only, no effect | The Java class that performs the SASL login.
 sasl.login.connect.timeout.ms | INT | null | | low | read-only, no effect | The timeout for connecting to the OAuth provider.
 sasl.login.read.timeout.ms | INT | null | | low | read-only, no effect | The timeout for reading from the OAuth provider.

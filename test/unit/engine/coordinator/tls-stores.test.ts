@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -125,8 +126,8 @@ test('a fault that a node has started with does not keep its other files from be
 test('a certificate from a clock that is ahead is used once it is valid, without a further change', async (t) => {
   const { seen, reload } = await start(t);
   const keys = keyStore({ startDays: 1 });
-  const validFromMs = Date.now() + 86_400_000;
-  const now = t.mock.method(Date, 'now', () => validFromMs - 2000);
+  const validFromMs = new X509Certificate(keys).validFromDate.getTime();
+  const now = t.mock.method(Date, 'now', () => validFromMs - 200);
   assert.match(await reload({ keys }), /not valid until/);
   assert.equal(seen.renewals, 0);
   now.mock.mockImplementation(() => validFromMs);

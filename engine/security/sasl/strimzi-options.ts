@@ -62,11 +62,16 @@ export function strimziOverrides(
     const name = key.slice(prefix.length);
     return key.startsWith(prefix) && (ofValidation.test(name) || known.some(([names]) => names.test(name)));
   });
-  return entries.length === 0 ? null : new URLSearchParams(entries as [string, string][]).toString();
+  const pairs = entries.map(([key, value = '']) => `${key}=${value.replaceAll('%', '%25').replaceAll('&', '%26')}`);
+  return pairs.length === 0 ? null : pairs.join('&');
 }
 
 export function strimziOptions(ofLoginModule: ReadonlyMap<string, string>, overrides: string | null): StrimziOptions {
-  const all = [...ofLoginModule, ...new URLSearchParams(overrides ?? '')].filter(([key]) => key.startsWith(prefix));
+  const pairs = (overrides ?? '').split('&').map((pair) => {
+    const [key, value = ''] = pair.split(/=(.*)/s);
+    return [key, value.replaceAll('%26', '&').replaceAll('%25', '%')] as const;
+  });
+  const all = [...ofLoginModule, ...pairs].filter(([key]) => key.startsWith(prefix));
   return new Map(all.map(([key, value]) => [key.slice(prefix.length), value]));
 }
 

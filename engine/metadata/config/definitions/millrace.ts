@@ -43,7 +43,7 @@ millrace.scrub.interval.ms | LONG | 604800000 | [100,...] | low | cluster-wide |
 millrace.shards.max | INT | 0 | [0,...,1024] | low | read-only | The cap on num.io.threads; 0 means millrace.cores, and at most one shard per 128 MB of memory.
 millrace.shards.min | INT | 1 | [1,...,1024] | low | read-only | The number of shards that are always active, within the limits of num.io.threads and millrace.shards.max. Partitions are spread evenly across them, and more shards are added under load.
 millrace.ssl.crl.location | STRING | null | | medium | read-only | A file of certificate revocation lists in PEM or DER, against which client certificates are checked. It is read again when it changes.
-millrace.strimzi.oauth.overrides | PASSWORD | null | | low | read-only | Options that override those of all login modules for Strimzi's OAuth handlers, as a URL's query. A node sets it from its OAUTH_ variables and oauth. system properties.
+millrace.strimzi.oauth.overrides | PASSWORD | null | | low | read-only | Options that override those of all login modules for Strimzi's OAuth handlers, as name=value pairs that are joined by &. A value has %26 for & and %25 for %. A node sets it from its OAUTH_ variables and oauth. system properties.
 millrace.ssl.allow.weak.certificates | BOOLEAN | false | | low | read-only | Whether TLS accepts RSA keys of 1,024 bits, and certificates in the truststore that have expired, as Java does. Set it during a migration, until those certificates are replaced.
 org.apache.kafka.sasl.oauthbearer.allowed.urls | LIST | | list | medium | read-only | The exact URLs, including file URLs, from which OAuth keys and tokens can be read. In Apache Kafka, this is a JVM system property.
 `;

@@ -102,7 +102,7 @@ function listenerWith(options: string, more: Record<string, string> = {}) {
   const logger = new MemoryLogger();
   // Without `prepare`, no checker goes on fetching keys after its test.
   const checker = (settings: ValidatorSettings) => ({ ...tokenChecker(settings, logger), prepare: () => {} });
-  const sasl = new SaslListeners({ config: () => config, tokenChecker: checker } as SaslListenersOptions);
+  const sasl = new SaslListeners({ config: () => config, tokenChecker: checker } as unknown as SaslListenersOptions);
   const exchange = async (mechanism: string, message: Uint8Array): Promise<string> => {
     const server = sasl.of('PLAINTEXT').start(mechanism)!;
     const step = await server.next(message);
@@ -246,6 +246,9 @@ test('variables override the login module, and system properties override variab
   assert.equal(await listenerWith(options, overrides({ OAUTH_OF_ANOTHER_PROGRAM: '1' })).bearer(claims), 'ann');
   assert.equal(await listenerWith(options, overrides({}, { 'oauth.username.claim': 'b' })).bearer(claims), 'bob');
   assert.throws(() => configWith(options, overrides({ OAUTH_CHECK_MOON: 'full' })), /enforced: oauth.check.moon/);
+  const check = { OAUTH_CUSTOM_CLAIM_CHECK: "@.a && @.b == '%26=+'" };
+  assert.equal(await listenerWith(options, overrides(check)).bearer({ ...claims, b: '%26=+' }), 'ann');
+  assert.match(await listenerWith(options, overrides(check)).bearer(claims), /custom.claim.check/);
   assert.equal(strimziOverrides({ PATH: '/bin' }, new Map()), null);
 });
 

@@ -195,7 +195,10 @@ export class PartitionReplication {
     if (followers?.fetched(id, offset, logStartOffset, brokerEpoch, log.logEndOffset, nowMs) !== true) {
       return errorCode.NOT_LEADER_OR_FOLLOWER;
     }
-    if (followers.expansion(id, log.highWatermark) !== null) this.submitAlterPartition();
+    // A follower with a full disk reaches the high watermark when records are deleted up to there. In the ISR it would
+    // stop all commits, so it joins only if there are none without it.
+    const mayJoin = !isPaused || followers.isr.length < followers.effectiveMinIsr(this.partition.minInsyncReplicas);
+    if (mayJoin && followers.expansion(id, log.highWatermark) !== null) this.submitAlterPartition();
     if (isPaused) followers.paused(id);
     this.advanceHighWatermark(null);
     this.waitingDeletions.check();

@@ -151,8 +151,8 @@ export class LogStatus {
     return this.state.producers.hasOpenTransaction;
   }
 
-  /** The producers, for DescribeProducers and tests; not to be changed. */
-  get producers(): ProducerState {
+  /** The producers, for DescribeProducers and tests. */
+  get producers(): Readonly<ProducerState> {
     return this.state.producers;
   }
 

@@ -23,14 +23,16 @@ export function openLog(options: OpenLogOptions, done: LogDone<PartitionLog>): v
     if (error !== null && error.code !== 'ENOENT') return done(error, new PartitionLog(state));
     if (error !== null) {
       beginEmpty(state);
-      return done(null, opened(state));
+      state.enter('open');
+      return done(state.failure, new PartitionLog(state));
     }
     return new LogLoader(state, options).run(entries, (openError) => {
       state.files.useDisk(options.disk);
-      if (openError === null) return done(null, opened(state));
+      if (openError === null) state.enter('open');
+      if ((openError ?? state.failure) === null) return done(null, new PartitionLog(state));
       // A retry uses new file objects. Report the original error.
-      const isDamaged = isBadSector(openError) && options.hasNoGaps !== true;
-      const failure = isDamaged ? new LogError('damaged', openError.message) : openError;
+      const isDamaged = openError !== null && isBadSector(openError) && options.hasNoGaps !== true;
+      const failure = isDamaged ? new LogError('damaged', openError.message) : (openError ?? state.failure);
       return closeFiles(state, () => done(failure, new PartitionLog(state)));
     });
   });
@@ -40,10 +42,6 @@ export function openLog(options: OpenLogOptions, done: LogDone<PartitionLog>): v
 export function resumeLog(place: LogPlace, data: LogData): PartitionLog {
   const state = newLogState(place);
   importLog(state, data);
-  return opened(state);
-}
-
-function opened(state: LogState): PartitionLog {
   state.enter('open');
   return new PartitionLog(state);
 }

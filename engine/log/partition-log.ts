@@ -5,6 +5,7 @@ import { createFirstSegment, needsFirstSegment } from './append/first-segment.ts
 import { Flusher } from './append/flusher.ts';
 import { recallBatches } from './append/producer-recent-batches.ts';
 import { beginEpoch } from './append/restored-producers.ts';
+import { inOrder } from './common/continuation.ts';
 import { type Finished, type LogDone, LogError, violationOf } from './common/log-error.ts';
 import type { CleaningJobs, CleaningReport, CleaningSettings } from './compaction/cleaning-request.ts';
 import { CompactedCopy } from './compaction/compacted-copy.ts';
@@ -202,7 +203,7 @@ export class PartitionLog extends LogStatus {
   }
 
   removeDelayFile(done: Finished): void {
-    this.state.delayFile.remove(done);
+    inOrder([(next) => next(this.state.violation()), (next) => this.state.delayFile.remove(next)], done);
   }
 
   /** Pins the located records so that sendfile can send them; null if they must be read. */
@@ -363,9 +364,7 @@ export class PartitionLog extends LogStatus {
   confirmEnd(done: Finished): void {
     const { state } = this;
     const remove = (finish: Finished) =>
-      state.isClosed || violationOf(state.check())
-        ? finish(null)
-        : state.files.removeDurably(expectedEndFileName, finish);
+      state.isClosed || state.violation() ? finish(null) : state.files.removeDurably(expectedEndFileName, finish);
     if (state.expectedEnd.clear()) state.flushes.runUntilDone(remove, done);
     else done(null);
   }
@@ -474,7 +473,7 @@ export class PartitionLog extends LogStatus {
   #exclusively(task: (finish: Finished) => void, done: Finished): void {
     const { state } = this;
     this.#withLocks((finish) => {
-      const violation = violationOf(state.check());
+      const violation = state.violation();
       if (violation !== null) return finish(violation);
       state.enter('changing');
       return task((error) => {

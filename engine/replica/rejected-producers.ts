@@ -35,7 +35,7 @@ export class RejectedProducers {
   }
 
   /** A batch was refused with `code`. `known`: the producers of the partition's log, null while the log is not open. */
-  refused({ bytes, from, length }: Append, code: number, known: ProducerState | null): void {
+  refused({ bytes, from, length }: Append, code: number, known: Readonly<ProducerState> | null): void {
     if (length < batchHeaderBytes || !willClientRetry(code)) return;
     const producerId = readProducerKey(bytes, from + batchLayout.producerId);
     if (producerId < 0 || known?.entryOf(producerId) !== undefined) return;
@@ -55,7 +55,7 @@ export class RejectedProducers {
   }
 
   /** Whether a batch must wait until its producer has retried an earlier, rejected batch. */
-  holdsBack({ bytes, from }: Append, known: ProducerState): boolean {
+  holdsBack({ bytes, from }: Append, known: Readonly<ProducerState>): boolean {
     if (this.batches.size === 0) return false;
     const producerId = readProducerKey(bytes, from + batchLayout.producerId);
     const earlier = this.batches.get(producerId);
@@ -72,7 +72,10 @@ export class RejectedProducers {
  * Whether a new producer's earlier batch may have been lost or rejected by a shard that died. A broker's restart ends
  * the connection with all later batches, but the connections of other shards survive that of a shard.
  */
-export function mayOvertakeLostBatch({ mayFollowLostBatch, bytes, from }: Append, known: ProducerState): boolean {
+export function mayOvertakeLostBatch(
+  { mayFollowLostBatch, bytes, from }: Append,
+  known: Readonly<ProducerState>,
+): boolean {
   if (!mayFollowLostBatch || batchBaseSequence(bytes, from) <= 0) return false;
   const producerId = readProducerKey(bytes, from + batchLayout.producerId);
   return producerId >= 0 && known.entryOf(producerId) === undefined;

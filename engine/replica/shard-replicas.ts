@@ -339,7 +339,7 @@ export class ShardReplicas implements PartitionSource {
   drop(row: PartitionRow, code: number, done: () => void): void {
     const partition = this.partitions.get(row);
     // Maintenance closes the partitions that only it has opened. Their recovery continues whichever node leads.
-    if (partition === undefined || !partition.usage.isRequested || this.isClosing) {
+    if (partition === undefined || !partition.usage.isRequested || !this.mayClose(partition)) {
       done();
       return;
     }
@@ -352,13 +352,18 @@ export class ShardReplicas implements PartitionSource {
   /** Drops an idle partition's object, and flushes and closes its log. Returns false if the partition is in use. */
   dropIdle(partition: Partition, done: () => void): boolean {
     const { row } = partition.identity;
-    if (this.partitions.get(row) !== partition || !partition.isIdle || this.isClosing) return false;
+    if (this.partitions.get(row) !== partition || !partition.isIdle || !this.mayClose(partition)) return false;
     this.partitions.delete(row);
     this.sleepManager?.closed(partition);
     // A fetch that still holds the object must not change the ISR through it.
     if (partition.hasOtherReplicas) partition.goOffline(errorCode.NOT_LEADER_OR_FOLLOWER);
     this.closeLog(partition, done);
     return true;
+  }
+
+  /** A log that has violated an invariant stays open and offline, or it would be reopened without a recovery. */
+  private mayClose(partition: Partition): boolean {
+    return !this.isClosing && !partition.published.isForgotten;
   }
 
   /** `afterwards` runs before the log can be opened again. */
@@ -430,8 +435,8 @@ export class ShardReplicas implements PartitionSource {
       this.closeWaiters.push(closed);
     }
     for (const partition of open) {
-      // It may have been removed meanwhile.
-      if (partition.published.isForgotten) closed();
+      // It may have been removed meanwhile. One that has violated an invariant fails to close, and is recovered.
+      if (partition.published.isForgotten && this.peek(partition.identity.row) !== partition) closed();
       else this.closeOpenPartition(partition, failedDirectories, closed);
       yield;
     }

@@ -12,7 +12,7 @@ import {
   batchSizeBytes,
 } from '../../protocol/records/batch-view.ts';
 import { StoredHeader, storedLastOffset } from '../../protocol/records/old-batches.ts';
-import { closedError, type Finished, type LogFailure, violationOf } from '../common/log-error.ts';
+import { closedError, type Finished, type LogFailure } from '../common/log-error.ts';
 import { pageOf } from '../indexes/index-pages.ts';
 import { maxOffsetDelta, type Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
@@ -211,7 +211,7 @@ export class Appender {
       state.offsets.write(storedLastOffset(bytes, at) + 1);
     }
     state.count(batches.totalBytes);
-    const violation = violationOf(state.check());
+    const violation = state.violation();
     if (violation !== null) this.#fail(violation);
     else if (++this.#writeIndex < writes.length) this.#writeNext();
     else {

@@ -4,7 +4,6 @@ import { journalLimits } from '../../base/io-limits.ts';
 import type { LogConfig } from '../../base/log-config.ts';
 import { isDurable } from '../../base/log-config.ts';
 import type { Finished, LogFailure } from '../common/log-error.ts';
-import { violationOf } from '../common/log-error.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import type { Flusher } from './flusher.ts';
@@ -103,7 +102,7 @@ export class Committer {
       // After a truncation, these offsets belong to other records, which would be acknowledged without being durable.
       if (this.#failure === null && segment?.isGone === false) {
         state.offsets.flush(endOffset);
-        this.#failure = violationOf(state.check());
+        this.#failure = state.violation();
         // Under another config, later records may have been acknowledged from the page cache.
         if (config === state.config && this.#isMarkerStale) this.#updateMarker();
       }

@@ -147,7 +147,7 @@ export class Flusher {
         for (const segment of sealed) segment.isFlushed = true;
         state.noteFlush(target, state.environment.clock.wallMs());
       }
-      done(error ?? violationOf(state.check()), rest.length > 0);
+      done(error ?? state.violation(), rest.length > 0);
     });
   }
 }

@@ -14,7 +14,7 @@ export function rollSegment(state: LogState, baseOffset: number, nowMs: number):
   assert(baseOffset >= state.offsets.stagedEndOffset, 'a segment must begin at the end of the log, or later');
   if (sealed !== null) {
     sealed.sealTimeIndex(sealed.indexes!);
-    state.producers.mapEndOffset = baseOffset;
+    state.producers.advanceTo(baseOffset);
     state.snapshots.take(state.producers, baseOffset);
   }
   const segment = newSegment(state, baseOffset, nowMs);

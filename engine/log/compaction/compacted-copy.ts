@@ -109,7 +109,7 @@ export class CompactedCopy {
       this.#store({ oldCopies }, next);
     };
     const deleteAll = (next: Finished) => eachInOrder(deleted, (old, each) => this.#delete(old, each), next);
-    inOrder([deleteAll, (next) => this.#state.whileOpen(forget, next)], done);
+    inOrder([(next) => next(state.violation()), deleteAll, (next) => this.#state.whileOpen(forget, next)], done);
   }
 
   /** The new name makes the next start finish an interrupted deletion. */

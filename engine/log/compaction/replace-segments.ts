@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { afterCleaning, type CleaningEffect } from '../../base/compaction-state.ts';
 import { DiskError } from '../../base/disk.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
-import { type Finished, type LogDone, LogError, type LogFailure, violationOf } from '../common/log-error.ts';
+import { type Finished, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
 import { finishSwaps, removeSwap } from '../files/directory-files.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import { maxTransactionBytes } from '../lookup/index-loader.ts';
@@ -61,7 +61,7 @@ function swap(
   const ended: Finished = (error) => {
     if (error === null) state.loadedIndexes.note(segment, state.environment.checksum);
     else failed(state, segment, error);
-    done(error ?? violationOf(state.check()), 'replaced');
+    done(error ?? state.violation(), 'replaced');
   };
   inOrder(
     [(next) => state.journalId.revoke(state.segments, next), (next) => eachInOrder(suffixes, toSwap, next)],

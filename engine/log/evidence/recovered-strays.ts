@@ -22,13 +22,14 @@ export const maxRecoveredStrays = 8;
 
 export class RecoveredStrayFile extends StateFile<readonly RecoveredStray[]> {
   load(logger: Logger, done: Finished): void {
-    const parse = (lines: readonly string[]): RecoveredStray[] => {
-      const ids = lines.slice(1).filter((line) => /^[0-9a-f]{32}$/.test(line));
+    const idsOf = (lines: readonly string[]) => lines.slice(1).filter((line) => /^[0-9a-f]{32}$/.test(line));
+    const parse = (lines: readonly string[]) => idsOf(lines).map((id) => ({ id, isOfLastCrash: false }));
+    this.loadLines(recoveredStraysFileName, parse, (error) => {
+      if (error !== null || this.current.length > 0) return done(error);
       const path = this.files.path(recoveredStraysFileName);
-      if (ids.length === 0) logger.warn({ path }, 'a list of stray logs is corrupt, so they are kept without a check');
-      return ids.map((id) => ({ id, isOfLastCrash: false }));
-    };
-    this.loadLines(recoveredStraysFileName, parse, done);
+      logger.warn({ path }, 'a list of stray logs is corrupt, so they are kept without a check');
+      return this.store([], done);
+    });
   }
 
   store(strays: readonly RecoveredStray[], done: Finished): void {

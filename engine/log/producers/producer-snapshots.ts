@@ -18,7 +18,7 @@ export class ProducerSnapshots {
   }
 
   /** Captures the producers, to be written later as the snapshot at `endOffset`. */
-  take(producers: ProducerState, endOffset: number): void {
+  take(producers: Readonly<ProducerState>, endOffset: number): void {
     // A snapshot of an incomplete state would keep every later replay from reading the skipped batches once they are
     // repaired.
     if (endOffset <= this.newestOffset || producers.hasSkippedBatches) return;

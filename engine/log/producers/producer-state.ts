@@ -198,6 +198,16 @@ export class ProducerState {
     return null;
   }
 
+  /** No batch lies between the end of the state and this offset. */
+  advanceTo(offset: number): void {
+    this.mapEndOffset = Math.max(this.mapEndOffset, offset);
+  }
+
+  /** The replay could not read all batches below this offset. */
+  skipUntil(endOffset: number): void {
+    this.skippedEndOffset = endOffset;
+  }
+
   /** Ended transactions below the high watermark no longer hold back the last stable offset. */
   highWatermarkMoved(highWatermark: number): void {
     const ended = this.#unreplicated;
@@ -212,7 +222,7 @@ export class ProducerState {
   /** Forgets ended transactions that lie before the log's start. */
   logStartMoved(logStartOffset: number): void {
     this.highWatermarkMoved(logStartOffset);
-    if (this.mapEndOffset < logStartOffset) this.mapEndOffset = logStartOffset;
+    this.advanceTo(logStartOffset);
     // The skipped batches are deleted, so no repair can add to the state any more.
     if (this.skippedEndOffset <= logStartOffset) this.skippedEndOffset = 0;
   }

@@ -78,8 +78,7 @@ function loadSnapshot(state: LogState, trustedOffset: number, done: Finished): v
 function replay(state: LogState, done: Finished) {
   const from = Math.max(state.producers.mapEndOffset, state.localLogStartOffset);
   const finish: Finished = (error) => {
-    if (state.producers.mapEndOffset < state.offsets.logEndOffset)
-      state.producers.mapEndOffset = state.offsets.logEndOffset;
+    state.producers.advanceTo(state.offsets.logEndOffset);
     done(error);
   };
   if (from >= state.offsets.logEndOffset) return finish(null);
@@ -89,7 +88,7 @@ function replay(state: LogState, done: Finished) {
 
 function replaySegment(state: LogState, segment: Segment, from: number, done: Finished): void {
   if (segment === state.activeSegment && segment.baseOffset > from) {
-    state.producers.mapEndOffset = Math.max(state.producers.mapEndOffset, segment.baseOffset);
+    state.producers.advanceTo(segment.baseOffset);
     state.snapshots.take(state.producers, segment.baseOffset);
   }
   // A segment that was not recovered already has its aborted transactions in its index file.
@@ -115,7 +114,7 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
     },
     (error, endBytes, outcome) => {
       if (outcome !== 'end' || missingRecords(state, segment, nextOffset) !== null)
-        state.producers.skippedEndOffset = endOffsetOf(state, segment);
+        state.producers.skipUntil(endOffsetOf(state, segment));
       ended(error, endBytes, outcome);
     },
   );

@@ -119,6 +119,7 @@ function removeAll(state: LogState, offset: number, baseOffset: number, done: Fi
   const dropped = [...earlier, ...removed.slice(kept < 0 ? earlier.length : kept + 1).reverse()];
   return inOrder(
     [
+      (next) => next(state.violation()),
       (next) => eachInOrder(dropped, (segment, each) => dropSegment(state, segment, stray, each), next),
       (next) => (kept < 0 ? next(null) : emptySegment(state, removed[kept], next)),
       (next) => removeSnapshots(state.files, snapshots, next),
@@ -196,7 +197,9 @@ function truncateAt(state: LogState, segment: Segment, offset: number, point: Tr
   state.offsets.truncate(
     point === null ? offset : Math.max(state.offsets.logStartOffset, Math.min(offset, point.endOffset)),
   );
-  return point === null ? done(null) : segment.whenFree(() => truncateFiles(state, left, offset, done));
+  return state.violation() !== null || point === null
+    ? done(state.violation())
+    : segment.whenFree(() => truncateFiles(state, left, offset, done));
 }
 
 /**

@@ -67,6 +67,7 @@ function deleteOldSegments(state: LogState, nowMs: number, done: LogDone<number>
 }
 
 function deleteDue(state: LogState, nowMs: number, done: LogDone<number>) {
+  if (state.violation() !== null) return done(state.failure, 0);
   const count = countDeletable(state, nowMs);
   const isAll = state.segments.slice(count).every(({ stagedBytes }) => stagedBytes === 0);
   const needsRoll = (count > 0 && isAll) || isActiveOverdue(state, nowMs);
@@ -88,6 +89,7 @@ function isActiveOverdue(state: LogState, nowMs: number): boolean {
 }
 
 function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
+  if (state.violation() !== null) return done(state.failure, 0);
   const count = Math.min(countDeletable(state, nowMs), state.segments.length - 1);
   if (count <= 0) return done(null, 0);
   assert(
@@ -103,6 +105,7 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
   // All are marked first, so that no lookup uses a position in a segment that is about to be renamed.
   for (const segment of deletable) segment.isGone = true;
   if (!isUploadEnabled(state.config)) advanceLogStart(state, state.segments[0].baseOffset);
+  if (state.violation() !== null) return done(state.failure, 0);
   return recordLogStart(state, () => deleteSegments(state, deletable, (error) => done(error, count)));
 }
 

@@ -3,7 +3,7 @@ import { completed, promised } from '../../base/promised.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchNextOffset, batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import { isIntactStoredBatch, isLegacyBatch } from '../../protocol/records/old-batches.ts';
-import { LogError, violationOf } from '../common/log-error.ts';
+import { LogError } from '../common/log-error.ts';
 import { CleanedWriter } from '../compaction/cleaned-writer.ts';
 import { swapInSegment } from '../compaction/replace-segments.ts';
 import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
@@ -30,7 +30,7 @@ export async function rewriteSegment(
 ): Promise<void> {
   let isStopped = state.maintenance.cleaning !== null;
   const requireCurrent = (): void => {
-    if (isStopped || segment.isGone || state.isClosed || violationOf(state.check()) !== null)
+    if (isStopped || segment.isGone || state.isClosed || state.violation() !== null)
       throw new LogError('gone', `${segment.file.path} has changed`);
   };
   requireCurrent();

@@ -17,7 +17,7 @@ export interface LogParts {
   readonly offsets: LogOffsets;
   readonly segments: readonly Segment[];
   readonly epochs: Readonly<LeaderEpochs>;
-  readonly producers: ProducerState;
+  readonly producers: Readonly<ProducerState>;
   readonly snapshots: Readonly<ProducerSnapshots>;
   readonly config: LogConfig;
 }
@@ -56,7 +56,7 @@ function checkSegments({ segments, offsets, config }: LogParts): string | null {
   if (!config.isTiered && segments[0]?.baseOffset > offsets.logStartOffset)
     return 'the first segment contains the log start offset, unless the log is tiered';
   for (let at = 0; at < segments.length; at++) {
-    const { baseOffset, sizeBytes, stagedBytes, isGone, isFlushed, indexes } = segments[at];
+    const { baseOffset, sizeBytes, stagedBytes, warmFromBytes, isGone, isFlushed, indexes } = segments[at];
     const isActive = at === segments.length - 1;
     const endOffset = isActive ? offsets.stagedEndOffset : segments[at + 1].baseOffset;
     if (!isActive && baseOffset >= endOffset) return 'base offsets ascend';
@@ -65,7 +65,9 @@ function checkSegments({ segments, offsets, config }: LogParts): string | null {
     if (sizeBytes < stagedBytes && endOffset <= offsets.logEndOffset) return 'only unwritten offsets have staged bytes';
     if (isFlushed && (isActive || sizeBytes < stagedBytes)) return 'a flushed segment is sealed and written';
     if (isActive && indexes === null) return 'the indexes of the active segment are loaded';
-    const relation = indexes === null ? null : checkIndexes(indexes, stagedBytes, endOffset);
+    // Batches from before the log was opened are indexed by their headers, in which any offset may be corrupt.
+    const maxEndOffset = warmFromBytes === 0 ? endOffset : Number.POSITIVE_INFINITY;
+    const relation = indexes === null ? null : checkIndexes(indexes, stagedBytes, maxEndOffset);
     if (relation !== null) return relation;
   }
   return null;
@@ -93,10 +95,11 @@ function checkEpochs({ epochs, offsets }: LogParts): string | null {
   return null;
 }
 
+/** The state may end beyond the log, if the replay has read a corrupt header or an overlapping segment. */
 function checkProducers({ producers, snapshots, offsets: { stagedEndOffset } }: LogParts): string | null {
-  if (producers.mapEndOffset !== stagedEndOffset) return 'the producer state ends at the staged end offset';
+  if (producers.mapEndOffset < stagedEndOffset) return 'the producer state covers every staged batch';
   const firstOffsets = producers.openTransactions.map(({ firstOffset }) => firstOffset);
-  if (!ascends([...firstOffsets, stagedEndOffset])) return 'open transactions begin in order, within the log';
+  if (!ascends([...firstOffsets, producers.mapEndOffset])) return 'open transactions begin in order, within the log';
   if (!ascends([...snapshots.offsets, stagedEndOffset + 1])) return 'producer snapshots ascend, within the log';
   if (!snapshots.pending.every(({ endOffset }) => snapshots.offsets.includes(endOffset)))
     return 'an unwritten producer snapshot is listed';

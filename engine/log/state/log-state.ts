@@ -81,7 +81,7 @@ class State {
   readonly compaction: CompactionFile;
   readonly delayFile: DelayFile;
   readonly epochs: Readonly<LeaderEpochs> = new LeaderEpochs();
-  producers: ProducerState;
+  producers: Readonly<ProducerState>;
 
   /** By ascending base offset; the last one is active. Empty until the first append. */
   segments: readonly Segment[] = [];
@@ -206,6 +206,11 @@ class State {
     return this.failure;
   }
 
+  /** Like `check`, for work that goes on after a failed write, such as a truncation or a close. */
+  violation(): LogError | null {
+    return violationOf(this.check());
+  }
+
   /** A closed log stays closed, also when the exclusive operation that has closed it ends. */
   enter(phase: LogPhase): void {
     if (!this.isClosed) this.phase = phase;
@@ -220,12 +225,14 @@ class State {
     this.config = config;
   }
 
+  /** A log that comes from another shard or directory was checked before it had this observer. */
   observe(observer: LogObserver): void {
     this.observer = observer;
+    if (violationOf(this.failure) !== null) observer.invariantViolated();
   }
 
   /** A future log shares the producers of the log that it replaces, which expires some of them until the switch. */
-  shareProducers(producers: ProducerState): void {
+  shareProducers(producers: Readonly<ProducerState>): void {
     this.producers = producers;
   }
 
@@ -263,7 +270,7 @@ class State {
   /** Runs a task that writes a small file. A closed log may have a successor in its directory, and writes nothing. */
   whileOpen(task: (finish: Finished) => void, done: Finished): void {
     this.flushes.runUntilDone((finish) => {
-      const refusal = this.isClosed ? closedError(this.directory) : violationOf(this.check());
+      const refusal = this.isClosed ? closedError(this.directory) : this.violation();
       return refusal === null ? task(finish) : finish(refusal);
     }, done);
   }

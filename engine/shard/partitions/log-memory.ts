@@ -103,7 +103,7 @@ export class LogMemory {
   }
 
   private *check(replicas: ShardReplicas): Generator<void> {
-    const crowded: ProducerState[] = [];
+    const crowded: Readonly<ProducerState>[] = [];
     let [visited, producerEntries, producerBytes] = [0, 0, 0];
     for (const partition of replicas.live()) {
       if (++visited % partitionsPerStep === 0) yield;
@@ -123,7 +123,7 @@ export class LogMemory {
    * Evicts the producers that have been idle for at least seven eighths of the longest idle time, provided that none of
    * them can still retry. Evicting in bulk amortizes the scan of the tables.
    */
-  private *evict(states: readonly ProducerState[]): Generator<void> {
+  private *evict(states: readonly Readonly<ProducerState>[]): Generator<void> {
     const { nowSeconds, idleSeconds } = this.producers;
     const oldestSeconds = states.reduce((oldest, state) => Math.min(oldest, state.oldestSeconds), nowSeconds);
     const untilSeconds = oldestSeconds + ((nowSeconds - oldestSeconds) >> 3);

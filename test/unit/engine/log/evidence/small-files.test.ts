@@ -41,3 +41,10 @@ test('unclean epochs that are on disk stay as they are if the leader epochs are 
   const { log } = await openStored({ ...without(await storedLog(), epochFile), ...noted }, { replicaCount: 3 });
   assert.deepEqual(log.uncleanEpochs, { unclean: -1, unverified: 0 });
 });
+
+test('a corrupt list of stray logs causes one warning, and is removed', async () => {
+  const path = `topic-0/${recoveredStraysFileName}`;
+  const { disk, logger } = await openStored({ ...(await storedLog()), [path]: new Uint8Array(8) });
+  assert.equal(logger.lines.filter(({ message }) => message.includes('list of stray logs')).length, 1);
+  assert.equal(path in disk.contents(), false);
+});

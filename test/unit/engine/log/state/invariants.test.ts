@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { violatedInvariant } from '#engine/log/state/invariants.ts';
+import { type LogOffsets, newOffsets } from '#engine/log/state/log-offsets.ts';
 import type { LogState } from '#engine/log/state/log-state.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { appendTo, logFixture, openTestLog, testBatch } from '../../../../support/worlds/log-fixture.ts';
@@ -19,6 +20,8 @@ async function exampleState(): Promise<LogState> {
   const { log } = await openStored(await storedLog());
   const transactional = { producerId: 7n, producerEpoch: 0, isTransactional: true, partitionLeaderEpoch: 3 };
   for (const baseSequence of [0, 1]) await appendTo(log, { ...transactional, baseSequence });
+  // The active segment counts as written by this process, whose offsets are trusted.
+  stateOf(log).activeSegment!.warmFromBytes = 0;
   return stateOf(log);
 }
 
@@ -74,7 +77,7 @@ const exhaustive: Bug[] = [
   ['leader epochs begin in order, from the log start offset on', withEpochs([0, 5], [3, 4])],
   ['leader epochs begin in order, from the log start offset on', ({ offsets }) => offsets.advanceStart(1)],
   ['start offset of a leader epoch <= staged end offset', withEpochs([0, 0], [3, 13])],
-  ['the producer state ends at the staged end offset', ({ producers }) => producers.clear(11)],
+  ['the producer state covers every staged batch', ({ producers }) => producers.clear(11)],
   [
     'open transactions begin in order, within the log',
     ({ producers }) => set(producers.openTransactions[0], { firstOffset: 12 }),
@@ -131,6 +134,11 @@ const writingOperations: Record<string, (log: PartitionLog) => Promise<unknown>>
   'a truncation': (log) => completed((done) => log.truncateTo(3, done)),
   'a checkpoint of unclean epochs': (log) =>
     completed((done) => log.setUncleanEpochs({ unclean: 1, unverified: 1 }, done)),
+  'the deletion of an old copy': (log) =>
+    completed((done) =>
+      log.forCopies().forgetOldCopies([{ id: '0'.repeat(32), endOffset: 1, lastEpoch: 0, sizeBytes: 1 }], [], done),
+    ),
+  'the removal of the delay checkpoint': (log) => completed((done) => log.removeDelayFile(done)),
   'a checkpoint of compaction': (log) => completed((done) => log.forCopies().endSettingAside(done)),
 };
 
@@ -151,17 +159,87 @@ test('closing a log finds a violation before it writes the last snapshot', async
   assert.deepEqual(disk.contents(), before);
 });
 
-test('a leader that violates an invariant is replaced, checkpoints no wrong offset, and returns with a restart', async () => {
-  const cluster = await ReplicaCluster.start({ partitions: 2 });
+/** The same log as `openStored` gives, as in production. */
+function openInProduction(disk: SimulatedDisk, config = {}) {
+  const fixture = logFixture();
+  const environment = { ...fixture.environment, checksAllInvariants: false };
+  const options = { recoveryPoint: 10, highWatermark: 10, config: { ...smallSegments, ...config } };
+  return openTestLog(disk, { ...fixture, environment }, options);
+}
+
+const offsetOperations: LogOffsets = Object.getPrototypeOf(newOffsets());
+
+test('retention that has begun deletes nothing after a violation', async () => {
+  let held: (() => void)[] | null = null;
+  const disk = new SimulatedDisk({
+    files: await storedLog(),
+    defer: (_, run) => (held === null ? run() : void held.push(run)),
+  });
+  const log = await openInProduction(disk, { retentionMs: 1000 });
+  const before = disk.contents();
+  const pending: (() => void)[] = [];
+  held = pending;
+  const retention = promised((done) => log.applyRetention(1e12, done));
+  stateOf(log).offsets.commit(50);
+  held = null;
+  assert.notEqual(pending.length, 0);
+  for (const run of pending) run();
+  await assert.rejects(retention, { reason: 'invariant' });
+  assert.deepEqual(disk.contents(), before);
+});
+
+test('retention and truncation leave the files alone if they have computed a wrong offset', async (t) => {
+  const cases = {
+    truncate: (log: PartitionLog) => completed((done) => log.truncateTo(9, done)),
+    restartAt: (log: PartitionLog) => completed((done) => log.truncateFully(20, done)),
+    advanceStart: (log: PartitionLog) => promised((done) => log.applyRetention(0, done)),
+  };
+  for (const [operation, run] of Object.entries(cases)) {
+    const disk = new SimulatedDisk({ files: await storedLog() });
+    const log = await openInProduction(disk, { retentionBytes: 3 * batchBytes });
+    const before = disk.contents();
+    const { mock } = t.mock.method(offsetOperations, operation as keyof typeof cases, () =>
+      stateOf(log).offsets.commit(50),
+    );
+    await assert.rejects(run(log), { reason: 'invariant' });
+    mock.restore();
+    assert.deepEqual(disk.contents(), before, operation);
+  }
+});
+
+test('a log that violates an invariant when it is loaded does not open', async (t) => {
+  const disks = [new SimulatedDisk({ files: await storedLog() }), new SimulatedDisk()];
+  t.mock.method(offsetOperations, 'flush', function (this: LogOffsets) {
+    set(this, { flushedOffset: 50 });
+  });
+  for (const disk of disks) await assert.rejects(openInProduction(disk), { reason: 'invariant' });
+});
+
+test('an observer learns of a violation that was found before it came', async () => {
+  const { log } = await inconsistentLog();
+  log.assignEpoch(1);
+  let count = 0;
+  log.observe({ beforeStartChange: assert.fail, invariantViolated: () => count++ });
+  assert.equal(count, 1);
+});
+
+/** The high watermark of partition 0 on node 1, its leader, has passed the end of the log. */
+async function clusterAfterViolation() {
+  const cluster = await ReplicaCluster.start({ partitions: 2, shards: 1 });
   cluster.features = [{ name: 'metadata.version', level: 17 }];
   cluster.publish();
-  for (const partition of [0, 1]) await cluster.produceAndWait(cluster.state(partition).leader, partition, testBatch());
+  for (const index of [0, 1]) await cluster.produceAndWait(cluster.state(index).leader, index, testBatch());
   const node = cluster.nodes.get(1)!;
-  const state = stateOf(node.partition(clusterTopic, 0).log);
-  set(state.environment, { checksAllInvariants: false });
-  state.offsets.commit(50);
+  const partition = node.partition(clusterTopic, 0);
+  set(stateOf(partition.log).environment, { checksAllInvariants: false });
+  stateOf(partition.log).offsets.commit(50);
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.KAFKA_STORAGE_ERROR);
   await cluster.until(() => cluster.state(0).leader === 2, 'another replica leads');
+  return { cluster, node, partition };
+}
+
+test('a leader that violates an invariant is replaced, checkpoints no wrong offset, and returns with a restart', async () => {
+  const { cluster, node } = await clusterAfterViolation();
   await cluster.produceAndWait(cluster.state(1).leader, 1, testBatch());
   assert.equal(node.partition(clusterTopic, 1).log.logEndOffset, 2, 'other logs of the directory go on');
   await node.writeCheckpoints();
@@ -170,6 +248,16 @@ test('a leader that violates an invariant is replaced, checkpoints no wrong offs
   cluster.kill(1);
   await cluster.restart(1);
   await cluster.until(() => cluster.state(0).isr.includes(1), 'the replica is in sync again');
+});
+
+test('a log that has violated an invariant is not opened again before a recovery', async () => {
+  const { cluster, node, partition } = await clusterAfterViolation();
+  const { replicas } = node.shards[0]!;
+  const { row } = partition.identity;
+  await cluster.finish(new Promise<void>((resolve) => replicas.drop(row, errorCode.NOT_LEADER_OR_FOLLOWER, resolve)));
+  assert.equal(replicas.peek(row), partition);
+  const failed = await cluster.finish(new Promise<ReadonlySet<number>>((resolve) => [...replicas.close(resolve)]));
+  assert.deepEqual([...failed], [partition.logDirectory], 'the directory gets no clean shutdown marker');
 });
 
 test('the cleaned offset of a log whose directory has vanished does not cover its next records', async () => {

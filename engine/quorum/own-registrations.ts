@@ -1,4 +1,4 @@
-import type { NodeId, Uuid } from '../base/brands.ts';
+import type { NodeId, Offset, Uuid } from '../base/brands.ts';
 import type { RegisterBrokerRecord } from '../protocol/generated/register-broker-record.js';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { recordKey } from '../protocol/record-keys.ts';
@@ -16,6 +16,9 @@ export class OwnRegistrations extends PassiveListener {
   formerEpoch: number | undefined;
   formerLogDirs: readonly Uuid[] = [];
   #current: 'not-yet' | 'present' | 'gone' = 'not-yet';
+  /** The offset of this process's registration, from its replay until it is committed. */
+  #uncommittedOffset = Number.POSITIVE_INFINITY;
+  #isInSnapshot = false;
   readonly #nodeId: NodeId;
   readonly #incarnationId: Uuid;
 
@@ -32,16 +35,31 @@ export class OwnRegistrations extends PassiveListener {
 
   override beginSnapshot(): void {
     if (this.#current === 'present') this.#current = 'gone';
+    this.#uncommittedOffset = Number.POSITIVE_INFINITY;
+    this.#isInSnapshot = true;
   }
 
-  override replay({ apiKey, message }: MetadataRecord): void {
+  override endSnapshot(): void {
+    this.#isInSnapshot = false;
+  }
+
+  override committed(highWatermark: Offset): void {
+    if (highWatermark > this.#uncommittedOffset) this.#current = 'present';
+  }
+
+  /** An active controller replays its node's registration before the commit. The next one may rightly lack it. */
+  override resigned(): void {
+    this.#uncommittedOffset = Number.POSITIVE_INFINITY;
+  }
+
+  override replay({ apiKey, message }: MetadataRecord, offset: Offset): void {
     if (apiKey !== recordKey.registerBroker) return;
     const { brokerId, incarnationId, brokerEpoch, logDirs } = message as RegisterBrokerRecord;
     if (brokerId !== this.#nodeId) return;
-    if (incarnationId === this.#incarnationId) this.#current = 'present';
-    else {
+    if (incarnationId !== this.#incarnationId) {
       this.formerEpoch = Number(brokerEpoch);
       this.formerLogDirs = logDirs ?? [];
-    }
+    } else if (this.#isInSnapshot) this.#current = 'present';
+    else this.#uncommittedOffset = offset;
   }
 }

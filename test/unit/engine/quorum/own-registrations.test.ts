@@ -12,7 +12,7 @@ const registration = (brokerId: number, incarnationId: string, brokerEpoch: bigi
 test('a missed registration is found although the new one follows it in the same image', () => {
   const own = new OwnRegistrations(1, 'current');
   const records = [registration(1, 'restored', 5n), registration(1, 'missed', 9n), registration(2, 'other', 10n)];
-  for (const record of [...records, registration(1, 'current', 12n)]) own.replay(record);
+  for (const record of [...records, registration(1, 'current', 12n)]) own.replay(record, 0);
   assert.deepEqual([own.formerEpoch, own.formerLogDirs], [9, ['missed']]);
 });
 
@@ -20,8 +20,24 @@ test('only a snapshot that lacks a registration which was already replayed count
   const own = new OwnRegistrations(1, 'current');
   const isGoneAfter = (incarnationId: string): boolean => {
     own.beginSnapshot();
-    own.replay(registration(1, incarnationId, 5n));
+    own.replay(registration(1, incarnationId, 5n), 7);
     return own.isCurrentGone;
   };
   assert.deepEqual(['former', 'current', 'current', 'foreign'].map(isGoneAfter), [false, false, false, true]);
+});
+
+test('a snapshot may lack a registration that the active controller has written but not committed', () => {
+  const isGoneAfter = (highWatermark: number, resigns: boolean): boolean => {
+    const own = new OwnRegistrations(1, 'current');
+    own.replay(registration(1, 'current', 5n), 5);
+    own.committed(highWatermark);
+    if (resigns) {
+      own.resigned();
+      own.committed(9);
+    }
+    own.beginSnapshot();
+    own.endSnapshot();
+    return own.isCurrentGone;
+  };
+  assert.deepEqual([isGoneAfter(5, true), isGoneAfter(5, false), isGoneAfter(6, true)], [false, false, true]);
 });

@@ -105,7 +105,7 @@ export class BrokerSide {
       clusterId: () => (metadata.storage === undefined ? '' : metadata.clusterId),
       directoryIds: () => this.directoryIds,
       lastStop: () => ({
-        metadataOffset: metadata.openedEndOffset,
+        metadataOffset: metadata.raft.inheritedEndOffset,
         isOutdated: isOutdated(previousBrokerEpoch(options.directories), this.registrations.formerEpoch),
         journalLosses: this.journals.reduce((sum, { lossCount }) => sum + lossCount, 0),
       }),

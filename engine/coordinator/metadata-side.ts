@@ -105,8 +105,6 @@ export class MetadataSide {
   private quorumMonitor: QuorumMonitor | undefined;
   private voterMonitor: VoterMonitor | undefined;
   private hosts: HostMonitor | undefined;
-  /** The end of the metadata log as the last process has left it. */
-  openedEndOffset = 0;
 
   constructor(options: MetadataSideOptions) {
     this.options = options;
@@ -202,7 +200,6 @@ export class MetadataSide {
       logger: loggerOf(logger, 'org.apache.kafka.raft'),
     };
     this.quorum = await openQuorum(config, metadata, this.storage, codec, ofRaft, this.tls, failed);
-    this.openedEndOffset = this.raft.endOffset();
     const difference = new ClockDifference(systemClock, logger);
     const unused = new UnusedAcls(config, logger);
     this.hosts = this.monitorHosts();

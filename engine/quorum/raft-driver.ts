@@ -64,12 +64,14 @@ export class RaftDriver implements MetadataLog {
   #closed = false;
   #timer: Timer | null = null;
   #onSuccessorElected: (() => void) | null = null;
+  #inheritedEndOffset: Offset;
 
   constructor(storage: RaftStorage, options: RaftDriverOptions) {
     this.#options = options;
     this.#storage = storage;
     this.#election = new ElectionStore(storage, options.raft.canBeVoter ? options.clusterId : null);
     this.#log = storage.log;
+    this.#inheritedEndOffset = this.endOffset();
     const { codec, checksum, clock, logger } = options;
     const { disk, directory, snapshots, committedOffset: storedOffset } = storage;
     this.#delivery = new RaftDelivery({
@@ -197,6 +199,11 @@ export class RaftDriver implements MetadataLog {
   /** unattached, prospective, candidate, leader, follower or resigned: the metric `current-state`. */
   get role(): string {
     return this.#raft.roleName;
+  }
+
+  /** The records below this offset are still those that the last process has left. */
+  get inheritedEndOffset(): Offset {
+    return this.#inheritedEndOffset;
   }
 
   endOffset(): Offset {
@@ -425,6 +432,7 @@ export class RaftDriver implements MetadataLog {
         for (const batch of effect.batches) this.#appendBatch(batch.bytes);
         return;
       case 'truncate':
+        this.#inheritedEndOffset = Math.min(this.#inheritedEndOffset, effect.offset);
         this.#flusher.truncated(effect.offset);
         this.#storage.sampler.truncated(effect.offset);
         return this.#log.truncate(effect.offset, (error) => {

@@ -70,7 +70,7 @@ export function reasonToKeep(
   // A leader that was restored together with the controllers does not know that it lacks records.
   const mayBeRestored = log.latestEpoch >= leaderEpoch || recovery?.mayFollowRestored(hasKeptRunning) === true;
   // The direct successor of the last leader has every committed record, unless it has restarted too.
-  const isIntactSuccessor = hasKeptRunning && leaderEpoch <= log.latestEpoch + 1;
+  const isIntactSuccessor = hasKeptRunning && leaderEpoch === log.latestEpoch + 1;
   if (!knowsUncleanEpochs || mayBeRestored) return isIntactSuccessor ? null : 'mayBeCommitted';
   // Replicas without any files note no epoch, even if they have lost those files or one of them is elected uncleanly.
   if (offset === 0 && !isIntactSuccessor) return 'mayBeCommitted';

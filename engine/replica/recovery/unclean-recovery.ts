@@ -27,7 +27,10 @@ export interface UncleanRecoveryOptions {
 
 /** What a broker knows at startup about its last process. */
 export interface LastStop {
-  /** The end of the metadata log as that process left it. */
+  /**
+   * The end of the metadata which that process knew, without what was truncated since. Restored controllers use those
+   * offsets again, and a broker that registers there would seem to have been running all the time.
+   */
   readonly metadataOffset: number;
   /** The log directories are not as that process left them, so they may lack records without showing it. */
   readonly isOutdated: boolean;

@@ -63,7 +63,6 @@ export class ShardPart {
   readonly publisher: Publisher;
   readonly columns: SharedMetadata;
   isPublishing = false;
-  readonly #stoppedAtOffset: number;
   registrations: OwnRegistrations | undefined;
   #firstPublished: (() => void) | null = null;
   readonly #environment: ShardEnvironment;
@@ -79,7 +78,6 @@ export class ShardPart {
     const { disk, logger, threads } = environment;
     const sizes = { rowsPerSegment: 64, bytesSegmentBytes: 65_536, topicBuckets: 16 };
     this.#shared = new SharedMetadataWriter(sizes, threads?.homeShards);
-    this.#stoppedAtOffset = environment.quorum.driver.endOffset();
     this.#directory = environment.directory ?? newDirectory(disk, threads?.isClean);
     this.columns = new SharedMetadata(this.#shared.describe());
     this.#checkpoints = new LogCheckpoints([this.#directory], this.columns, logger);
@@ -121,7 +119,7 @@ export class ShardPart {
     await finder.find();
     const { reporter, directory } = this.#environment;
     const isOld = directory !== undefined && isOutdated(directory.previousBrokerEpoch, this.registrations?.formerEpoch);
-    const lastStop = { metadataOffset: this.#stoppedAtOffset, isOutdated: isOld };
+    const lastStop = { metadataOffset: this.#environment.quorum.driver.inheritedEndOffset, isOutdated: isOld };
     if (reporter === undefined) this.threads.recover([], lastStop);
     else {
       const directoryIds = [directoryIdOf(nodeId)];

@@ -68,6 +68,8 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
     'the last replica in sync is elected although it has lost all its records',
   ],
   [{ ...data, withDamage: true }, [950_110], 'a replica whose truncation meets a corrupt batch is replicated again'],
+  [{ ...data, withDamage: true }, [951_703], 'a snapshot may lack a registration that was never committed'],
+  [{ withOperators: true }, [971_053], 'a leader that restored controllers have registered has not kept running'],
   [
     { withLosses: true },
     [902_038],

@@ -94,9 +94,11 @@ export class GroupMember implements AsyncDisposable {
 
   /** Whether partitions were added or deleted since this member, as leader, computed the assignment. */
   async isOutdated(): Promise<boolean> {
-    if (this.partitionCounts === null) return false;
-    const now = await this.countPartitions([...this.partitionCounts.keys()]);
-    return [...this.partitionCounts].some(([topic, count]) => now.get(topic) !== count);
+    // A rejoin may replace the counts during the lookup.
+    const before = this.partitionCounts;
+    if (before === null) return false;
+    const now = await this.countPartitions([...before.keys()]);
+    return [...before].some(([topic, count]) => now.get(topic) !== count);
   }
 
   /** Revokes the assignment to trigger a rejoin, after the subscription or partition counts have changed. */

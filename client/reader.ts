@@ -58,7 +58,7 @@ const defaultAutoCommitMs = 5000;
 const defaultReadWaitMs = 1000;
 const defaultMaxRecords = 500;
 /** How often a group's leader looks for a subscribed topic that does not exist yet. */
-const missingTopicCheckMs = 1000;
+export const missingTopicCheckMs = 1000;
 
 /**
  * Reads records of topics or partitions, alone or as a member of a group.
@@ -83,6 +83,8 @@ export class RecordReader implements AsyncDisposable {
   /** The assigned partitions whose start position the next read looks up. The fetcher has all others. */
   private readonly unpositioned = new Map<string, TopicPartition>();
   private refreshedAtMs = 0;
+  /** When to look for a missing topic next; infinite during a lookup. */
+  private topicCheckDueMs = 0;
   private committedAtMs = monotonicMs();
   private isClosed = false;
 
@@ -129,6 +131,7 @@ export class RecordReader implements AsyncDisposable {
     await this.autoCommit(this.settings.autoCommitMs ?? defaultAutoCommitMs);
     while (!this.isClosed) {
       if (!(await this.waitForAssignment(endMs))) return [];
+      if (this.member?.awaitsTopic && monotonicMs() >= this.topicCheckDueMs) void this.lookForTopics(this.member);
       const records = this.fetcher.take(maxRecords);
       if (records.length > 0) return records;
       const remainingMs = Math.max(0, endMs - monotonicMs());
@@ -237,9 +240,19 @@ export class RecordReader implements AsyncDisposable {
 
   private mustRefresh(): boolean {
     if (this.subscription === undefined) return false;
-    const maxAgeMs = this.member?.awaitsTopic ? missingTopicCheckMs : this.cluster.settings.metadataMaxAgeMs;
-    const isOld = monotonicMs() - this.refreshedAtMs > maxAgeMs;
+    const isOld = monotonicMs() - this.refreshedAtMs > this.cluster.settings.metadataMaxAgeMs;
     return this.resolved?.subscription !== this.subscription || isOld || this.member?.mustJoin === true;
+  }
+
+  /** Runs beside the reads, because one that may not wait would otherwise never return the other topics' records. */
+  private async lookForTopics(member: GroupMember): Promise<void> {
+    this.topicCheckDueMs = Number.POSITIVE_INFINITY;
+    // The assignment is still valid if this fails. The next lookup retries, and the periodic refresh reports errors.
+    const isOutdated = await member.isOutdated().catch(() => false);
+    this.topicCheckDueMs = monotonicMs() + missingTopicCheckMs;
+    if (!isOutdated) return;
+    this.refreshedAtMs = Number.NEGATIVE_INFINITY;
+    this.fetcher.wake();
   }
 
   private async prepare(): Promise<void> {

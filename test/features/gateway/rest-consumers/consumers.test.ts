@@ -1,7 +1,9 @@
 /** The REST proxy's v2 consumers behave as the Java consumer behind Confluent's proxy does. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '#client/client.ts';
+import { missingTopicCheckMs } from '#client/reader.ts';
 import { type Broker, startBroker } from '#features/embed/index.ts';
 import type { Gateway } from '#features/gateway/gateway.ts';
 import { startGatewayBeside } from '../../../support/nodes/gateway-beside.ts';
@@ -92,6 +94,21 @@ describe('reads', { concurrency: true }, () => {
     assert.deepEqual(await consumer.next(), ['early@0']);
     await createWithRecord('later');
     assert.deepEqual(await consumer.next(), ['later@0']);
+  });
+
+  test('reads that do not wait return records while a subscribed topic is missing', async () => {
+    await createWithRecord('sparse');
+    const consumer = await consumerIn('sparse');
+    await consumer.call('POST', '/subscription', { topics: ['sparse', 'never'] });
+    assert.deepEqual(await consumer.next(), ['sparse@0']);
+    await produce('sparse');
+    const found: string[] = [];
+    await until(async () => {
+      // After this pause, each read is due to look for the missing topic.
+      await sleep(missingTopicCheckMs + 50);
+      return found.push(...(await consumer.read(0))) > 0;
+    }, 'the second record is read');
+    assert.deepEqual(found, ['sparse@1']);
   });
 
   test('an assigned partition that does not exist yet does not hold up the others', async () => {

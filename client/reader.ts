@@ -35,6 +35,14 @@ export interface PollOptions {
   readonly maxRecords?: number;
 }
 
+export interface ReadOptions extends PollOptions {
+  /**
+   * The caller adds to the records of its last read, and has not processed those yet. The read then does not commit, and
+   * returns no records instead of rejoining the group.
+   */
+  readonly isContinued?: boolean;
+}
+
 type AssignedPartition = TopicPartition & { readonly from?: number | OffsetSpec };
 
 /** The defaults of Apache Kafka's consumer. */
@@ -124,13 +132,15 @@ export class RecordReader implements AsyncDisposable {
   async read({
     maxWaitMs = defaultReadWaitMs,
     maxRecords = defaultMaxRecords,
-  }: PollOptions = {}): Promise<ConsumerRecord[]> {
+    isContinued = false,
+  }: ReadOptions = {}): Promise<ConsumerRecord[]> {
     if (this.isClosed) throw new NoResponse('closed', 'the reader was closed');
     const endMs = monotonicMs() + maxWaitMs;
     this.member?.use();
-    await this.autoCommit(this.settings.autoCommitMs ?? defaultAutoCommitMs);
+    if (!isContinued) await this.autoCommit(this.settings.autoCommitMs ?? defaultAutoCommitMs);
     while (!this.isClosed) {
-      if (!(await this.waitForAssignment(endMs))) return [];
+      if (isContinued && this.mustPrepare()) return [];
+      if (!isContinued && !(await this.waitForAssignment(endMs))) return [];
       if (this.member?.awaitsTopic && monotonicMs() >= this.topicCheckDueMs) void this.lookForTopics(this.member);
       const records = this.fetcher.take(maxRecords);
       if (records.length > 0) return records;

@@ -112,20 +112,25 @@ export class Consumer {
     await reader?.close();
   }
 
-  /** Waits up to `maxWaitMs` for a record and for `minBytes`. Stops after the record that reaches a limit. */
+  /**
+   * Waits up to `maxWaitMs` for a record. The wait for `minBytes` also ends with the consumer's `waitMs`. Stops after the
+   * record that reaches a limit.
+   */
   async read(maxWaitMs: number, { maxBytes, maxRecords }: ReadLimits): Promise<ConsumerRecord[]> {
     const reader = this.#openReader();
     if (!this.#isSubscribed && this.assignments.length === 0)
       throw new HttpError(40903, 'Consumer is not subscribed to any topics or assigned any partitions');
-    const endMs = performance.now() + maxWaitMs;
+    const { minBytes } = this.settings;
+    const endMs = performance.now() + Math.min(maxWaitMs, this.settings.waitMs);
     const taken: ConsumerRecord[] = [];
     let bytes = 0;
     const breaks = new EventLoopYielder();
     try {
       do {
-        const isEnough = taken.length > 0 && bytes >= this.settings.minBytes;
-        const waitMs = isEnough ? 0 : Math.max(0, endMs - performance.now());
-        const [record] = await reader.read({ maxWaitMs: waitMs, maxRecords: 1 });
+        const isContinued = taken.length > 0;
+        // Each record counts, even one without a key and a value.
+        const moreMs = Math.max(bytes, taken.length) >= minBytes ? 0 : Math.max(0, endMs - performance.now());
+        const [record] = await reader.read({ maxWaitMs: isContinued ? moreMs : maxWaitMs, maxRecords: 1, isContinued });
         if (record === undefined) break;
         taken.push(record);
         bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);

@@ -87,6 +87,22 @@ describe('reads', { concurrency: true }, () => {
     assert.deepEqual(await reading, ['few@1', 'few@2']);
   });
 
+  test('a rebalance ends a read that waits for fetch.min.bytes, which neither repeats nor commits its records', async () => {
+    await createWithRecord('shared');
+    const consumer = await consumerIn('shared', { 'fetch.min.bytes': 100_000, 'consumer.request.timeout.ms': 60_000 });
+    await consumer.call('POST', '/subscription', { topics: ['shared'] });
+    assert.deepEqual(await consumer.next(), ['shared@0']);
+    await produce('shared');
+    const reading = consumer.read(60_000);
+    const committed = async () => (await consumer.call('GET', '/offsets', { partitions: [firstOf('shared')] })).offsets;
+    await using other = client.reader({ topics: ['other'], group: 'shared' });
+    await other.read({ maxWaitMs: 0 });
+    assert.deepEqual(await reading, ['shared@1']);
+    assert.notEqual((await committed())![0]?.offset, 2);
+    await produce('shared');
+    assert.deepEqual(await consumer.next(), ['shared@2']);
+  });
+
   test('a subscription finds a topic that is created later', async () => {
     await createWithRecord('early');
     const consumer = await consumerIn('later');

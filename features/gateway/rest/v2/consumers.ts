@@ -55,6 +55,8 @@ export class Consumer {
   readonly creator: Pick<Caller, 'user' | 'owner'>;
   #reader: RecordReader | null = null;
   #isSubscribed = false;
+  /** Unlike in Java, this holds after an empty list of topics or partitions, because programs keep polling then. */
+  #mayRead = false;
   #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
   usedAtMs = performance.now();
@@ -88,19 +90,26 @@ export class Consumer {
   /** An empty list unsubscribes. */
   async subscribe(subscription: TopicSubscription): Promise<void> {
     const topics = 'test' in subscription ? subscription : [...new Set(subscription)];
-    if (!('test' in topics) && topics.length === 0) return this.unsubscribe();
+    if (!('test' in topics) && topics.length === 0) return this.#readNothing();
     if (this.#isSubscribed) return this.#openReader().subscribe(topics);
     if (this.assignments.length > 0) throw mutuallyExclusive();
     await this.unsubscribe();
     this.#openReader({ topics });
     this.#isSubscribed = true;
+    this.#mayRead = true;
   }
 
   /** An empty list unsubscribes. */
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
-    if (partitions.length === 0) return this.unsubscribe();
+    if (partitions.length === 0) return this.#readNothing();
     if (this.#isSubscribed) throw mutuallyExclusive();
+    this.#mayRead = true;
     await this.#openReader().assign(partitions);
+  }
+
+  async #readNothing(): Promise<void> {
+    await this.unsubscribe();
+    this.#mayRead = true;
   }
 
   /** Ends a subscription or a manual assignment, and forgets all positions. */
@@ -109,6 +118,7 @@ export class Consumer {
     const reader = this.#reader;
     this.#reader = null;
     this.#isSubscribed = false;
+    this.#mayRead = false;
     await reader?.close();
   }
 
@@ -118,7 +128,7 @@ export class Consumer {
    */
   async read(maxWaitMs: number, { maxBytes, maxRecords }: ReadLimits): Promise<ConsumerRecord[]> {
     const reader = this.#openReader();
-    if (!this.#isSubscribed && this.assignments.length === 0)
+    if (!this.#mayRead)
       throw new HttpError(40903, 'Consumer is not subscribed to any topics or assigned any partitions');
     const { minBytes } = this.settings;
     const endMs = performance.now() + Math.min(maxWaitMs, this.settings.waitMs);

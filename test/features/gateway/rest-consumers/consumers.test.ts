@@ -170,6 +170,16 @@ describe('reads', { concurrency: true }, () => {
     assert.equal(invalid.error_code, 42204);
   });
 
+  test('a read after an empty list returns no records, and one without a subscription is refused', async () => {
+    const consumer = await consumerIn('empty');
+    for (const choose of [() => consumer.assign(), () => consumer.call('POST', '/subscription', { topics: [] })]) {
+      assert.equal((await consumer.call('GET', '/records')).error_code, 40903);
+      await choose();
+      assert.deepEqual(await consumer.read(1), []);
+      await consumer.call('DELETE', '/subscription');
+    }
+  });
+
   test('an empty topic_pattern or an empty list of topics does not override the other field', async () => {
     await createWithRecord('both');
     const bodies = [

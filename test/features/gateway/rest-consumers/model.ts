@@ -23,6 +23,8 @@ export class ModelConsumer {
   private selected: readonly string[] | null = null;
   private joinedWith: readonly string[] | null = null;
   private isPattern = false;
+  /** Where Java fails, the proxy lets a consumer read after an empty list of topics or partitions. */
+  private hasEmptyList = false;
   private readonly logs: ReadonlyMap<string, LogRange>;
   private readonly committed: Map<string, number>;
 
@@ -51,7 +53,7 @@ export class ModelConsumer {
   }
 
   subscribe(topics: readonly string[], isPattern: boolean): boolean {
-    if (topics.length === 0) return this.unsubscribe();
+    if (topics.length === 0) return this.unsubscribe(true);
     if (!this.isSubscribed && this.positions.size > 0) return false;
     this.selected = [...new Set(topics)].sort();
     this.isPattern = isPattern;
@@ -59,7 +61,7 @@ export class ModelConsumer {
   }
 
   assign(partitions: readonly string[]): boolean {
-    if (partitions.length === 0) return this.unsubscribe();
+    if (partitions.length === 0) return this.unsubscribe(true);
     if (this.isSubscribed) return false;
     this.autoCommit();
     for (const each of this.positions.keys()) if (!partitions.includes(each)) this.positions.delete(each);
@@ -68,7 +70,8 @@ export class ModelConsumer {
   }
 
   /** Closing has the same effects. */
-  unsubscribe(): boolean {
+  unsubscribe(isByEmptyList = false): boolean {
+    this.hasEmptyList = isByEmptyList;
     this.autoCommit();
     this.positions.clear();
     this.selected = null;
@@ -92,7 +95,7 @@ export class ModelConsumer {
 
   /** What a read does before it fetches. Afterwards, each position is an offset or `latest`. */
   poll(): boolean {
-    if (!this.isSubscribed && this.positions.size === 0) return false;
+    if (!this.isSubscribed && this.positions.size === 0) return this.hasEmptyList;
     if (this.mustJoin) this.join(this.selected!);
     for (const [partition, position] of this.positions) {
       const { start, end } = this.logs.get(partition)!;

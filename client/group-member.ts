@@ -125,8 +125,14 @@ export class GroupMember implements AsyncDisposable {
     await this.callCoordinator(async (coordinator) => {
       const response = await coordinator.call(apiKey.OffsetCommit, request, { newestVersion: offsetsByName });
       for (const { name, partitions } of response.topics) {
+        let partitionCount: number | undefined;
         for (const { partitionIndex, errorCode: code } of partitions) {
-          if (tolerated?.has(code)) continue;
+          if (tolerated?.has(code)) {
+            if (code !== errorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
+            // If the partition exists, the coordinator has not learned of it yet, and the commit is retried.
+            partitionCount ??= await this.currentPartitionCount(name);
+            if (partitionIndex >= partitionCount) continue;
+          }
           throwIfError(code, `committing ${name}-${partitionIndex} for group ${this.settings.group}`);
         }
       }
@@ -250,6 +256,16 @@ export class GroupMember implements AsyncDisposable {
     const counts = new Map(there.map(({ name, partitions }) => [name, partitions.length]));
     // Missing topics are counted too, or their creation would never be noticed.
     return new Map(names.map((name) => [name, counts.get(name) ?? 0]));
+  }
+
+  private async currentPartitionCount(topic: string): Promise<number> {
+    this.cluster.forgetTopic(topic);
+    try {
+      return (await this.cluster.topic(topic)).partitions.length;
+    } catch (error) {
+      if (error instanceof KafkaError && error.code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) return 0;
+      throw error;
+    }
   }
 
   private stopHeartbeats(): void {

@@ -1,15 +1,10 @@
+import { durationSeconds } from '#engine/base/java-duration.ts';
 import { CommandError } from '#features/common/command-error.ts';
-
-const dayMs = 86_400_000;
-const form = /^([+-]?)P(?:([+-]?\d+)D)?(?:T(?:([+-]?\d+)H)?(?:([+-]?\d+)M)?(?:([+-]?\d+(?:[.,]\d{0,9})?)S)?)?$/i;
 
 /** Parses an ISO 8601 duration in Java's `PnDTnHnMnS` form into milliseconds. Throws CommandError. */
 export function durationMs(text: string): number {
-  const parts = form.exec(text);
-  if (parts === null || !/\d/.test(text) || /T$/i.test(text)) {
-    throw new CommandError('Text cannot be parsed to a Duration');
-  }
-  const [days, hours, minutes, seconds] = parts.slice(2).map((part) => Number((part ?? '0').replace(',', '.')));
-  const total = Math.trunc(days! * dayMs + hours! * 3_600_000 + minutes! * 60_000 + seconds! * 1000);
-  return parts[1] === '-' ? -total : total;
+  const seconds = durationSeconds(text);
+  if (Number.isNaN(seconds)) throw new CommandError('Text cannot be parsed to a Duration');
+  // Rounding to microseconds first keeps 1.001 s from becoming 1,000 ms.
+  return Math.trunc(Math.round(seconds * 1e6) / 1000);
 }

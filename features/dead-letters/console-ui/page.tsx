@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { replaysTopic } from '#engine/base/feature-topics.ts';
 import { callApi } from '../../gateway/console-ui/api.ts';
 import { WriteControls } from '../../gateway/console-ui/caller.tsx';
 import { useAction, useData } from '../../gateway/console-ui/data.ts';
@@ -18,9 +19,8 @@ interface Letters {
 type ButtonFor = (text: string, action: () => Promise<string>, kind?: string) => preact.JSX.Element;
 
 const first: LetterPosition = { partition: 0, offset: 0 };
-/** Every replay writes with this transactional ID, and to this topic. */
+/** Every replay writes with this transactional ID. */
 const replayId = 'millrace-dlq-replay';
-const replaysTopic = '_millrace_replays';
 
 export function DeadLettersPage({ topic }: { readonly topic: string }) {
   const [{ group, from }, setSearch] = useState({ group: '', from: first });

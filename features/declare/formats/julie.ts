@@ -1,4 +1,5 @@
 /** Reads JulieOps topologies, with the names and ACLs that its default settings produce. */
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import { type AclResource, clusterName, wildcard } from '#engine/security/acl-codes.ts';
 import type { DesiredState, Resources } from '../desired-state.ts';
 import type { Field } from '../field.ts';
@@ -180,7 +181,7 @@ function readRegistry(instance: Field, declared: DesiredState): void {
   const fields = instance.only('principal', 'topic', 'group', 'consumer_offsets_topic', 'metadata');
   const principal = principalOf(fields.principal);
   const onSchemas = ['Create', 'DescribeConfigs', 'Describe', 'Write', 'Read'] as const;
-  const topic = fields.topic.text('_schemas');
+  const topic = fields.topic.text(schemasTopic);
   declared.keptTopics.add(topic);
   declared.allow(principal, onSchemas, ['Topic', topic]);
   declared.allow(principal, ['Describe'], ['Topic', fields.consumer_offsets_topic.text('__consumer_offsets')]);

@@ -7,6 +7,7 @@ import { requireApacheKafka } from '../support/apache/apache-kafka.ts';
 import { apacheScripts } from '../support/apache/apache-scripts.ts';
 import { isRunning, killDaemonAfter, pidOf } from '../support/nodes/daemon.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
+import { hasPseudoTerminals, PseudoTerminal } from '../support/nodes/pseudo-terminal.ts';
 import { type CommandResult, runCommand } from '../support/nodes/run-command.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
@@ -73,12 +74,20 @@ async function makeHosts(t: TestContext): Promise<Host[]> {
   });
 }
 
+function shellOf({ home }: Host, path: string) {
+  return { cwd: home, env: { LOG_DIR: join(home, 'logs'), PATH: `${path}:${process.env.PATH}` } };
+}
+
+/** Returns the output. The terminal closes afterwards, which a node that the script has started must survive. */
+async function runOnTerminal(script: string, host: Host, path = ''): Promise<string> {
+  if (!hasPseudoTerminals) return (await run(script, host, path)).stdout;
+  const terminal = new PseudoTerminal(script, shellOf(host, path));
+  assert.equal(await terminal.ended, 0, `${script}\n${terminal.output}`);
+  return terminal.output;
+}
+
 async function run(script: string, host: Host, path = ''): Promise<CommandResult> {
-  const env = {
-    LOG_DIR: join(host.home, 'logs'),
-    PATH: `${path}:${process.env.PATH}`,
-  };
-  const ran = await runCommand('/bin/sh', ['-ec', script], { cwd: host.home, env });
+  const ran = await runCommand('/bin/sh', ['-ec', script], shellOf(host, path));
   assert.equal(ran.code, 0, `${script}\n${ran.stdout}\n${ran.stderr}`);
   return ran;
 }
@@ -91,24 +100,24 @@ test('the steps of the three-node guide work', async (t) => {
   const [properties] = blocks('properties');
   const [formats, starts, stops] = blocks('every');
   const [use] = blocks('client');
-  const ids = (await run(once, hosts[0])).stdout.trim().split('\n');
+  const ids = (await runOnTerminal(once, hosts[0])).trim().split('\n');
   assert.equal(new Set(ids).size, 4);
   for (const [at, host] of hosts.entries()) {
     const own = `${substituteHosts(properties, all, at, ids)}millrace.metrics.listener=\n`;
     writeFileSync(join(host.home, 'config/server.properties'), own);
-    const { stdout } = await run(substituteHosts(formats, all, at, ids), host);
+    const stdout = await runOnTerminal(substituteHosts(formats, all, at, ids), host);
     assert.match(stdout, /Found log directory:/);
     assert.ok(stdout.includes(`cluster.id=${ids[0]}, directory.id=${ids[at + 1]}, node.id=${host.nodeId}`), stdout);
   }
   // The guide itself must wait for the brokers.
-  for (const [at, host] of hosts.entries()) await run(substituteHosts(starts, all, at, ids), host);
-  const used = await run(substituteHosts(use, all, 0, ids), hosts[0], apacheScripts(t));
-  assert.match(used.stdout, /Created topic orders\.[\s\S]*ReplicationFactor: 3[\s\S]*one order/);
+  for (const [at, host] of hosts.entries()) await runOnTerminal(substituteHosts(starts, all, at, ids), host);
+  const used = await runOnTerminal(substituteHosts(use, all, 0, ids), hosts[0], apacheScripts(t));
+  assert.match(used, /Created topic orders\.[\s\S]*ReplicationFactor: 3[\s\S]*one order/);
   await addAndRemoveFourth(all, ids, stops);
   await replaceThird(all, ids, starts);
   for (const [at, host] of hosts.entries()) {
     const pid = pidOf(host.home, host.nodeId)!;
-    await run(substituteHosts(stops, all, at, ids), host);
+    await runOnTerminal(substituteHosts(stops, all, at, ids), host);
     await until(() => !isRunning(pid), `node ${host.nodeId} stops`);
     if (at < hosts.length - 1) await startAll(all, [host], starts, ids);
   }

@@ -62,11 +62,12 @@ test("the share group tools consume, describe, reset and delete as Apache Kafka'
   for (const { bootstrap } of brokers()) {
     await using client = await connect({ bootstrap });
     const sides = ['-apache', '-native'];
-    for (const side of sides) {
-      await client.admin.createTopic({ name: `jobs${side}`, partitions: 1 });
+    for (const side of sides) await client.admin.createTopic({ name: `jobs${side}`, partitions: 1 });
+    const produce = async (...numbers: number[]): Promise<void> => {
       await using producer = client.producer();
-      for (let n = 0; n < 6; n++) await producer.send({ topic: `jobs${side}`, key: `k${n}`, value: `job ${n}` });
-    }
+      for (const side of sides)
+        for (const n of numbers) await producer.send({ topic: `jobs${side}`, key: `k${n}`, value: `job ${n}` });
+    };
     /** The lag is updated shortly after the acknowledgement response. */
     const settled = async (lag: number): Promise<void> => {
       for (const side of sides) {
@@ -74,12 +75,18 @@ test("the share group tools consume, describe, reset and delete as Apache Kafka'
       }
     };
     const one = '--command-property share.acquire.mode=record_limit --command-property max.poll.records=1';
+    // Apache Kafka delivers a released record again once the release is persisted, which may be before or after the next
+    // record. The released one is therefore the last until it has returned.
+    await produce(0, 1);
     await compare(bootstrap, [
       groups('--describe --group workers@'),
       reset('--topic jobs@ --to-earliest --dry-run'),
       reset('--topic jobs@ --to-offset 1 --execute'),
       groups('--describe --group workers@ --verbose'),
       consume(`${one} --max-messages 2 --release --property print.delivery=true --property print.offset=true`),
+    ]);
+    await produce(2, 3, 4, 5);
+    await compare(bootstrap, [
       consume(`${one} --max-messages 2 --formatter-property print.key=true --formatter-property print.delivery=true`),
       consume(`${one} --max-messages 1 --reject`),
     ]);

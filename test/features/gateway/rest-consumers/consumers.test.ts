@@ -102,7 +102,9 @@ describe('reads', { concurrency: true }, () => {
     await produce('shared');
     assert.deepEqual(await consumer.next(), ['shared@2']);
   });
+});
 
+describe('missing topics', { concurrency: true }, () => {
   test('a subscription finds a topic that is created later', async () => {
     await createWithRecord('early');
     const consumer = await consumerIn('later');
@@ -145,7 +147,9 @@ describe('reads', { concurrency: true }, () => {
     await consumer.call('POST', '/subscription', { topics: ['kept'] });
     assert.deepEqual(await consumer.next(), ['kept@0']);
   });
+});
 
+describe('settings and empty values', { concurrency: true }, () => {
   test('with auto.offset.reset=none, reads fail until a seek gives a valid position', async () => {
     await createWithRecord('none');
     const consumer = await consumerIn('none', { 'auto.offset.reset': 'none' });

@@ -35,7 +35,7 @@ export interface PollOptions {
   readonly maxRecords?: number;
 }
 
-export interface ReadOptions extends PollOptions {
+export interface ReaderPollOptions extends PollOptions {
   /**
    * The caller adds to the records of its last read, and has not processed those yet. The read then does not commit, and
    * returns no records instead of rejoining the group.
@@ -133,7 +133,7 @@ export class RecordReader implements AsyncDisposable {
     maxWaitMs = defaultReadWaitMs,
     maxRecords = defaultMaxRecords,
     isContinued = false,
-  }: ReadOptions = {}): Promise<ConsumerRecord[]> {
+  }: ReaderPollOptions = {}): Promise<ConsumerRecord[]> {
     if (this.isClosed) throw new NoResponse('closed', 'the reader was closed');
     const endMs = monotonicMs() + maxWaitMs;
     this.member?.use();

@@ -1,15 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ReadOptions } from '#client/reader.ts';
+import type { ReaderPollOptions } from '#client/reader.ts';
 import { consumerSettings } from '#features/gateway/rest/v2/consumer-settings.ts';
 import { Consumer, type LastingClient, usualReadLimits } from '#features/gateway/rest/v2/consumers.ts';
 
 const timeoutMs = 60_000;
 
 /** The polls behind one read, if a single record with this value is available. */
-async function pollsOf(fields: Parameters<typeof consumerSettings>[1], value: Buffer | null): Promise<ReadOptions[]> {
-  const polls: ReadOptions[] = [];
-  const reader = { read: async (options: ReadOptions) => (polls.push(options) === 1 ? [{ key: null, value }] : []) };
+async function pollsOf(
+  fields: Parameters<typeof consumerSettings>[1],
+  value: Buffer | null,
+): Promise<ReaderPollOptions[]> {
+  const polls: ReaderPollOptions[] = [];
+  const reader = {
+    read: async (options: ReaderPollOptions) => (polls.push(options) === 1 ? [{ key: null, value }] : []),
+  };
   const connection = { client: { reader: () => reader } } as unknown as LastingClient;
   const creator = { user: 'u', owner: 'u' } as Consumer['creator'];
   const consumer = new Consumer(connection, creator, consumerSettings('g', fields));

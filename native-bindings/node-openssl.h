@@ -79,6 +79,7 @@ optional int X509_CRL_get0_by_cert(X509_CRL *list, X509_REVOKED **entry, X509 *c
 optional int X509_CRL_get_ext_by_NID(const X509_CRL *list, int id, int after);
 optional const ASN1_TIME *X509_CRL_get0_lastUpdate(const X509_CRL *list);
 optional const ASN1_TIME *X509_CRL_get0_nextUpdate(const X509_CRL *list);
+optional int ASN1_TIME_compare(const ASN1_TIME *one, const ASN1_TIME *other);
 optional int X509_cmp_time(const ASN1_TIME *one, time_t *other);
 optional OPENSSL_STACK *OPENSSL_sk_new_null(void);
 optional OPENSSL_STACK *OPENSSL_sk_deep_copy(const OPENSSL_STACK *stack, void *(*copy)(const void *), void (*drop)(void *));

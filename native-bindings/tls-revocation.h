@@ -133,21 +133,38 @@ static int is_of_issuer(X509_STORE_CTX *chain, int depth, X509_CRL *list) {
   return is_signed;
 }
 
-/* Whether one of the lists has an entry of this kind for the certificate at `depth`. */
-static int has_entry(X509_STORE_CTX *chain, int depth, OPENSSL_STACK *lists, int kind) {
+static int is_too_far_ahead(const X509_CRL *list) {
+  time_t latest = time(NULL) + step_source->max_ahead_seconds;
+  return X509_cmp_time(X509_CRL_get0_lastUpdate(list), &latest) >= 0;
+}
+
+static int is_older(const X509_CRL *list, const X509_CRL *other) {
+  return ASN1_TIME_compare(X509_CRL_get0_lastUpdate(list), X509_CRL_get0_lastUpdate(other)) < 0;
+}
+
+/* The newest of the lists that have an entry of this kind for the certificate at `depth`, or NULL. */
+static X509_CRL *list_with_entry(X509_STORE_CTX *chain, int depth, OPENSSL_STACK *lists, int kind) {
   X509 *certificate = OPENSSL_sk_value(X509_STORE_CTX_get0_chain(chain), depth);
-  int is_found = 0;
+  X509_CRL *found = NULL;
   ERR_set_mark();
-  for (int i = 0; !is_found && i < OPENSSL_sk_num(lists); i++) {
+  for (int i = 0; i < OPENSSL_sk_num(lists); i++) {
     X509_CRL *list = OPENSSL_sk_value(lists, i);
     X509_REVOKED *entry;
     const ASN1_TIME *end = X509_CRL_get0_nextUpdate(list);
-    /* An expired list still revokes, but no longer releases a certificate from its hold. */
-    if (kind == entry_releases && end != NULL && X509_cmp_time(end, NULL) <= 0) continue;
-    is_found = X509_CRL_get0_by_cert(list, &entry, certificate) == kind && is_of_issuer(chain, depth, list);
+    /* A list that has expired or is not valid yet revokes, but does not release a certificate from its hold. */
+    if (kind == entry_releases && ((end != NULL && X509_cmp_time(end, NULL) <= 0) || is_too_far_ahead(list))) continue;
+    if (found != NULL && is_older(list, found)) continue;
+    if (X509_CRL_get0_by_cert(list, &entry, certificate) == kind && is_of_issuer(chain, depth, list)) found = list;
   }
   ERR_pop_to_mark();
-  return is_found;
+  return found;
+}
+
+/* A certificate may be revoked again after its hold has ended, so only a delta list that is not older ends it. */
+static int is_released(X509_STORE_CTX *chain, int depth) {
+  X509_CRL *releasing = list_with_entry(chain, depth, step_lists.deltas, entry_releases);
+  X509_CRL *revoking = releasing == NULL ? NULL : list_with_entry(chain, depth, step_lists.complete, entry_revokes);
+  return revoking != NULL && !is_older(releasing, revoking);
 }
 
 /* Whether OpenSSL's complaint about a list is no reason to refuse the client. */
@@ -155,11 +172,8 @@ static int is_harmless_list_error(X509_STORE_CTX *chain) {
   if (!are_whole(step_lists)) return 0;
   int error = X509_STORE_CTX_get_error(chain);
   int depth = X509_STORE_CTX_get_error_depth(chain);
-  if (error == is_revoked) return has_entry(chain, depth, step_lists.deltas, entry_releases);
-  if (error == list_not_yet_valid) {
-    time_t latest = time(NULL) + step_source->max_ahead_seconds;
-    if (X509_cmp_time(X509_CRL_get0_lastUpdate(X509_STORE_CTX_get0_current_crl(chain)), &latest) < 0) return 1;
-  }
+  if (error == is_revoked) return is_released(chain, depth);
+  if (error == list_not_yet_valid && !is_too_far_ahead(X509_STORE_CTX_get0_current_crl(chain))) return 1;
   /* As in Java, the trusted certificate at the end of the chain needs no list. */
   return is_anchor(chain, depth) &&
          (error == no_list || error == no_list_issuer || error == different_list_scope ||
@@ -170,10 +184,10 @@ static int is_harmless_list_error(X509_STORE_CTX *chain) {
 static int find_revoked(X509_STORE_CTX *chain) {
   OPENSSL_STACK *certificates = X509_STORE_CTX_get0_chain(chain);
   for (int depth = 0; depth < OPENSSL_sk_num(certificates); depth++) {
-    if (has_entry(chain, depth, step_lists.deltas, entry_revokes)) return depth;
+    if (list_with_entry(chain, depth, step_lists.deltas, entry_revokes) != NULL) return depth;
     int is_root = (X509_get_extension_flags(OPENSSL_sk_value(certificates, depth)) & is_self_signed) != 0;
-    if (is_anchor(chain, depth) && !is_root && has_entry(chain, depth, step_lists.complete, entry_revokes) &&
-        !has_entry(chain, depth, step_lists.deltas, entry_releases))
+    if (is_anchor(chain, depth) && !is_root && list_with_entry(chain, depth, step_lists.complete, entry_revokes) != NULL &&
+        !is_released(chain, depth))
       return depth;
   }
   return -1;

@@ -190,7 +190,8 @@ static int is_known(void) {
          TLS_method != NULL && SSL_set_connect_state != NULL && SSL_get_verify_result != NULL &&
          X509_verify_cert_error_string != NULL && SSL_CTX_set_ciphersuites != NULL && PEM_read_bio_PrivateKey != NULL &&
          SSL_CTX_set_cert_verify_callback != NULL && d2i_X509_CRL != NULL && X509_CRL_get0_by_cert != NULL &&
-         X509_STORE_CTX_get0_current_crl != NULL && X509_STORE_CTX_get1_issuer != NULL && OPENSSL_sk_deep_copy != NULL;
+         X509_STORE_CTX_get0_current_crl != NULL && X509_STORE_CTX_get1_issuer != NULL && OPENSSL_sk_deep_copy != NULL &&
+         ASN1_TIME_compare != NULL;
 }
 
 /* isKnown(): 1 if Node has an OpenSSL that this file can use */

@@ -9,9 +9,10 @@ import { threadTls } from '#engine/io/net/native-tls.ts';
 import { TlsServer } from '#engine/io/net/tls-server.ts';
 import { loadMaterial } from '#engine/io/tls/load-material.ts';
 import { tlsSettings } from '#engine/security/tls-settings.ts';
+import { der, sequence } from '#features/common/certificates/der-writer.ts';
 import { TestCertificates } from '../../../../support/nodes/test-certificates.ts';
 import { until } from '../../../../support/nodes/until.ts';
-import { type BareCertificate, bareCertificate } from '../../../../support/samples/bare-certificates.ts';
+import { type BareCertificate, bareCertificate, extension } from '../../../../support/samples/bare-certificates.ts';
 import { revocationList as list } from '../../../../support/samples/revocation-lists.ts';
 import { MemoryEvents } from '../../../../support/worlds/memory-events.ts';
 
@@ -108,6 +109,18 @@ describe('revocation lists', { skip: threadTls() === null && 'tls.c was not comp
       assert.equal(await open(ann), 'accepted');
       assert.match(await open(bob), /revoked/);
     }
+  });
+
+  it('revoke a client again after an older delta list with another distribution point has released it', async (t) => {
+    // Active Directory gives delta lists a distribution point of their own, so their numbers cannot be compared.
+    const point = extension('2.5.29.28', sequence(der(0x81, Buffer.from([0xff]))), true);
+    const terms = { number: 2, baseNumber: 1, released: [bob], extensions: [point] };
+    const complete = list(root, { number: 3, startMinutes: -60, revoked: [bob] });
+    const open = async (startMinutes: number) =>
+      (await serve(t, [root], [complete, list(root, { ...terms, startMinutes })]))(bob);
+    assert.match(await open(-90), /revoked/);
+    assert.equal(await open(-30), 'accepted');
+    assert.match(await open(600), /revoked/, 'nor does one that is not valid yet release it');
   });
 
   it('need no root CA if the intermediate one is trusted', async (t) => {

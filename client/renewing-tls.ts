@@ -9,16 +9,22 @@ export function renewingTls(
   load: () => Promise<TlsMaterial>,
   nowMs = () => performance.now(),
 ): () => Promise<TlsClient> {
-  let known: { readonly text: string; readonly client: TlsClient } | undefined;
+  let known: { readonly text: string; readonly material: TlsMaterial; readonly client: TlsClient } | undefined;
   let reading: Promise<TlsClient> | undefined;
   let readAtMs = 0;
   const read = async (): Promise<TlsClient> => {
     try {
       const material = await load();
       const text = JSON.stringify(material);
-      if (text !== known?.text) known = { text, client: new TlsClient(material) };
+      if (text !== known?.text) {
+        if (known !== undefined) {
+          const { checkReplacement } = await import('#engine/io/tls/usability.ts');
+          checkReplacement(known.material, material, { nowMs: Date.now(), isNative: false });
+        }
+        known = { text, material, client: new TlsClient(material) };
+      }
     } catch (error) {
-      // A store may be half written, or a temporary file that has been removed since the client started.
+      // A store may be half written, not valid yet, or a temporary file that has been removed since the client started.
       if (known === undefined) throw error;
     }
     readAtMs = nowMs();

@@ -8,9 +8,9 @@ import { nodeMaterials } from '#engine/io/tls/material-link.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import { signForwardedAddress } from '#engine/security/forwarded-address.ts';
-import { httpListener, listenerValues, protocolOf, usesTls } from '#engine/security/protocols.ts';
+import { protocolOf, usesTls } from '#engine/security/protocols.ts';
 import { localClients, nodeClients, ownService } from '#engine/security/sasl/node-clients.ts';
-import { textsOf, tlsSettings } from '#engine/security/tls-settings.ts';
+import { httpsTexts, tlsSettings } from '#engine/security/tls-settings.ts';
 import type { GatewayPeer, GatewayTask } from '#engine/threads/gateway-task.ts';
 import { type AccessSettings, accessSettings } from '#features/gateway/access-settings.ts';
 import type { CallerSettings } from '#features/gateway/caller-connections.ts';
@@ -50,7 +50,7 @@ export function gatewayConnections({ properties, ofBrokers, ofCallers, incarnati
     cluster: { ...settings(ofBrokers, false), ...(authenticate && { authenticate }) },
     callers: first === undefined ? { mechanisms: [], error: onlyCertificates } : { ...first, otherListeners, forward },
     access: accessSettings((key) => config.values.textOrNull(key)),
-    certificates: ownCertificates(config),
+    certificates: certificateSource(tlsSettings(httpsTexts(config), 'server')),
   };
 }
 
@@ -67,12 +67,4 @@ function certificates(material: TlsMaterial, isCaller: boolean): TlsMaterial {
   // The gateway connects to its own node, whose certificate need not name this address. Callers must not get the node's
   // identity.
   return { ...material, checksHostNames: false, ...(isCaller && { key: null, chain: null }) };
-}
-
-/** Browsers rarely have client certificates, so they are requested only if the gateway's own config key is set. */
-function ownCertificates(config: EffectiveBrokerConfig): CertificateSource {
-  const asked = config.fixed.originals.get(`listener.name.${httpListener}.ssl.client.auth`) ?? 'none';
-  const text = textsOf(listenerValues(config, httpListener));
-  const settings = tlsSettings((key) => (key === 'ssl.client.auth' ? asked : text(key)), 'server');
-  return certificateSource(settings);
 }

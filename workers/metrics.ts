@@ -55,6 +55,7 @@ class MetricsThread {
   private tierReport: TierReport | undefined;
   private mirrorReports: readonly MirrorReport[] = [];
   private certificates: MetricsTask['certificates'];
+  private storeWarnings: MetricsTask['storeWarnings'];
   private quorumWarnings: MetricsTask['quorumWarnings'];
   private readonly servers: HttpServer[] = [];
 
@@ -62,6 +63,7 @@ class MetricsThread {
     this.task = task;
     this.port = port;
     this.certificates = task.certificates;
+    this.storeWarnings = task.storeWarnings;
     this.quorumWarnings = task.quorumWarnings;
     this.spaces = task.directories.map(({ path }) => new SpaceMonitor(path));
     this.shares = new ShareTotals(task.maxPartitions);
@@ -73,6 +75,7 @@ class MetricsThread {
       tier: () => this.tierReport,
       mirrors: () => this.mirrorReports,
       certificates: () => this.certificates,
+      storeWarnings: () => this.storeWarnings,
       quorumWarnings: () => this.quorumWarnings,
     };
     this.toShards = Array.from({ length: task.shards }, (_, shard) => threadLink(task, 'metrics', shard));
@@ -209,7 +212,8 @@ class MetricsThread {
 
   private handleCommand(command: MetricsCommand): void {
     if (command.kind === 'close') this.close();
-    else if (command.kind === 'certificates') this.certificates = command.certificates;
+    else if (command.kind === 'certificates')
+      [this.certificates, this.storeWarnings] = [command.certificates, command.storeWarnings];
     else if (command.kind === 'quorumWarnings') this.quorumWarnings = command.warnings;
     else for (const segment of command.segments) this.source.metadata.addSegment(segment);
   }

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { setImmediate } from 'node:timers';
 import { threadId } from 'node:worker_threads';
+import { ClientLog } from '#engine/base/client-log.ts';
 import type { Disk } from '#engine/base/disk.ts';
 import { PeerFailures } from '#engine/base/failure-log.ts';
 import { limits } from '#engine/base/limits.ts';
@@ -42,7 +43,6 @@ import { Shard } from '#engine/shard/shard.ts';
 import type { LoopTimes, ShardEnvironment, WakeUps } from '#engine/shard/shard-start.ts';
 import { statsService } from '#engine/shard/shard-stats.ts';
 import type { ShardCommand, ShardDirectory, ShardReport, ShardTask } from '#engine/shard/shard-task.ts';
-import { ClientLog } from '#engine/threads/client-log.ts';
 import { Link } from '#engine/threads/link.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
@@ -126,6 +126,7 @@ class ShardThread {
     (report) => this.report(report),
   );
   private certificates: ShardTask['certificates'];
+  private storeWarnings: ShardTask['storeWarnings'];
   private isClosing = false;
   /** False if this Node version cannot transfer sockets in messages. */
   private canPass = true;
@@ -139,6 +140,7 @@ class ShardThread {
   ) {
     this.task = task;
     this.certificates = task.certificates;
+    this.storeWarnings = task.storeWarnings;
     this.overrides = overrides;
     this.resolve = resolve;
     this.reject = reject;
@@ -207,6 +209,7 @@ class ShardThread {
       softwareVersion: manifest.version,
       softwareCommit: buildCommit(),
       certificates: () => this.certificates,
+      storeWarnings: () => this.storeWarnings,
       patterns: new ClientPatterns((task) => this.jobs.tryPatterns(task)),
       checkStores: async (wanted, keys) => {
         const { storesProblem } = await import('#engine/io/tls/listener-material.ts');
@@ -313,7 +316,7 @@ class ShardThread {
         this.tls.renew(command.listener, command.material);
         break;
       case 'expiries':
-        this.certificates = command.certificates;
+        [this.certificates, this.storeWarnings] = [command.certificates, command.storeWarnings];
         break;
       case 'closeListener':
         this.listeners.close(command.listener);

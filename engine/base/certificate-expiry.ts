@@ -27,24 +27,3 @@ export function expiryWarnings(certificates: readonly CertificateExpiry[], wallM
     return `the certificate of ${subject} in the ${store} of ${listeners} ${when}`;
   });
 }
-
-/** A sentence without its full stop for each reason why changed stores were rejected. */
-export function rejectionWarnings(certificates: readonly CertificateExpiry[]): string[] {
-  const rejected = certificates.filter(({ rejection }) => rejection !== undefined);
-  return Array.from(
-    Map.groupBy(rejected, ({ rejection }) => rejection),
-    ([reason, uses]) => {
-      const listeners = [...new Set(uses.map(({ listener }) => listener))].join(', ');
-      return `the new certificates of ${listeners} cannot be used: ${reason}`;
-    },
-  );
-}
-
-/** A sentence without its full stop for each problem of the stores in use. */
-export function storeWarnings(certificates: readonly CertificateExpiry[]): string[] {
-  const all = certificates.flatMap(({ listener, problems = [] }) => problems.map((text) => ({ listener, text })));
-  return Array.from(
-    Map.groupBy(all, ({ text }) => text),
-    ([text, uses]) => `${text} (${[...new Set(uses.map(({ listener }) => listener))].join(', ')})`,
-  );
-}

@@ -107,8 +107,14 @@ export interface CertificateExpiry {
   /** In hexadecimal. It distinguishes CAs with the same name. */
   readonly serial: string;
   readonly notAfterMs: number;
-  /** Why the listener's changed stores were rejected, so that this certificate stays in use. */
-  readonly rejection?: string;
-  /** What the listener's stores lack, or have without effect. Only the listener's first certificate has these. */
-  readonly problems?: readonly string[];
+}
+
+/** Something that an operator must know about a node's stores or other security input, apart from their expiry. */
+export interface StoreWarning {
+  /** A sentence without its full stop. */
+  readonly text: string;
+  /** Changed files were rejected, so the old ones stay in use. */
+  readonly isRejection: boolean;
+  /** The controller-only node that has registered it; absent for a node's own. */
+  readonly controller?: number;
 }

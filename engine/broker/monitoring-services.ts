@@ -1,4 +1,4 @@
-import type { CertificateExpiry } from '../base/tls.ts';
+import type { CertificateExpiry, StoreWarning } from '../base/tls.ts';
 import type { BrokerLoad } from '../protocol/load-report.ts';
 import type { TierStatusResponse } from '../protocol/tier-report.ts';
 import type { ReadPosition, UnreadInfo } from '../protocol/unread-times.ts';
@@ -14,6 +14,7 @@ export interface MonitoringServices {
   /** Absent unless client telemetry is enabled. */
   readonly telemetry: ClientTelemetry | undefined;
   condition(): { readonly stalledReplicas: number; readonly certificates: readonly CertificateExpiry[] };
+  storeWarnings(): readonly StoreWarning[];
   /** Null unless work that cannot be handed off has saturated a shard lately. */
   pinnedLoad(): { readonly shard: number; readonly recommendedShards: number } | null;
   /** Asks all shards. */

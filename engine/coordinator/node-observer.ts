@@ -1,6 +1,6 @@
 import { limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
-import type { CertificateExpiry } from '../base/tls.ts';
+import type { CertificateExpiry, StoreWarning } from '../base/tls.ts';
 import type { Controller } from '../controller/controller.ts';
 import { sharedMs } from '../io/clock.ts';
 import { javaOptions } from '../io/java-options.ts';
@@ -55,6 +55,7 @@ export class NodeObserver {
   readonly metrics: Metrics;
   state: number = brokerState.starting;
   certificates: readonly CertificateExpiry[] = [];
+  storeWarnings: readonly StoreWarning[] = [];
   /** Called while the node is starting and has a warning about the quorum. */
   onWarning: (() => void) | undefined;
   private warnings: readonly string[] = [];
@@ -157,6 +158,7 @@ export class NodeObserver {
       listener: served ?? null,
       metadata: metadata(),
       certificates: this.certificates,
+      storeWarnings: this.storeWarnings,
       quorumWarnings: this.warnings,
     });
     const withoutListener =
@@ -183,9 +185,10 @@ export class NodeObserver {
     this.service?.send({ kind: 'segments', segments });
   }
 
-  setCertificates(certificates: readonly CertificateExpiry[]): void {
+  setCertificates(certificates: readonly CertificateExpiry[], storeWarnings: readonly StoreWarning[]): void {
+    this.storeWarnings = storeWarnings;
     this.certificates = certificates;
-    this.service?.send({ kind: 'certificates', certificates });
+    this.service?.send({ kind: 'certificates', certificates, storeWarnings });
   }
 
   /** Sets the broker state. */

@@ -1,6 +1,6 @@
 import type { Uuid } from '../base/brands.ts';
 import { isMirrorConfig } from '../base/mirror.ts';
-import type { CertificateExpiry } from '../base/tls.ts';
+import type { CertificateExpiry, StoreWarning } from '../base/tls.ts';
 import { ControllerRegistration } from '../controller-access/channel/controller-registration.ts';
 import { systemClock } from '../io/clock.ts';
 import type { DirectoryLock } from '../io/directory-lock.ts';
@@ -52,6 +52,7 @@ export class Node {
   private broker: BrokerSide | undefined;
   /** The registration of a node that is only a controller. On a broker with a controller, the broker registers both. */
   private controllerCertificates: readonly CertificateExpiry[] = [];
+  private controllerWarnings: readonly StoreWarning[] = [];
   private registration: ControllerRegistration | undefined;
   private directories: readonly NodeDirectory[] = [];
   /** With the metadata directory. */
@@ -86,9 +87,9 @@ export class Node {
         this.metadata.tls.renew(listener, material);
         this.broker?.threads.renewCertificates(listener, material);
       },
-      dated: (certificates) => {
-        this.observer.setCertificates(certificates);
-        this.registration?.setCertificates(certificates);
+      dated: (certificates, warnings) => {
+        this.observer.setCertificates(certificates, warnings);
+        this.registration?.setCertificates(certificates, warnings);
         this.broker?.threads.announceExpiries();
       },
     });
@@ -176,7 +177,8 @@ export class Node {
     if (threads !== undefined) {
       const common = { node: options, metadata, shards, threads, failures, stores: this.stores };
       const certificates = () => [...observer.certificates, ...this.controllerCertificates];
-      this.broker = new BrokerSide({ ...common, certificates, reusePort, directories, addSegments });
+      const storeWarnings = () => [...observer.storeWarnings, ...this.controllerWarnings];
+      this.broker = new BrokerSide({ ...common, certificates, storeWarnings, reusePort, directories, addSegments });
     }
     // The threads begin their tasks while the metadata is read.
     const threadsReady = this.broker?.threads.start();
@@ -300,8 +302,12 @@ export class Node {
   }
 
   private announceControllerCertificates(broker: BrokerSide): void {
-    this.controllerCertificates = [...this.metadata.image.committed.controllers.values()].flatMap(
-      ({ id, certificates = [] }) => certificates.map((certificate) => ({ ...certificate, controller: id })),
+    const controllers = [...this.metadata.image.committed.controllers.values()];
+    this.controllerWarnings = controllers.flatMap(({ id, storeWarnings = [] }) =>
+      storeWarnings.map((text) => ({ text, isRejection: false, controller: id })),
+    );
+    this.controllerCertificates = controllers.flatMap(({ id, certificates = [] }) =>
+      certificates.map((certificate) => ({ ...certificate, controller: id })),
     );
     broker.threads.announceExpiries();
   }
@@ -318,7 +324,7 @@ export class Node {
       ask: this.metadata.toController.ask,
       hasLostMetadata: () => this.metadata.raft.losses.hasLostMetadata,
     });
-    registration.setCertificates(this.observer.certificates);
+    registration.setCertificates(this.observer.certificates, this.observer.storeWarnings);
     return registration;
   }
 

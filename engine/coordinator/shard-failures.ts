@@ -1,4 +1,5 @@
 import type { ThreadIndex } from '../base/brands.ts';
+import { ClientLog } from '../base/client-log.ts';
 import type { Clock } from '../base/clock.ts';
 import { limits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
@@ -14,7 +15,6 @@ import { CleanerSlots } from '../shard/partitions/cleaner-slots.ts';
 import { MoveShares } from '../shard/partitions/move-shares.ts';
 import { allocateReplicationRates } from '../shard/partitions/replication-quotas.ts';
 import { HeapBudget } from '../shard/shard-ingress.ts';
-import { ClientLog } from '../threads/client-log.ts';
 import { MemoryShortage } from '../threads/memory-shortage.ts';
 import { NodeTotal } from '../threads/node-total.ts';
 import { Pulse, PulseMonitor } from '../threads/pulse.ts';

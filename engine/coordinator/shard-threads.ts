@@ -1,6 +1,6 @@
 import type { DirectoryId, PartitionRow } from '../base/brands.ts';
 import { arenaLimitsOfShards, assertLimits, limits, ringLimitsFor } from '../base/limits.ts';
-import type { CertificateExpiry, TlsMaterial } from '../base/tls.ts';
+import type { CertificateExpiry, StoreWarning, TlsMaterial } from '../base/tls.ts';
 import { availableMemory } from '../io/available-memory.ts';
 import { systemClock } from '../io/clock.ts';
 import { connectionCeiling, descriptorBudget, openFileLimit } from '../io/open-files.ts';
@@ -42,6 +42,7 @@ export interface ShardSetup {
   readonly directories: readonly NodeDirectory[];
   readonly stores: TlsStores;
   readonly certificates: () => readonly CertificateExpiry[];
+  readonly storeWarnings: () => readonly StoreWarning[];
 }
 
 export interface ShardThreadsOptions extends ShardSetup, Pick<HandoffsOptions, 'pausePublisher' | 'resumePublisher'> {
@@ -159,7 +160,8 @@ export class ShardThreads {
   }
 
   announceExpiries(): void {
-    this.pool.broadcast({ kind: 'expiries', certificates: this.options.certificates() });
+    const { certificates, storeWarnings } = this.options;
+    this.pool.broadcast({ kind: 'expiries', certificates: certificates(), storeWarnings: storeWarnings() });
   }
 
   private recoverCommand() {
@@ -258,6 +260,7 @@ export class ShardThreads {
       logLevels: logLevels.buffer,
       tls: this.options.stores.materials,
       certificates: this.options.certificates(),
+      storeWarnings: this.options.storeWarnings(),
       providerKeys: this.providerKeys,
     };
   }

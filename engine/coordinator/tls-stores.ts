@@ -1,9 +1,8 @@
 import { type StatWatcher, unwatchFile, watchFile } from 'node:fs';
-import { storeWarnings } from '../base/certificate-expiry.ts';
 import type { Logger } from '../base/logger.ts';
-import type { CertificateExpiry, TlsMaterial, TlsSettings } from '../base/tls.ts';
+import type { CertificateExpiry, StoreWarning, TlsMaterial, TlsSettings } from '../base/tls.ts';
 import { systemClock } from '../io/clock.ts';
-import { NotValidYet } from '../io/tls/store-error.ts';
+import { maxStoreRetryMs, NotValidYet } from '../io/tls/store-error.ts';
 import type { Problem } from '../io/tls/usability.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
@@ -11,17 +10,17 @@ import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../
 import type { CommittedView } from '../metadata/image/image-view.ts';
 import { principalRules } from '../security/principal-mapping.ts';
 import { httpListener, listenerValues, protocolOf, usesTls } from '../security/protocols.ts';
-import { textsOf, tlsSettings } from '../security/tls-settings.ts';
+import { httpsTexts, type TextOf, textsOf, tlsSettings } from '../security/tls-settings.ts';
 import { ExpiryLog } from './expiry-log.ts';
-import { outboundStores } from './outbound-stores.ts';
+import { outboundStores, overrideWarnings } from './outbound-stores.ts';
 
 export interface TlsStoresOptions {
   readonly config: BrokerConfig;
   readonly logger: Logger;
   /** Called when a listener's certificates have been renewed. */
   renewed(listener: string, material: TlsMaterial): void;
-  /** Called with all certificates in use, at the start and whenever they may have changed. */
-  dated?(certificates: readonly CertificateExpiry[]): void;
+  /** Called with all certificates in use and all warnings, at the start and whenever they may have changed. */
+  dated?(certificates: readonly CertificateExpiry[], warnings: readonly StoreWarning[]): void;
   /** The time between two checks of the files. */
   readonly checkIntervalMs?: number;
 }
@@ -29,8 +28,6 @@ export interface TlsStoresOptions {
 const defaultCheckIntervalMs = 5000;
 const crlKey = 'millrace.ssl.crl.location';
 const expiryCheckMs = 60_000;
-/** A timer does not follow a corrected clock, so stores that are not valid yet are read again at least this often. */
-const maxRetryMs = 600_000;
 
 /**
  * The key stores and trust stores of a node's listeners, and of its connections to other nodes. They are read at the
@@ -46,14 +43,12 @@ export class TlsStores {
   private reading: Promise<void> = Promise.resolve();
   private isClosed = false;
   private readonly servesHttps: boolean;
-  /** The last known dates of the stores that other parts of the node read. */
-  private readonly otherDates = new Map<string, readonly CertificateExpiry[]>();
+  /** What other parts of the node use, which read the same files by the same rules. `settings` is in JSON. */
+  private readonly others = new Map<string, { readonly settings: string; readonly material: TlsMaterial }>();
   /** Why the last reading of its stores failed, by listener or other user. */
   private readonly rejections = new Map<string, string>();
-  /** The problems of the stores in use, by listener or other user. */
-  private readonly problems = new Map<string, readonly Problem[]>();
   private loggedProblems = new Set<string>();
-  /** When the rejected stores of a listener become valid. */
+  /** When the rejected stores of a listener or other user become valid. */
   private readonly validFromMs = new Map<string, number>();
   private retryTimer: NodeJS.Timeout | undefined;
   private readonly expiryLog: ExpiryLog;
@@ -147,87 +142,99 @@ export class TlsStores {
   }
 
   private async checkDates(): Promise<void> {
-    const others = this.otherStores();
-    if (this.listeners.length === 0 && others.size === 0 && this.expiryTimer === undefined) return;
+    const stores = this.otherStores();
+    const ofOverrides = overrideWarnings(this.effective, this.allListeners);
+    if (this.listeners.length + stores.size + ofOverrides.length === 0 && this.expiryTimer === undefined) return;
     const { certificateDates } = await import('../io/tls/certificate-dates.ts');
-    const { loadMaterial } = await import('../io/tls/load-material.ts');
     const { listenerCircumstances } = await import('../io/tls/listener-material.ts');
     const { materialProblems } = await import('../io/tls/usability.ts');
-    this.problems.clear();
     for (const user of this.rejections.keys())
-      if (!others.has(user) && !this.listeners.includes(user)) this.rejections.delete(user);
-    for (const [listener, material] of this.materials)
-      this.problems.set(listener, materialProblems(material, listenerCircumstances(material)));
-    for (const user of this.otherDates.keys()) if (!others.has(user)) this.otherDates.delete(user);
-    for (const [user, textOf] of others) {
-      try {
-        const settings = tlsSettings(textOf, user === httpListener ? 'server' : 'client');
-        this.watch(settings);
-        const material = await loadMaterial(settings);
-        this.otherDates.set(user, certificateDates(new Map([[user, material]])));
-        this.problems.set(user, materialProblems(material, { nowMs: Date.now(), isNative: false }));
-        this.rejections.delete(user);
-      } catch (error) {
-        const reason = (error as Error).message;
-        this.rejections.set(user, reason);
-        this.options.logger.warn({ user, reason }, 'the expiry of certificates cannot be checked');
-      }
-    }
+      if (!stores.has(user) && !this.listeners.includes(user)) this.rejections.delete(user);
+    for (const user of this.others.keys()) if (!stores.has(user)) this.others.delete(user);
+    for (const [user, textOf] of stores) await this.readOther(user, textOf);
     if (this.isClosed) return;
-    const certificates = this.withFindings([
-      ...certificateDates(this.materials),
-      ...[...this.otherDates.values()].flat(),
+    const inUse = new Map(this.materials);
+    for (const [user, { material }] of this.others) inUse.set(user, material);
+    const problems = [...inUse].flatMap(([user, material]) => {
+      const circumstances = this.others.has(user)
+        ? { nowMs: Date.now(), isNative: false }
+        : listenerCircumstances(material);
+      return materialProblems(material, circumstances).map((problem) => ({ ...problem, user }));
+    });
+    const rejections = Array.from(this.rejections, ([user, text]) => ({ user, text }));
+    const warnings = new Set([
+      ...byText(problems, (text, users) => `${text} (${users})`),
+      ...byText(
+        rejections.filter(({ user }) => !inUse.has(user)),
+        (text, users) => `the certificates of ${users} cannot be read: ${text}`,
+      ),
+      ...this.idleLists(inUse),
+      ...ofOverrides,
     ]);
-    const warnings = new Set(storeWarnings(certificates));
     for (const warning of warnings.difference(this.loggedProblems)) this.options.logger.warn({}, warning);
     this.loggedProblems = warnings;
-    this.reloadWhenValid();
-    this.options.dated?.(certificates);
+    this.reloadWhenValid(problems);
+    const rejected = byText(
+      rejections.filter(({ user }) => inUse.has(user)),
+      (text, users) => `the new certificates of ${users} cannot be used: ${text}`,
+    );
+    const certificates = certificateDates(inUse);
+    this.options.dated?.(certificates, [
+      ...rejected.map((text) => ({ text, isRejection: true })),
+      ...Array.from(warnings, (text) => ({ text, isRejection: false })),
+    ]);
     this.expiryLog.check(certificates);
     clearInterval(this.expiryTimer);
     this.expiryTimer = setInterval(() => this.expiryLog.check(certificates), expiryCheckMs).unref();
   }
 
-  private withFindings(certificates: readonly CertificateExpiry[]): CertificateExpiry[] {
-    const unreported = new Map(this.problems);
-    // Findings travel with certificates, so the first one carries those of the stores that could never be read.
-    const unread = [...this.rejections].filter(([user]) => !this.materials.has(user) && !this.otherDates.has(user));
-    const ofNode = [
-      ...unread.map(([user, reason]) => `the certificates of ${user} cannot be read: ${reason}`),
-      ...this.idleLists(),
-    ];
-    return certificates.map((each, index) => {
-      const rejection = this.rejections.get(each.listener);
-      const own = unreported.get(each.listener)?.map(({ text }) => text) ?? [];
-      const problems = index === 0 ? [...own, ...ofNode] : own;
-      unreported.delete(each.listener);
-      return { ...each, ...(rejection !== undefined && { rejection }), ...(problems.length > 0 && { problems }) };
-    });
+  private async readOther(user: string, textOf: TextOf): Promise<void> {
+    const { loadMaterial } = await import('../io/tls/load-material.ts');
+    const { renewal } = await import('../io/tls/renewal.ts');
+    try {
+      const wanted = tlsSettings(textOf, user === httpListener ? 'server' : 'client');
+      this.watch(wanted);
+      const [settings, before] = [JSON.stringify(wanted), this.others.get(user)];
+      const { material, rejection } =
+        before?.settings === settings
+          ? await renewal(before.material, wanted)
+          : { material: await loadMaterial(wanted), rejection: null };
+      this.others.set(user, { settings, material });
+      if (rejection !== null) throw rejection;
+      this.rejections.delete(user);
+    } catch (error) {
+      const reason = this.reject(user, error);
+      this.options.logger.warn({ user, reason }, 'certificates cannot be used');
+    }
   }
 
-  private idleLists(): string[] {
-    const hasLists = this.materials.values().some(({ crls }) => crls !== undefined) || this.servesHttps;
+  /** Returns the reason. */
+  private reject(user: string, error: unknown): string {
+    const reason = (error as Error).message;
+    this.rejections.set(user, reason);
+    if (error instanceof NotValidYet) this.validFromMs.set(user, error.untilMs);
+    return reason;
+  }
+
+  private idleLists(inUse: ReadonlyMap<string, TlsMaterial>): string[] {
+    const hasLists = inUse.values().some(({ crls }) => crls !== undefined);
     const isSet = this.listeners.some((name) => listenerValues(this.effective, name).textOrNull(crlKey));
     return isSet && !hasLists ? [`${crlKey} has no effect, because no listener asks for client certificates`] : [];
   }
 
-  /** No file changes when a store or list that is dated ahead becomes valid. */
-  private reloadWhenValid(): void {
+  /** No file changes when a store or list that is dated ahead becomes valid, or when the one in use expires. */
+  private reloadWhenValid(problems: readonly Problem[]): void {
     clearTimeout(this.retryTimer);
-    const ends = [...this.problems.values()].flat().flatMap(({ untilMs }) => untilMs ?? []);
-    const waitMs = Math.min(...ends, ...this.validFromMs.values()) - Date.now();
-    if (waitMs === Number.POSITIVE_INFINITY) return;
-    this.retryTimer = setTimeout(() => this.reload(), Math.min(Math.max(waitMs, 1), maxRetryMs)).unref();
+    const ends = [...problems.flatMap(({ untilMs }) => untilMs ?? []), ...this.validFromMs.values()];
+    if (ends.length + this.rejections.size === 0) return;
+    const waitMs = Math.min(Math.min(...ends) - Date.now(), maxStoreRetryMs);
+    this.retryTimer = setTimeout(() => this.reload(), Math.max(waitMs, 1)).unref();
   }
 
   /** The `ssl.` settings of the gateway, OAuth and mirrors, which read their stores themselves. */
   private otherStores(): Map<string, (key: string) => string | null> {
     const stores = new Map<string, (key: string) => string | null>();
-    if (this.servesHttps)
-      stores.set(
-        httpListener,
-        textsOf(listenerValues(resolveBroker(this.options.config, noDynamicConfigs), httpListener)),
-      );
+    if (this.servesHttps) stores.set(httpListener, httpsTexts(resolveBroker(this.options.config, noDynamicConfigs)));
     for (const [user, options] of outboundStores(this.effective, this.allListeners))
       stores.set(user, (key) => options[key] ?? null);
     return stores;
@@ -236,24 +243,42 @@ export class TlsStores {
   private async renew(listener: string): Promise<void> {
     const { logger, renewed } = this.options;
     if (this.isClosed) return;
+    const { contentOf } = await import('../io/tls/renewal.ts');
+    const before = this.materials.get(listener);
     try {
       const material = await this.read(listener);
       this.rejections.delete(listener);
-      const before = this.materials.get(listener);
       if (contentOf(material) === contentOf(before) || this.isClosed) return;
       this.materials.set(listener, material);
       renewed(listener, material);
       logger.info({ listener }, 'new connections use new certificates');
     } catch (error) {
-      const reason = (error as Error).message;
-      this.rejections.set(listener, reason);
-      if (error instanceof NotValidYet) this.validFromMs.set(listener, error.untilMs);
+      const reason = this.reject(listener, error);
       logger.error({ listener, reason }, 'the new certificates cannot be used; the old ones stay in use');
+      if (before?.crls !== undefined) await this.renewLists(listener, before);
     }
+  }
+
+  /** Otherwise a rejected keystore would admit revoked clients, and lock out all others when the old list expires. */
+  private async renewLists(listener: string, before: TlsMaterial): Promise<void> {
+    const { listenerCircumstances } = await import('../io/tls/listener-material.ts');
+    const { withCurrentLists } = await import('../io/tls/renewal.ts');
+    const location = listenerValues(this.effective, listener).textOrNull(crlKey) ?? undefined;
+    const material = await withCurrentLists(before, location, listenerCircumstances(before).isNative);
+    if (material === before || this.isClosed) return;
+    this.materials.set(listener, material);
+    this.options.renewed(listener, material);
+    this.options.logger.info({ listener }, 'new connections are checked against new revocation lists');
   }
 }
 
-/** The digest of revocation lists stands for their bytes, which may be many megabytes. */
-function contentOf(material: TlsMaterial | undefined): string {
-  return JSON.stringify({ ...material, crls: material?.crls && { ...material.crls, bytes: null } });
+/** One sentence for each text, because listeners usually share their stores. */
+function byText(
+  all: readonly { readonly user: string; readonly text: string }[],
+  sentence: (text: string, users: string) => string,
+): string[] {
+  return Array.from(
+    Map.groupBy(all, ({ text }) => text),
+    ([text, uses]) => sentence(text, [...new Set(uses.map(({ user }) => user))].join(', ')),
+  );
 }

@@ -1,17 +1,12 @@
 import { readFile, stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import type { RequestOptions } from 'node:https';
 import { reasonOf } from '../base/failure-log.ts';
 import { proxyOfJavaOptions } from '../metadata/config/java-network.ts';
-import { ConfigError } from '../metadata/config/types.ts';
 import type { ProviderCredentials } from '../security/sasl/oauth-settings.ts';
 import type { SecretSource } from '../security/sasl/strimzi-options.ts';
-import { tlsSettings } from '../security/tls-settings.ts';
 import { javaOptions } from './java-options.ts';
 import { outboundOptions } from './net/host-lookup.ts';
-import { checkServerIdentity } from './net/server-identity.ts';
-import { contextOptions } from './net/tls-options.ts';
-import { KeyStoreError } from './tls/store-error.ts';
+import { providerTls } from './provider-tls.ts';
 
 /** Keys and tokens are short, so longer responses are rejected. */
 const maxBytes = 1024 * 1024;
@@ -43,7 +38,7 @@ export class ProviderStatusError extends Error {
 export async function requestFromProvider(url: string, providerRequest: ProviderRequest): Promise<string> {
   const { ssl = {}, skipsHostName, headers, form } = providerRequest;
   const isEncrypted = url.startsWith('https:');
-  const { options, problem } = isEncrypted ? await tlsOptions(ssl) : { options: {}, problem: null };
+  const { options, problem } = isEncrypted ? await providerTls(ssl) : { options: {}, problem: null };
   const { request, Agent } = isEncrypted
     ? process.getBuiltinModule('node:https')
     : process.getBuiltinModule('node:http');
@@ -55,7 +50,8 @@ export async function requestFromProvider(url: string, providerRequest: Provider
     form === undefined
       ? { headers: common }
       : { method: 'POST', headers: { ...common, 'content-type': 'application/x-www-form-urlencoded;charset=UTF-8' } };
-  const identity = skipsHostName === true && { checkServerIdentity: () => undefined };
+  // Node does not check the host name of a resumed session, so these sessions must be cached apart from the others.
+  const identity = skipsHostName === true && { checkServerIdentity: () => undefined, sessionIdContext: 'any host' };
   const send = (target: URL) =>
     new Promise<IncomingMessage>((resolve, reject) => {
       const route = proxy === null ? {} : { agent: new Agent({ proxyEnv }) };
@@ -127,26 +123,4 @@ async function bodyOf(response: IncomingMessage, url: string): Promise<string> {
   const { statusCode: status = 0 } = response;
   if (status < 200 || status > 299) throw new ProviderStatusError(`${url} responded with status ${status}`);
   return new TextDecoder().decode(Buffer.concat(parts));
-}
-
-/**
- * Earlier releases ignored the `ssl.` options. So Node's own CAs stay trusted, and options that cannot be used are
- * only named if the request fails without them.
- */
-async function tlsOptions(
-  ssl: Readonly<Record<string, string>>,
-): Promise<{ options: RequestOptions; problem: string | null }> {
-  const { loadMaterial } = await import('./tls/load-material.ts');
-  const { withDefaultAuthorities } = await import('./tls/default-trust.ts');
-  try {
-    const material = await loadMaterial(tlsSettings((key) => ssl[key] ?? null));
-    const trusted = material.trusted && withDefaultAuthorities(material.trusted);
-    return { options: { ...contextOptions({ ...material, trusted }), checkServerIdentity }, problem: null };
-  } catch (error) {
-    if (!(error instanceof KeyStoreError || error instanceof ConfigError)) throw error;
-    return {
-      options: { checkServerIdentity },
-      problem: `the ssl options of the login module are ignored: ${error.message}`,
-    };
-  }
 }

@@ -1,4 +1,4 @@
-import { expiryWarnings, rejectionWarnings, storeWarnings } from '../base/certificate-expiry.ts';
+import { expiryWarnings } from '../base/certificate-expiry.ts';
 import { limits } from '../base/limits.ts';
 import { waitAdvice, waitText } from '../protocol/scrub-report.ts';
 import { sumGauge } from './collect-shards.ts';
@@ -58,8 +58,7 @@ export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {
       ...waitWarnings(source),
       ...directories.filter(({ health }) => health?.isFull).map(({ path }) => `the log directory ${path} is full`),
       ...directories.filter(({ health }) => health?.isHung).map(({ path }) => `the log directory ${path} is hung`),
-      ...rejectionWarnings(source.certificates?.() ?? []),
-      ...storeWarnings(source.certificates?.() ?? []),
+      ...(source.storeWarnings?.() ?? []).map(({ text }) => text),
       ...expiryWarnings(source.certificates?.() ?? [], moment.wallMs),
     ],
     nodeId: source.nodeId,

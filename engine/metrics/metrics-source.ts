@@ -1,6 +1,6 @@
 import type { NodeId } from '../base/brands.ts';
 import type { DirectoryHealth } from '../base/directory-health.ts';
-import type { CertificateExpiry } from '../base/tls.ts';
+import type { CertificateExpiry, StoreWarning } from '../base/tls.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { MirrorReport } from '../protocol/mirror-report.ts';
 import type { TierReport } from '../protocol/tier-report.ts';
@@ -47,6 +47,7 @@ export interface MetricsSource {
   /** The latest reports of the mirror thread. */
   readonly mirrors?: () => readonly MirrorReport[];
   readonly certificates?: () => readonly CertificateExpiry[];
+  readonly storeWarnings?: () => readonly StoreWarning[];
   /** What the node waits for in the metadata quorum, and whether metadata was lost. */
   readonly quorumWarnings?: () => readonly string[];
   /** Absent unless metrics are exported over OTLP. */

@@ -1,5 +1,5 @@
 import type { NodeId } from '../base/brands.ts';
-import type { CertificateExpiry } from '../base/tls.ts';
+import type { CertificateExpiry, StoreWarning } from '../base/tls.ts';
 import type { MetadataDescription, SegmentMessage } from '../metadata/columns/shared-metadata.ts';
 import type { OtlpSettings } from '../metadata/config/otlp-settings.ts';
 import type { ReplicationRates } from '../threads/shared-rate.ts';
@@ -32,6 +32,7 @@ export interface MetricsTask {
   readonly replicationRates: ReplicationRates;
   readonly metadata: MetadataDescription;
   readonly certificates: readonly CertificateExpiry[];
+  readonly storeWarnings: readonly StoreWarning[];
   readonly quorumWarnings: readonly string[];
   readonly directories: readonly {
     readonly path: string;
@@ -43,6 +44,10 @@ export interface MetricsTask {
 /** Messages from the coordinator to the thread. */
 export type MetricsCommand =
   | { readonly kind: 'segments'; readonly segments: readonly SegmentMessage[] }
-  | { readonly kind: 'certificates'; readonly certificates: readonly CertificateExpiry[] }
+  | {
+      readonly kind: 'certificates';
+      readonly certificates: readonly CertificateExpiry[];
+      readonly storeWarnings: readonly StoreWarning[];
+    }
   | { readonly kind: 'quorumWarnings'; readonly warnings: readonly string[] }
   | { readonly kind: 'close' };

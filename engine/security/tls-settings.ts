@@ -1,6 +1,8 @@
 import type { ClientCertificates, TlsSettings, TlsSide, TlsVersion } from '../base/tls.ts';
+import type { EffectiveBrokerConfig } from '../metadata/config/resolve.ts';
 import { ConfigError } from '../metadata/config/types.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
+import { httpListener, listenerValues } from './protocols.ts';
 
 /** The text of a configuration key; null if it is not set and has no default. */
 export type TextOf = (key: string) => string | null;
@@ -83,4 +85,11 @@ function opensslName(suite: string): string {
     .replace(/^AES_(\d+)_/, 'AES$1_')
     .replace(/^CHACHA20_POLY1305_SHA256$/, 'CHACHA20_POLY1305');
   return [...(exchange === 'RSA' ? [] : [exchange]), words].join('_').replaceAll('_', '-');
+}
+
+/** Browsers rarely have client certificates, so they are requested only if the gateway's own config key is set. */
+export function httpsTexts(config: EffectiveBrokerConfig): TextOf {
+  const asked = config.fixed.originals.get(`listener.name.${httpListener}.ssl.client.auth`) ?? 'none';
+  const text = textsOf(listenerValues(config, httpListener));
+  return (key) => (key === 'ssl.client.auth' ? asked : text(key));
 }

@@ -8,7 +8,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Patterns } from '../base/patterns.ts';
 import type { Random } from '../base/random.ts';
 import type { RecordWalk } from '../base/record-walk.ts';
-import type { CertificateExpiry } from '../base/tls.ts';
+import type { CertificateExpiry, StoreWarning } from '../base/tls.ts';
 import type { ApiHandler } from '../broker/api.ts';
 import type { BrokerServices, CheckStores } from '../broker/services.ts';
 import type { ConnectionMoves } from '../connections/moved-connection.ts';
@@ -113,6 +113,7 @@ export interface ShardEnvironment {
   readonly softwareCommit?: string | null;
   /** The certificates that the node uses. */
   readonly certificates?: () => readonly CertificateExpiry[];
+  readonly storeWarnings?: () => readonly StoreWarning[];
   /** Without it, every regular expression of a client is refused. */
   readonly patterns?: Patterns;
   /** Without it, key stores and trust stores that are set dynamically are accepted without being read. */

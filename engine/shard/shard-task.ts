@@ -1,5 +1,5 @@
 import type { PartitionRow } from '../base/brands.ts';
-import type { CertificateExpiry, TlsMaterial } from '../base/tls.ts';
+import type { CertificateExpiry, StoreWarning, TlsMaterial } from '../base/tls.ts';
 import type { LeavingConnection, MovedConnection } from '../connections/moved-connection.ts';
 import type { PublisherMessage } from '../metadata/delta.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
@@ -35,6 +35,7 @@ export interface ShardTask {
   /** By listener name, for all listeners with TLS, including those of other nodes. */
   readonly tls: ReadonlyMap<string, TlsMaterial>;
   readonly certificates: readonly CertificateExpiry[];
+  readonly storeWarnings: readonly StoreWarning[];
   /** The OAuth key sets that shards have fetched so far, as JSON by URL. */
   readonly providerKeys: ReadonlyMap<string, string>;
   /** Carries the messages that cannot use a ring: shared memory buffers and lifecycle commands. */
@@ -71,7 +72,11 @@ export type ShardCommand =
   | { readonly kind: 'closeListener'; readonly listener: string }
   /** New connections use these certificates. */
   | { readonly kind: 'certificates'; readonly listener: string; readonly material: TlsMaterial }
-  | { readonly kind: 'expiries'; readonly certificates: readonly CertificateExpiry[] }
+  | {
+      readonly kind: 'expiries';
+      readonly certificates: readonly CertificateExpiry[];
+      readonly storeWarnings: readonly StoreWarning[];
+    }
   /** A connection that another shard accepted or served, counted as this one's: a descriptor, and the name of its listener. */
   | {
       readonly kind: 'adopt';

@@ -17,6 +17,8 @@ export type Audit = (facts: object) => void;
 
 /** Any caller can trigger an audit line, so its length is bounded. This leaves room for a topic and a group name. */
 const maxAuditedPathLength = 700;
+/** The reason for a failed login may quote the query that a browser has sent. */
+const maxReasonLength = 500;
 
 export interface AccessControlOptions {
   readonly callers: CallerClients;
@@ -44,8 +46,12 @@ export class GatewayAccessControl implements AccessControl {
     this.audit = audit;
     this.editors = new Editors(access.editors);
     const provider = access.openId && new OpenIdProvider(access.openId);
+    const logged = (message: string) => (error: HttpError) =>
+      logger.warn({ client: Caller.current?.address, reason: error.message.slice(0, maxReasonLength) }, message);
+    const notRenewed = logged("the token of a console's session could not be refreshed");
     this.sessions =
-      provider && new OpenIdSessions(provider, Date.now, (token) => userKey(`Bearer ${token}`, access.claims));
+      provider &&
+      new OpenIdSessions(provider, Date.now, (token) => userKey(`Bearer ${token}`, access.claims), notRenewed);
     this.routes =
       provider === null || this.sessions === null
         ? []
@@ -54,6 +60,7 @@ export class GatewayAccessControl implements AccessControl {
             sessions: this.sessions,
             publicUrl: access.publicUrl,
             checkToken: (token) => this.checkToken(token),
+            refused: logged('a login at the console failed'),
             notRevoked: (error) => logger.warn({ err: error }, 'a refresh token could not be revoked at logout'),
           });
   }

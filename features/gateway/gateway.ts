@@ -2,7 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '#client/client.ts';
 import { KafkaError, NoResponse, throwIfError } from '#client/errors.ts';
 import type { ConnectSettings } from '#client/settings.ts';
+import { ClientLog } from '#engine/base/client-log.ts';
 import type { Logger } from '#engine/base/logger.ts';
+import { sharedMs } from '#engine/io/clock.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { HttpError } from '../common/http-error.ts';
 import { KafkaSchemaLog, type SchemaTopic } from '../common/schemas/schema-log.ts';
@@ -42,6 +44,7 @@ import { Payloads } from './shared/payloads.ts';
 
 /** Brokers learn of a new topic at different times. */
 const unseenMs = 2000;
+const clientLogTickMs = 5000;
 
 export interface GatewayOptions {
   /** The gateway's own connection, which it uses to read and write schemas. */
@@ -78,6 +81,9 @@ export interface GatewayOptions {
  */
 export class Gateway implements AsyncDisposable {
   readonly #options: GatewayOptions;
+  /** For the lines that callers can cause without authenticating. */
+  readonly #clientLog: ClientLog;
+  readonly #clientLogTimer = setInterval(() => this.#clientLog.tick(), clientLogTickMs).unref();
   readonly #publisher: SchemaPublisher | undefined;
   readonly #schemaLog: KafkaSchemaLog;
   readonly #monitor: SchemaTopicMonitor;
@@ -104,9 +110,10 @@ export class Gateway implements AsyncDisposable {
     const state = new RegistryState(publisher?.changed.bind(publisher));
     this.#publisher = publisher;
     this.#options = options;
+    this.#clientLog = new ClientLog(ClientLog.allocate(), logger, sharedMs);
     this.#callers = new CallerClients(options.callers);
     const { access = accessSettings(() => null), audit } = options;
-    this.#accessControl = new GatewayAccessControl({ callers: this.#callers, access, audit, logger });
+    this.#accessControl = new GatewayAccessControl({ callers: this.#callers, access, audit, logger: this.#clientLog });
     this.#access = new TopicAccess(schemas.name);
     this.#monitor = new SchemaTopicMonitor(schemas.name, logger, schemaIds);
     this.#schemaLog = new KafkaSchemaLog({
@@ -142,7 +149,9 @@ export class Gateway implements AsyncDisposable {
       const { hosts, certificates, logger } = options;
       const failed = (error: unknown): void =>
         logger.error({ err: error }, 'the new certificates of the gateway cannot be used; the old ones stay in use');
-      const settings = { ...(hosts && { hosts }), certificates, failed, listeners: options.listeners };
+      const refused = (client: string, reason: string): void =>
+        gateway.#clientLog.warn({ client, reason }, 'the gateway has refused a connection');
+      const settings = { ...(hosts && { hosts }), certificates, failed, refused, listeners: options.listeners };
       for (const listener of options.listeners) gateway.#services.push(await listen(listener, respond, settings));
       gateway.#publisher?.follow(gateway.#schemaLog, gateway.#registry.state);
       gateway.#monitor.start(gateway.#schemaLog, options.schemaCheckIntervalMs);
@@ -163,6 +172,7 @@ export class Gateway implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
+    clearInterval(this.#clientLogTimer);
     const published = this.#publisher?.[Symbol.asyncDispose]();
     const monitored = this.#monitor[Symbol.asyncDispose]();
     const sampled = this.#sampler?.[Symbol.asyncDispose]();

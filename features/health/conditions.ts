@@ -1,12 +1,12 @@
 /** Warns about certificates that expire or were rejected, replicas that have stopped replicating, and saturated shards. */
 import type { Client } from '#client/client.ts';
 import { NoResponse, throwIfError } from '#client/errors.ts';
+import { describeMembers } from '#client/quorum.ts';
 import { expiryWarnings } from '#engine/base/certificate-expiry.ts';
 import { pinnedLoadWarning } from '#engine/base/pinned-load-warning.ts';
 import type { CertificateExpiry } from '#engine/base/tls.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeLogDirsResponse } from '#engine/protocol/generated/describe-log-dirs-response.js';
-import { dueControllerCertificates } from '../common/controller-certificates.ts';
 import type { Diagnostic } from '../common/diagnostic.ts';
 import { printable } from '../common/text/printable.ts';
 import { notChecked } from './run-checks.ts';
@@ -30,9 +30,36 @@ function certificateWarnings(role: string, node: number, certificates: readonly 
   ];
 }
 
-export async function controllerWarnings(...from: Parameters<typeof dueControllerCertificates>): Promise<Diagnostic[]> {
-  const due = await dueControllerCertificates(...from);
-  return [...due].flatMap(([node, own]) => certificateWarnings('controller', node, own));
+type Registered = Pick<DescribeLogDirsResponse, 'controllerExpiries' | 'controllerStoreWarnings'>;
+
+/**
+ * What controller-only nodes have registered about their certificates and stores. A controller's registration outlasts
+ * its removal, so only the members of the quorum count. Throws KafkaError and NoResponse.
+ */
+export async function controllerWarnings(
+  ask: Parameters<typeof describeMembers>[0],
+  registered: Partial<Registered>,
+): Promise<Diagnostic[]> {
+  const certificates = Map.groupBy(registered.controllerExpiries?.certificates ?? [], ({ controller }) => controller);
+  const all = [
+    ...Array.from(certificates, ([node, own]) => ({ node, found: certificateWarnings('controller', node, own) })),
+    ...(registered.controllerStoreWarnings?.warnings ?? []).map(({ controller: node, text }) => ({
+      node,
+      found: [storeWarning('controller', node, text)],
+    })),
+  ];
+  if (all.every(({ found }) => found.length === 0)) return [];
+  const members = new Set<number>((await describeMembers(ask)).map(({ id }) => id));
+  return all.flatMap(({ node, found }) => (members.has(node) ? found : []));
+}
+
+/** It does not fail `status --check`, which the same files passed with release 0.8.0. */
+function storeWarning(role: string, node: number, text: string): Diagnostic {
+  return {
+    what: `On ${role} ${node}, ${printable(text)}.`,
+    advice: `Correct the file or the setting. The ${role} reloads a file when it changes.`,
+    isAdvanceNotice: true,
+  };
 }
 
 /** Apache Kafka and earlier releases report no condition. */
@@ -56,14 +83,8 @@ export function rejectedStoreWarnings(node: number, rejected: DescribeLogDirsRes
   }));
 }
 
-/** These do not fail `status --check`, which the same files passed with release 0.8.0. */
 export function storeProblemWarnings(node: number, problems: DescribeLogDirsResponse['storeProblems']): Diagnostic[] {
-  return (problems?.warnings ?? []).map((warning) => ({
-    what: `On broker ${node}, ${printable(warning)}.`,
-    advice: 'Correct the file. The broker reloads it when it changes.',
-    broker: node,
-    isAdvanceNotice: true,
-  }));
+  return (problems?.warnings ?? []).map((text) => ({ ...storeWarning('broker', node, text), broker: node }));
 }
 
 export function pinnedLoadWarnings(node: number, pinned: DescribeLogDirsResponse['pinnedLoad']): Diagnostic[] {
@@ -74,7 +95,7 @@ export function pinnedLoadWarnings(node: number, pinned: DescribeLogDirsResponse
 
 export async function brokerConditions(client: Client): Promise<Diagnostic[]> {
   const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
-  let ofControllers: readonly CertificateExpiry[] = [];
+  const ofControllers: Partial<Registered> = {};
   const found = brokers.map(async ({ nodeId: node }) => {
     try {
       const response = await client.call(
@@ -83,7 +104,8 @@ export async function brokerConditions(client: Client): Promise<Diagnostic[]> {
         { node, timeoutMs },
       );
       throwIfError(response.errorCode, 'DescribeLogDirs');
-      ofControllers = response.controllerExpiries?.certificates ?? ofControllers;
+      ofControllers.controllerExpiries ??= response.controllerExpiries;
+      ofControllers.controllerStoreWarnings ??= response.controllerStoreWarnings;
       return [
         ...rejectedStoreWarnings(node, response.rejectedStores),
         ...storeProblemWarnings(node, response.storeProblems),

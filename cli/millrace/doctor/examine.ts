@@ -177,8 +177,7 @@ async function* examineControllerCertificates(broker: KnownBroker): AsyncGenerat
   const options = { timeoutMs: probeTimeoutMs };
   try {
     const response = await broker.call(apiKey.DescribeLogDirs, { topics: [], includeCondition: true }, options);
-    const registered = response.controllerExpiries?.certificates ?? [];
-    const warnings = await controllerWarnings((key, request) => broker.call(key, request, options), registered);
+    const warnings = await controllerWarnings((key, request) => broker.call(key, request, options), response);
     for (const { what, advice } of warnings) yield { isGood: true, isWarning: true, what, advice };
   } catch (error) {
     if (!(error instanceof KafkaError) && !(error instanceof NoResponse)) throw error;

@@ -1,5 +1,4 @@
 import type { PartitionRow, TopicRow } from '../../base/brands.ts';
-import { rejectionWarnings, storeWarnings } from '../../base/certificate-expiry.ts';
 import { limits } from '../../base/limits.ts';
 import { unknownSize } from '../../metadata/columns/partition-runtime.ts';
 import { isCordoned } from '../../metadata/config/cordoned.ts';
@@ -219,11 +218,16 @@ function conditionFields(monitoring: MonitoringServices | undefined) {
   const [condition, pinnedLoad] = [monitoring.condition(), monitoring.pinnedLoad()];
   const certificates = condition.certificates.filter(({ controller }) => controller === undefined);
   const others = condition.certificates.filter(({ controller }) => controller !== undefined);
-  const [warnings, problems] = [rejectionWarnings(certificates), storeWarnings(certificates)];
+  const all = monitoring.storeWarnings();
+  const own = all.filter(({ controller }) => controller === undefined);
+  const warnings = own.filter(({ isRejection }) => isRejection).map(({ text }) => text);
+  const problems = own.filter(({ isRejection }) => !isRejection).map(({ text }) => text);
+  const ofControllers = all.filter(({ controller }) => controller !== undefined);
   return {
     condition: { ...condition, certificates },
     ...(warnings.length > 0 && { rejectedStores: { warnings } }),
     ...(problems.length > 0 && { storeProblems: { warnings: problems } }),
+    ...(ofControllers.length > 0 && { controllerStoreWarnings: { warnings: ofControllers } }),
     ...(pinnedLoad !== null && { pinnedLoad }),
     ...(others.length > 0 && { controllerExpiries: { certificates: others } }),
   };

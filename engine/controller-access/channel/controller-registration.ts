@@ -1,7 +1,7 @@
 import type { NodeId, Uuid } from '../../base/brands.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { CertificateExpiry } from '../../base/tls.ts';
+import type { CertificateExpiry, StoreWarning } from '../../base/tls.ts';
 import type { ControllerState, Endpoint, SupportedRange } from '../../metadata/image/states.ts';
 import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
@@ -36,6 +36,8 @@ export function controllerRegistrationRequest({
 const retryMs = 100;
 /** A truststore may have hundreds of CAs. */
 const maxCertificates = 16;
+const maxWarnings = 16;
+const maxWarningLength = 1000;
 
 /** Registers a controller-only node's endpoints and features with the active controller (KIP-919). */
 export class ControllerRegistration {
@@ -43,9 +45,9 @@ export class ControllerRegistration {
   #timer: Timer | null = null;
   #isRequestInFlight = false;
   #isClosed = false;
-  #certificates: readonly CertificateExpiry[] = [];
+  #report: { certificates: readonly CertificateExpiry[]; texts: readonly string[] } = { certificates: [], texts: [] };
   /** The image cannot tell what was registered, because other implementations drop the certificates. */
-  #registeredCertificates = this.#certificates;
+  #registeredReport = this.#report;
   #hasImage = false;
 
   constructor(options: ControllerRegistrationOptions) {
@@ -55,17 +57,20 @@ export class ControllerRegistration {
   /** Registers again if this controller's registration in the committed image is missing or outdated. */
   imageChanged(own: ControllerState | undefined): void {
     this.#hasImage = true;
-    if (own?.incarnationId === this.#options.incarnationId && this.#registeredCertificates === this.#certificates) {
+    if (own?.incarnationId === this.#options.incarnationId && this.#registeredReport === this.#report) {
       this.#timer?.cancel();
       this.#timer = null;
     } else if (!this.#isRequestInFlight && this.#timer === null) this.#register();
   }
 
-  /** Registers the certificates that expire first, so that brokers can report them. */
-  setCertificates(all: readonly CertificateExpiry[]): void {
-    const first = all.toSorted((a, b) => a.notAfterMs - b.notAfterMs).slice(0, maxCertificates);
-    if (JSON.stringify(first) === JSON.stringify(this.#certificates)) return;
-    this.#certificates = first;
+  /** Registers the certificates that expire first, and the first warnings, so that brokers can report them. */
+  setCertificates(all: readonly CertificateExpiry[], warnings: readonly StoreWarning[] = []): void {
+    const report = {
+      certificates: all.toSorted((a, b) => a.notAfterMs - b.notAfterMs).slice(0, maxCertificates),
+      texts: warnings.slice(0, maxWarnings).map(({ text }) => text.slice(0, maxWarningLength)),
+    };
+    if (JSON.stringify(report) === JSON.stringify(this.#report)) return;
+    this.#report = report;
     if (this.#hasImage && !this.#isRequestInFlight && this.#timer === null) this.#register();
   }
 
@@ -78,16 +83,18 @@ export class ControllerRegistration {
     const { ask, logger } = this.#options;
     if (this.#isClosed) return;
     this.#isRequestInFlight = true;
-    const certificates = this.#certificates;
+    const report = this.#report;
+    const { certificates, texts } = report;
+    const warnings = texts.length > 0 && { storeWarnings: { texts } };
     const expiries = certificates.length > 0 && { expiries: { certificates } };
     const loss = this.#options.hasLostMetadata?.() === true && { hasLostMetadata: true };
-    const request = { ...controllerRegistrationRequest(this.#options), ...expiries, ...loss };
+    const request = { ...controllerRegistrationRequest(this.#options), ...expiries, ...warnings, ...loss };
     ask(apiKey.ControllerRegistration, request, (response) => {
       this.#isRequestInFlight = false;
       const code = (response as ControllerRegistrationResponse | null)?.errorCode ?? errorCode.REQUEST_TIMED_OUT;
       if (code === errorCode.NONE) {
-        this.#registeredCertificates = certificates;
-        if (certificates !== this.#certificates) this.#register();
+        this.#registeredReport = report;
+        if (report !== this.#report) this.#register();
         return;
       }
       logger.info({ error: errorName(code) }, 'retrying controller registration');

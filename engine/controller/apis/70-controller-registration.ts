@@ -30,6 +30,7 @@ export function registerController(
       zkMigrationReady: request.zkMigrationReady,
       ...registeredFields(request),
       ...(request.expiries && { expiries: request.expiries }),
+      ...(request.storeWarnings && { storeWarnings: request.storeWarnings }),
     },
   };
   return decide([record, ...recordsAfterLoss(context, request)], { throttleTimeMs: 0, errorCode: 0, errorMessage: '' });

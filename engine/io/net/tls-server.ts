@@ -4,6 +4,7 @@ import { verifyPeer, verifyPresence } from '#native/tls.ts';
 import { handshakeLimits } from '../../base/io-limits.ts';
 import type { TlsMaterial } from '../../base/tls.ts';
 import { currentTrust } from './current-trust.ts';
+import { refusalOf, unencryptedSocket, untrusted } from './handshake-refusal.ts';
 import { type Handshake, handshakes } from './handshakes.ts';
 import { type NativeContext, nativeContext } from './native-tls.ts';
 import { contextOptions } from './tls-options.ts';
@@ -126,9 +127,8 @@ export class TlsServer {
     (server as unknown as { _sharedCreds: SecureContext })._sharedCreds = createSecureContext(options);
     server.on('secureConnection', (socket) => this.#secure(socket));
     server.on('tlsClientError', (error, socket) => {
-      // Node closes the connection of an untrusted client, and then reports only that it has closed.
-      if (socket.authorizationError) this.#take(socket)?.failed(untrusted(socket));
-      else if ((error as NodeJS.ErrnoException).code !== 'ECONNRESET') this.#take(socket)?.failed(reasonOf(error));
+      const reason = refusalOf(error, socket);
+      if (reason !== null) this.#take(socket)?.failed(reason);
       socket.destroy();
     });
     return server;
@@ -147,19 +147,9 @@ export class TlsServer {
   }
 
   #take(socket: TLSSocket): HandshakeCallbacks | undefined {
-    const key = (socket as unknown as { _parent: Socket })._parent;
+    const key = unencryptedSocket(socket);
     const secured = this.#waiting.get(key);
     this.#waiting.delete(key);
     return secured;
   }
-}
-
-function untrusted({ authorizationError }: TLSSocket): string {
-  return `the client's certificate is not trusted: ${authorizationError}`;
-}
-
-/** OpenSSL's reason, without error numbers and source lines. */
-function reasonOf(error: Error): string {
-  const { reason } = error as Error & { readonly reason?: string };
-  return reason ?? error.message;
 }

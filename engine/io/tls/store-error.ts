@@ -8,6 +8,12 @@ export class WrongPassword extends Error {
   override readonly name = 'WrongPassword';
 }
 
+/**
+ * Rejected files are read again at least this often without a change. The stores in use may expire meanwhile, and a
+ * timer does not follow a corrected clock.
+ */
+export const maxStoreRetryMs = 600_000;
+
 /** A store or revocation list that cannot replace the one in use yet, as when its issuer's clock is ahead. */
 export class NotValidYet extends KeyStoreError {
   readonly untilMs: number;

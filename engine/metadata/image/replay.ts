@@ -227,6 +227,7 @@ function replayRegisterController(state: ImageState, record: RegisterControllerR
     endpoints: record.endPoints.map(plainEndpoint),
     features: record.features.map(plainRange),
     ...(record.expiries && { certificates: record.expiries.certificates.map(plainExpiry) }),
+    ...(record.storeWarnings && { storeWarnings: [...record.storeWarnings.texts] }),
   });
 }
 

@@ -122,6 +122,7 @@ function controllerRecord(controller: ControllerState): MetadataRecord {
     endPoints: controller.endpoints,
     features: controller.features,
     ...(controller.certificates && { expiries: { certificates: controller.certificates } }),
+    ...(controller.storeWarnings && { storeWarnings: { texts: controller.storeWarnings } }),
   };
   return { apiKey: recordKey.registerController, version: 0, message };
 }

@@ -45,6 +45,8 @@ export interface ControllerState {
   readonly features: readonly SupportedRange[];
   /** Absent unless it is a controller-only node of Millrace that uses TLS. */
   readonly certificates?: readonly CertificateExpiry[];
+  /** Absent unless such a node warns about its stores. */
+  readonly storeWarnings?: readonly string[];
 }
 
 /** The configs of one resource, as records set them. Never empty. */

@@ -90,6 +90,10 @@ export class ShardMonitor implements MonitoringServices {
     }
   }
 
+  storeWarnings(): ReturnType<MonitoringServices['storeWarnings']> {
+    return this.environment.storeWarnings?.() ?? [];
+  }
+
   condition(): ReturnType<MonitoringServices['condition']> {
     const stalledReplicas = this.shard.replication.stalledReplicas();
     return { stalledReplicas, certificates: this.environment.certificates?.() ?? [] };

@@ -1,9 +1,11 @@
 import type { Server } from 'node:http';
 import { createServer, type Server as EncryptedServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { createAdaptorServer } from '@hono/node-server';
 import { isLoopback } from '#engine/base/host-address.ts';
+import type { TlsMaterial } from '#engine/base/tls.ts';
 import { widenedHost } from '#engine/io/net/bind-addresses.ts';
+import { refusalOf, unencryptedSocket } from '#engine/io/net/handshake-refusal.ts';
 import { isAllowedHost } from '#engine/io/net/loopback.ts';
 import { KeyStoreError } from '#engine/io/tls/store-error.ts';
 import type { HttpHandler } from './application.ts';
@@ -24,6 +26,8 @@ export interface HttpSettings {
   readonly certificates?: CertificateSource | undefined;
   /** Receives certificate reload errors. The old certificates stay in use. */
   readonly failed?: (error: unknown) => void;
+  /** Receives the address of each client whose connection or TLS handshake is refused. */
+  readonly refused?: (client: string, reason: string) => void;
 }
 
 /** The host names that the server accepts, as protection against DNS rebinding. */
@@ -53,19 +57,20 @@ export const gatewayLimits = {
 export async function listen(
   { host, port, isEncrypted }: HttpListener,
   respond: HttpHandler,
-  { hosts = { allowed: [], isOpen: false }, certificates, listeners, failed = () => undefined }: HttpSettings = {},
+  settings: HttpSettings = {},
 ): Promise<HttpService> {
+  const { hosts = { allowed: [], isOpen: false }, certificates, listeners, failed = () => undefined } = settings;
   const { allowed, isOpen } = hosts;
   const isLocal = isLoopback(host) || isOpen;
-  const encryption = isEncrypted === true ? await tlsOptionsOf(certificates) : undefined;
+  const material = isEncrypted === true ? await materialOf(certificates) : undefined;
   const bound = await widenedHost({ host, port }, listeners);
   const server = createAdaptorServer({
     fetch: (request, env) => rejectCrossSite(request, isLocal, allowed) ?? respond(request, env.incoming),
     // Node's own `Response` wraps every string in a stream, which takes longer than most handlers.
     overrideGlobalObjects: true,
-    ...(encryption !== undefined && { createServer }),
+    ...(material !== undefined && { createServer }),
     serverOptions: {
-      ...encryption,
+      ...(material && httpsOptions(material)),
       maxHeaderSize: gatewayLimits.headerBytes,
       headersTimeout: gatewayLimits.headersMs,
       requestTimeout: gatewayLimits.requestMs,
@@ -73,8 +78,9 @@ export async function listen(
     },
   }) as Server;
   server.maxConnections = gatewayLimits.connections;
+  if (settings.refused !== undefined) reportRefusedClients(server, settings.refused);
   const renewals =
-    encryption && certificates && followCertificates(server as Server as EncryptedServer, certificates, failed);
+    material && certificates && followCertificates(server as Server as EncryptedServer, certificates, material, failed);
   return new Promise((resolve, reject) => {
     server.once('error', reject);
     server.listen({ host: bound, port }, () => {
@@ -92,13 +98,25 @@ export async function listen(
   });
 }
 
-async function tlsOptionsOf(certificates: CertificateSource | undefined): Promise<object> {
+function reportRefusedClients(server: Server, refused: NonNullable<HttpSettings['refused']>): void {
+  const addresses = new WeakMap<Socket, string | undefined>();
+  server.prependListener('connection', (socket) => addresses.set(socket, socket.remoteAddress));
+  server.on('drop', (client) =>
+    refused(client?.remoteAddress ?? '', `the listener has ${server.maxConnections} connections already`),
+  );
+  (server as EncryptedServer).on('tlsClientError', (error, socket) => {
+    const reason = refusalOf(error, socket);
+    if (reason !== null) refused(addresses.get(unencryptedSocket(socket)) ?? '', `the TLS handshake failed: ${reason}`);
+  });
+}
+
+async function materialOf(certificates: CertificateSource | undefined): Promise<TlsMaterial> {
   const material = await certificates?.load();
   if (material === undefined || material.key === null)
     throw new KeyStoreError(
       'https needs a certificate: set ssl.keystore.location or listener.name.http.ssl.keystore.location',
     );
-  return httpsOptions(material);
+  return material;
 }
 
 /**

@@ -2,12 +2,18 @@ import { HttpError } from '../../common/http-error.ts';
 import { type Call, Reply } from '../http/route.ts';
 
 /** Renders login errors as a page for browsers. It never redirects, so it cannot cause a loop. */
-export function withFailurePage(home: string, handle: (call: Call) => Promise<Reply>): (call: Call) => Promise<Reply> {
+export function withFailurePage(
+  home: string,
+  failed: (error: HttpError) => void,
+  handle: (call: Call) => Promise<Reply>,
+): (call: Call) => Promise<Reply> {
   return async (call) => {
     try {
       return await handle(call);
     } catch (error) {
-      if (!(error instanceof HttpError) || !call.request.headers.get('accept')?.includes('text/html')) throw error;
+      if (!(error instanceof HttpError)) throw error;
+      failed(error);
+      if (!call.request.headers.get('accept')?.includes('text/html')) throw error;
       return new Reply(error.status, pageOf(error.message, home), {
         'Content-Type': 'text/html; charset=utf-8',
         'Content-Security-Policy': "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'",

@@ -19,12 +19,15 @@ export interface OpenIdServices {
   readonly publicUrl: string | null;
   /** Rejects with an HttpError if brokers do not accept the token. */
   readonly checkToken: (token: string) => Promise<void>;
+  /** Called if a login fails. */
+  readonly refused: (error: HttpError) => void;
   /** Called if the provider fails to revoke a token. */
   readonly notRevoked: (error: HttpError) => void;
 }
 
 /** The routes that redirect browsers to the provider and handle their return. */
-export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRevoked }: OpenIdServices): Route[] {
+export function openIdRoutes(services: OpenIdServices): Route[] {
+  const { provider, sessions, publicUrl, checkToken, refused, notRevoked } = services;
   // A proxy may serve the console below a path, which it removes from requests.
   const home = publicUrl === null ? '/' : publicUrl.replace(/\/?$/, '/');
   const addressOf = (call: Call, path: string): URL => new URL(`.${path}`, new URL(home, call.request.url));
@@ -35,7 +38,7 @@ export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRev
       isPublic: true,
       summary: 'Redirects a browser to the OpenID provider, and later to the page `next`',
       query: { next: 'string' },
-      handle: withFailurePage(home, async (call) => {
+      handle: withFailurePage(home, refused, async (call) => {
         const returnTo = addressOf(call, returnPath);
         const { state, page } = await sessions.begin(
           safeRedirectTarget(call.text('next') ?? '', addressOf(call, '/')),
@@ -50,7 +53,7 @@ export function openIdRoutes({ provider, sessions, publicUrl, checkToken, notRev
       path: returnPath,
       isPublic: true,
       summary: 'The redirect URI for the OpenID provider',
-      handle: withFailurePage(home, async (call) => {
+      handle: withFailurePage(home, refused, async (call) => {
         const { searchParams } = new URL(call.request.url);
         const { session, next } = await sessions.finish(searchParams, cookieOf(call.request, stateCookie), checkToken);
         return redirectTo(next, cookie(sessionCookie, session, addressOf(call, '/')));

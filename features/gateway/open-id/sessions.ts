@@ -36,10 +36,17 @@ export class OpenIdSessions {
   private readonly provider: Provider;
   private readonly now: () => number;
   private readonly userOf: (token: string) => string;
+  private readonly notRenewed: ((error: HttpError) => void) | undefined;
   private readonly logins = new Map<string, Login>();
   private readonly sessions = new Map<string, Session>();
 
-  constructor(provider: Provider, now: () => number = Date.now, userOf: (token: string) => string = () => '') {
+  constructor(
+    provider: Provider,
+    now: () => number = Date.now,
+    userOf: (token: string) => string = () => '',
+    notRenewed?: (error: HttpError) => void,
+  ) {
+    this.notRenewed = notRenewed;
     this.userOf = userOf;
     this.provider = provider;
     this.now = now;
@@ -125,6 +132,7 @@ export class OpenIdSessions {
         },
         (error: unknown) => {
           if (!(error instanceof HttpError)) throw error;
+          this.notRenewed?.(error);
         },
       )
       .finally(() => {

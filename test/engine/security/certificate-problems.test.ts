@@ -108,7 +108,7 @@ test('a follower that does not trust its leader logs why, counts it, and does no
   await until(async () => /Broker 2 cannot replicate 1 partition/.test(await cli.run('status', 0)));
 });
 
-test('status, doctor and the console name the expiring certificate of a controller-only node until it is replaced', async (t) => {
+test('status, doctor and the console name the expiring certificate or rejected store of a controller-only node', async (t) => {
   const certificates = new TestCertificates();
   const store = join(certificates.directory, 'soon.pem');
   const ports = await freePorts(2);
@@ -141,6 +141,13 @@ test('status, doctor and the console name the expiring certificate of a controll
   const renewed = bareCertificate('soon');
   writeFileSync(store, renewed.key + renewed.certificate);
   await until(async () => !warning.test(await cli.run('status', 0)));
+  writeFileSync(store, key + certificate.slice(0, 200));
+  const rejection = /On controller 1, the new certificates of SECURE cannot be used/;
+  await until(async () => rejection.test(await cli.run('status', 0)));
+  assert.doesNotMatch(await cli.run('status --check', 0), /On broker/);
+  assert.match(await cli.run('doctor', 0), rejection);
+  writeFileSync(store, renewed.key + renewed.certificate);
+  await until(async () => !rejection.test(await cli.run('status', 0)));
 });
 
 test('the gateway refuses a wrong password with 401, although a further listener has another CA', async (t) => {

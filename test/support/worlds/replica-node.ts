@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { ClientLog } from '#engine/base/client-log.ts';
 import type { Clock, Timer } from '#engine/base/clock.ts';
 import type { Disk } from '#engine/base/disk.ts';
 import { arenaLimitsFor, ringLimitsFor } from '#engine/base/limits.ts';
@@ -19,7 +20,6 @@ import type { LogDirectory } from '#engine/replica/log-directory.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import type { LastStop } from '#engine/replica/recovery/unclean-recovery.ts';
 import { Shard } from '#engine/shard/shard.ts';
-import { ClientLog } from '#engine/threads/client-log.ts';
 import { ProcessMemory } from '#engine/threads/thread-memory.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { jobsOver } from './cleaning-jobs.ts';

@@ -45,6 +45,7 @@ function twoShards() {
     stores: {},
     placement: shared.placement,
     certificates: () => [],
+    storeWarnings: () => [],
     metadata: () => shared.describe(),
     clusterId: () => 'test',
     lastStop: () => lastStop,

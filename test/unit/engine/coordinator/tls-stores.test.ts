@@ -3,8 +3,8 @@ import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { expiryWarnings, rejectionWarnings, storeWarnings } from '#engine/base/certificate-expiry.ts';
-import type { CertificateExpiry } from '#engine/base/tls.ts';
+import { expiryWarnings } from '#engine/base/certificate-expiry.ts';
+import type { CertificateExpiry, StoreWarning } from '#engine/base/tls.ts';
 import { TlsStores } from '#engine/coordinator/tls-stores.ts';
 import { threadTls } from '#engine/io/net/native-tls.ts';
 import { pemText } from '#engine/io/tls/pem.ts';
@@ -27,6 +27,10 @@ type Files = Partial<Record<'keys' | 'trust' | 'lists', string | Buffer>>;
 const good = { keys: keyStore(), trust: root.certificate, lists: list(root) };
 const both = (...parts: Buffer[]): Buffer => Buffer.concat(parts);
 
+const textsOf = (isRejection: boolean) => (all: readonly StoreWarning[]) =>
+  all.filter((each) => each.isRejection === isRejection).map(({ text }) => text);
+const [rejectionWarnings, storeWarnings] = [textsOf(true), textsOf(false)];
+
 async function start(t: TestContext, first: Files = {}, more: Record<string, string> = {}) {
   const directory = makeTempDir();
   const write = (files: Files): void => {
@@ -42,12 +46,17 @@ async function start(t: TestContext, first: Files = {}, more: Record<string, str
     ...more,
   };
   const config = parseBrokerConfig(new Map([...builtInProperties(), ...Object.entries(own)]));
-  const seen = { dated: [] as readonly CertificateExpiry[], renewals: 0, logger: new MemoryLogger() };
+  const seen = {
+    dated: [] as readonly CertificateExpiry[],
+    warnings: [] as readonly StoreWarning[],
+    renewals: 0,
+    logger: new MemoryLogger(),
+  };
   const stores = new TlsStores({
     config,
     logger: seen.logger,
     renewed: () => seen.renewals++,
-    dated: (all) => (seen.dated = all),
+    dated: (dated, warnings) => Object.assign(seen, { dated, warnings }),
     checkIntervalMs: 3_600_000,
   });
   t.after(() => stores.close());
@@ -57,9 +66,9 @@ async function start(t: TestContext, first: Files = {}, more: Record<string, str
     write(files);
     stores.imageChanged({ configs: () => new Map() });
     await stores.settled;
-    return rejectionWarnings(seen.dated).join();
+    return rejectionWarnings(seen.warnings).join();
   };
-  return { seen, reload };
+  return { seen, reload, stores, directory };
 }
 
 const indirect = extension('2.5.29.28', sequence(der(0x84, Buffer.from([0xff]))), true);
@@ -93,7 +102,7 @@ const unusable: [Files, RegExp][] = [
 
 test('a file that is unusable or not valid yet never replaces a good one', { skip }, async (t) => {
   const { seen, reload } = await start(t);
-  assert.deepEqual(storeWarnings(seen.dated), []);
+  assert.deepEqual(storeWarnings(seen.warnings), []);
   for (const [files, reason] of unusable) assert.match(await reload(files), reason);
   assert.equal(seen.renewals, 0);
   assert.equal(await reload({ lists: list(root, { startMinutes: 5 }) }), '');
@@ -109,8 +118,8 @@ test('a node starts with such a file, and warns in its log and its status', { sk
     [{ lists: both(list(root), list(root, { number: 5, baseNumber: 4 })) }, /without the complete list number 4/],
   ];
   for (const [files, reason] of [...unusable, ...withoutEffect]) {
-    const { dated, logger } = (await start(t, files)).seen;
-    assert.match([...storeWarnings(dated), ...expiryWarnings(dated, Date.now())].join(), reason);
+    const { dated, warnings, logger } = (await start(t, files)).seen;
+    assert.match([...storeWarnings(warnings), ...expiryWarnings(dated, Date.now())].join(), reason);
     assert.match(JSON.stringify(logger.lines.filter(({ level }) => level === 'warn')), reason);
   }
 });
@@ -120,7 +129,7 @@ test('a fault that a node has started with does not keep its other files from be
   assert.equal(await reload({ trust: truncatedCa, lists: list(root, { endMinutes: -1 }) }), '');
   assert.equal(await reload({ trust: other.certificate }), '');
   assert.equal(await reload({ trust: other.certificate, lists: list(other) }), '');
-  assert.deepEqual([seen.renewals, storeWarnings(seen.dated)], [3, []]);
+  assert.deepEqual([seen.renewals, storeWarnings(seen.warnings)], [3, []]);
 });
 
 test('a certificate from a clock that is ahead is used once it is valid, without a further change', async (t) => {
@@ -131,7 +140,7 @@ test('a certificate from a clock that is ahead is used once it is valid, without
   assert.match(await reload({ keys }), /not valid until/);
   assert.equal(seen.renewals, 0);
   now.mock.mockImplementation(() => validFromMs);
-  await until(() => seen.renewals === 1 && rejectionWarnings(seen.dated).length === 0);
+  await until(() => seen.renewals === 1 && rejectionWarnings(seen.warnings).length === 0);
 });
 
 test('a list that no listener uses, and an unreadable truststore of an OAuth handler, are reported', async (t) => {
@@ -147,7 +156,59 @@ test('a list that no listener uses, and an unreadable truststore of an OAuth han
     },
   );
   assert.match(
-    storeWarnings(seen.dated).join(),
+    storeWarnings(seen.warnings).join(),
     /handler of PLAINTEXT cannot be read: .*absent.*crl.location has no effect/,
   );
+});
+
+test('a rejected keystore does not hold back a new list, unless that is unusable too', { skip }, async (t) => {
+  const { seen, reload, stores } = await start(t);
+  const before = stores.materials.get('PLAINTEXT')!;
+  const keys = keyStore({ startDays: 1 });
+  for (const lists of [good.lists, list(root, { endMinutes: -1 })]) assert.notEqual(await reload({ keys, lists }), '');
+  assert.equal(seen.renewals, 0);
+  assert.match(await reload({ keys, lists: list(root, { number: 2 }) }), /CN=node is not valid until/);
+  const { chain, crls } = stores.materials.get('PLAINTEXT')!;
+  assert.deepEqual([seen.renewals, chain], [1, before.chain]);
+  assert.notEqual(crls!.digest, before.crls!.digest);
+});
+
+const https = { 'millrace.http.listeners': 'https://127.0.0.1:1' };
+
+test('HTTPS reports its rejected files, and lists only if it asks for certificates', { skip }, async (t) => {
+  const lists = both(good.lists, list(root, { number: 2, baseNumber: 1 }));
+  const { seen, reload } = await start(t, { lists }, https);
+  assert.deepEqual(seen.warnings, []);
+  assert.match(await reload({ lists, keys: keyStore({ days: -1 }) }), /of PLAINTEXT, http cannot be used: .*expired/);
+  assert.deepEqual(
+    expiryWarnings(seen.dated, Date.now()).filter((text) => text.includes('expired')),
+    [],
+  );
+  const asking = await start(t, { lists }, { ...https, 'listener.name.http.ssl.client.auth': 'required' });
+  assert.match(storeWarnings(asking.seen.warnings).join(), /delta list of CN=root is not used.*\(http\)/);
+});
+
+test('a node without any certificate reports an unreadable truststore, and ignored variables', async (t) => {
+  const prefix = 'listener.name.plaintext.oauthbearer.sasl';
+  const warningsWith = async (options: string, overrides: string): Promise<string[]> => {
+    const { seen } = await start(
+      t,
+      {},
+      {
+        'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
+        [`${prefix}.server.callback.handler.class`]: strimziValidator,
+        [`${prefix}.jaas.config`]: `a.B required oauth.client.id="kafka" ${options};`,
+        'millrace.strimzi.oauth.overrides': overrides,
+      },
+    );
+    assert.deepEqual(seen.dated, []);
+    return storeWarnings(seen.warnings);
+  };
+  const unreadable = 'oauth.jwks.endpoint.uri="https://127.0.0.1:1" oauth.ssl.truststore.location="/absent"';
+  assert.match((await warningsWith(unreadable, '')).join(), /^the certificates of .* cannot be read: .*absent/);
+  const keys = 'oauth.jwks.endpoint.uri="http://127.0.0.1:1"';
+  assert.deepEqual(await warningsWith(keys, 'oauth.client.id=web&oauth.client.secret=s&oauth.scope=a'), [
+    "the login module of PLAINTEXT names Strimzi's keys, so variables and system properties do not change oauth.client.id",
+  ]);
+  assert.deepEqual(await warningsWith(keys, 'oauth.client.id=kafka'), []);
 });

@@ -71,6 +71,7 @@ after(() => {
 const [home, secureHome] = servers.map((server, index) => {
   return `${index === 0 ? 'http' : 'https'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
 });
+const kafkaLogin = 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler';
 const issuer = 'oauth.valid.issuer.uri="sso"';
 const client = 'oauth.client.id="kafka" oauth.client.secret="secret"';
 const keysAt = (path = 'keys'): string => `oauth.jwks.endpoint.uri="${home}/${path}" ${issuer}`;
@@ -250,6 +251,42 @@ test('variables override the login module, and system properties override variab
   assert.equal(await listenerWith(options, overrides(check)).bearer({ ...claims, b: '%26=+' }), 'ann');
   assert.match(await listenerWith(options, overrides(check)).bearer(claims), /custom.claim.check/);
   assert.equal(strimziOverrides({ PATH: '/bin' }, new Map()), null);
+});
+
+test('variables that release 0.8.0 ignored only add to a login module that names the keys', async () => {
+  const variables = (all: Record<string, string>) => ({
+    'listener.name.plaintext.sasl.enabled.mechanisms': 'OAUTHBEARER',
+    'sasl.mechanism.inter.broker.protocol': 'OAUTHBEARER',
+    'listener.name.plaintext.oauthbearer.sasl.login.callback.handler.class': kafkaLogin,
+    [strimziOverridesKey]: strimziOverrides(all, new Map())!,
+  });
+  const options = `${keysAt()} oauth.check.audience="true" oauth.client.id="kafka"`;
+  const foreign = {
+    OAUTH_CLIENT_ID: 'web',
+    OAUTH_ACCESS_TOKEN_IS_JWT: 'false',
+    OAUTH_SERVER_BEARER_TOKEN_LOCATION: '/',
+  };
+  const { bearer } = listenerWith(options, variables(foreign));
+  assert.equal(await bearer(), 'id');
+  assert.match(await bearer({ aud: 'web' }), /aud lacks/);
+  const added = { OAUTH_CLIENT_ID: 'kafka', OAUTH_CLIENT_SECRET: 'secret' };
+  assert.equal(await listenerWith(keysAt('basic'), variables(added)).bearer(), 'id');
+  const secure = `oauth.jwks.endpoint.uri="${secureHome}/keys" ${issuer} oauth.ssl.truststore.location="${certificates.trustStore}"`;
+  const skipping = variables({ OAUTH_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM: '' });
+  assert.match(await listenerWith(secure, skipping).bearer(), /refused/);
+  const lenient = `${secure} oauth.ssl.endpoint.identification.algorithm=""`;
+  assert.equal(await listenerWith(lenient, variables({ OAUTH_SSL_TRUSTSTORE_LOCATION: '/absent' })).bearer(), 'id');
+  // That release did not start with a variable for validation, nor with the login handler.
+  const validating = variables({ OAUTH_CLIENT_ID: 'web', OAUTH_CHECK_ISSUER: 'true' });
+  const withLogin = { [strimziOverridesKey]: 'oauth.client.id=web' };
+  for (const more of [validating, withLogin])
+    assert.equal(await listenerWith(options, more).bearer({ aud: 'web' }), 'id');
+});
+
+test('a session whose host name was not verified is not resumed by a request that verifies it', async () => {
+  const request = { ssl: { 'ssl.truststore.certificates': certificates.authority.certificate }, headers: {} };
+  await requestForClient(`${secureHome}/keys`, { ...request, skipsHostName: true });
+  await assert.rejects(requestForClient(`${secureHome}/keys`, request), /127\.0\.0\.1/);
 });
 
 test("a dynamic config cannot send tokens or secrets to a URL that the node's files do not name", () => {

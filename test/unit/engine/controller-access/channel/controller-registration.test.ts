@@ -30,3 +30,24 @@ test('a controller registers once for each set of certificates, although the act
   });
   assert.deepEqual(counts, [1, 1, 2, 2]);
 });
+
+test('a controller without any certificate registers a bounded number of warnings', () => {
+  const sent: unknown[] = [];
+  const registration = new ControllerRegistration({
+    incarnationId: 'AAAAAAAAAAAAAAAAAAAAAQ' as Uuid,
+    endpoints: [],
+    features: [],
+    nodeId: 1 as NodeId,
+    clock: systemClock,
+    logger: new MemoryLogger(),
+    ask: (_key, request, respond) => {
+      sent.push((request as { storeWarnings?: object }).storeWarnings);
+      respond({ errorCode: 0 } as never);
+    },
+  });
+  registration.imageChanged(undefined);
+  for (const count of [1, 20, 30, 0])
+    registration.setCertificates([], new Array(count).fill({ text: 'a'.repeat(5000), isRejection: false }));
+  const registered = (count: number) => ({ texts: new Array(count).fill('a'.repeat(1000)) });
+  assert.deepEqual(sent, [undefined, registered(1), registered(16), undefined]);
+});

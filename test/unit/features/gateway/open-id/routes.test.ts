@@ -7,6 +7,7 @@ import type { OpenIdSessions } from '#features/gateway/open-id/sessions.ts';
 
 test("login redirects and cookies are limited to the path of the console's public URL", async () => {
   const begun: string[] = [];
+  const refusals: string[] = [];
   const sessions: Pick<OpenIdSessions, 'begin' | 'finish'> = {
     begin: async (next, returnTo) => {
       begun.push(`${next} ${returnTo}`);
@@ -19,6 +20,7 @@ test("login redirects and cookies are limited to the path of the console's publi
     sessions: sessions as OpenIdSessions,
     publicUrl: 'https://tools.example/kafka',
     checkToken: async () => undefined,
+    refused: ({ message }) => refusals.push(message),
     notRevoked: assert.ifError,
   });
   const groups = [{ routes, contentType: 'application/json' }];
@@ -31,4 +33,5 @@ test("login redirects and cookies are limited to the path of the console's publi
   const returnTo = 'https://tools.example/kafka/log-in/done';
   assert.deepEqual(begun, [`/kafka/#/topics ${returnTo}`, `/kafka/ ${returnTo}`, `/kafka/ ${returnTo}`]);
   assert.match(await (await get('/log-in/done')).text(), /href="https:\/\/tools.example\/kafka\/"/);
+  assert.deepEqual(refusals, ['no login is under way']);
 });

@@ -12,6 +12,7 @@ let issued: number;
 let isReachable: boolean;
 let isRenewable: boolean;
 let revoked: string[];
+let failures: string[];
 let begun = 0;
 let sessions: OpenIdSessions;
 
@@ -41,7 +42,13 @@ beforeEach(() => {
   revoked = [];
   isReachable = true;
   isRenewable = true;
-  sessions = new OpenIdSessions(provider, () => nowMs);
+  failures = [];
+  sessions = new OpenIdSessions(
+    provider,
+    () => nowMs,
+    undefined,
+    ({ message }) => failures.push(message),
+  );
 });
 
 async function login(next = '/'): Promise<{ session: string; next: string }> {
@@ -85,6 +92,7 @@ test('during a provider outage, the old token is used until it expires', async (
   assert.equal(await sessions.tokenOf(session), 'token-1');
   nowMs += minute;
   assert.equal(await sessions.tokenOf(session), null);
+  assert.equal(failures[0], 'no response');
 });
 
 test('a session ends when its token cannot be refreshed, or after half a day of inactivity', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ClientLog } from '#engine/threads/client-log.ts';
+import { ClientLog } from '#engine/base/client-log.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 
 /** Two threads of one process. */

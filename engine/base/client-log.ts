@@ -1,6 +1,6 @@
-import type { LoggerName } from '../base/log-levels.ts';
-import { type Logger, loggerOf } from '../base/logger.ts';
-import { textHash } from '../base/text-hash.ts';
+import type { LoggerName } from './log-levels.ts';
+import { type Logger, loggerOf } from './logger.ts';
+import { textHash } from './text-hash.ts';
 
 /** The maximum number of lines per minute with the same message. */
 const maxLinesPerMinute = {

@@ -4,6 +4,7 @@ import type { SecureContext } from 'node:tls';
 import type { TlsMaterial } from '../base/tls.ts';
 import { ConfigError } from '../metadata/config/types.ts';
 import { tlsSettings } from '../security/tls-settings.ts';
+import { javaOptions } from './java-options.ts';
 import { checkServerIdentity } from './net/server-identity.ts';
 import { contextOptions } from './net/tls-options.ts';
 import { KeyStoreError } from './tls/store-error.ts';
@@ -27,7 +28,8 @@ const maxReadings = 64;
 const readings = new Map<string, { readonly tls: Promise<ProviderTls>; endMs: number }>();
 
 export function providerTls(ssl: SslOptions, nowMs = () => performance.now()): Promise<ProviderTls> {
-  const key = JSON.stringify(ssl);
+  // Without a truststore in the options, that of Java's options applies.
+  const key = JSON.stringify([ssl, javaOptions()]);
   const known = readings.get(key);
   if (known !== undefined && nowMs() < known.endMs) return known.tls;
   if (known === undefined && readings.size >= maxReadings) readings.clear();

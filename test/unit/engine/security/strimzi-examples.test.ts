@@ -111,6 +111,7 @@ function listenerWith(options: string, more: Record<string, string> = {}) {
     return `refused: ${step.kind === 'refused' ? step.reason : server.rejection}`;
   };
   return {
+    exchange,
     logged: () => JSON.stringify(logger.lines),
     bearer: async (claims?: object) => exchange('OAUTHBEARER', oauthClient(await token(claims), new Map()).first()),
     plain: (name: string, password: string) => exchange('PLAIN', plainClient(name, password).first()),
@@ -202,7 +203,9 @@ test('clients cannot make a thread open any number of connections to the provide
 });
 
 test("over PLAIN, the password is a client's secret or a token", async () => {
-  const { plain } = listenerWith(`${keysAt()} oauth.token.endpoint.uri="${home}/token" oauth.scope="kafka"`);
+  const { plain, exchange } = listenerWith(`${keysAt()} oauth.token.endpoint.uri="${home}/token" oauth.scope="kafka"`);
+  assert.match(await exchange('PLAIN', Buffer.from('admin\0shop\0secret')), /authorization id/);
+  assert.equal(await exchange('PLAIN', Buffer.from('shop\0shop\0secret')), 'account-shop');
   assert.equal(await plain('shop', 'secret'), 'account-shop');
   assert.deepEqual(provider.lastGrant, { grant_type: 'client_credentials', scope: 'kafka' });
   assert.match(await plain('shop', 'wrong'), /issued no token.*status 401/);

@@ -8,6 +8,7 @@ import type { CertificateExpiry, StoreWarning } from '#engine/base/tls.ts';
 import { TlsStores } from '#engine/coordinator/tls-stores.ts';
 import { threadTls } from '#engine/io/net/native-tls.ts';
 import { pemText } from '#engine/io/tls/pem.ts';
+import { parseRevocationFile } from '#engine/io/tls/revocation-file.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { strimziValidator } from '#engine/metadata/config/guard-classes.ts';
 import { der, sequence } from '#features/common/certificates/der-writer.ts';
@@ -19,6 +20,7 @@ import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 
 const skip = threadTls() === null && 'tls.c was not compiled';
 const [root, other, namesake] = ['root', 'other', 'root'].map((name) => bareCertificate(name, { isAuthority: true }));
+const middle = bareCertificate('middle', { isAuthority: true, issuer: root });
 const keyStore = (terms: BareTerms = {}): string => {
   const { key, certificate } = bareCertificate('node', { issuer: root, ...terms });
   return `${key}${certificate}`;
@@ -114,6 +116,7 @@ test('a node starts with such a file, and warns in its log and its status', { sk
     [{ trust: `${root.certificate}${listInPem(list(root))}` }, /block X509 CRL, which is not used/],
     [{ trust: `${root.certificate}${pemText('PKCS7', 'AAAA')}` }, /block PKCS7, which is not used/],
     [{ trust: `${root.certificate}${other.certificate}` }, /no complete revocation list of CN=other, whose/],
+    [{ trust: `${root.certificate}${middle.certificate}` }, /no complete revocation list of CN=middle, whose/],
     [{ lists: both(listInPem(list(root)), Buffer.from(root.certificate)) }, /not used: CERTIFICATE/],
     [{ lists: both(list(root), list(root, { number: 5, baseNumber: 4 })) }, /without the complete list number 4/],
   ];
@@ -141,6 +144,16 @@ test('a certificate from a clock that is ahead is used once it is valid, without
   assert.equal(seen.renewals, 0);
   now.mock.mockImplementation(() => validFromMs);
   await until(() => seen.renewals === 1 && rejectionWarnings(seen.warnings).length === 0);
+});
+
+test('a list is used from the moment when it is only 15 minutes ahead', { skip }, async (t) => {
+  const { reload } = await start(t);
+  const lists = list(root, { startMinutes: 600 });
+  const usableFromMs = parseRevocationFile(lists).lists[0].thisUpdateMs - 15 * 60_000;
+  const now = t.mock.method(Date, 'now', () => usableFromMs - 1000);
+  assert.match(await reload({ lists }), /ahead of this node's clock/);
+  now.mock.mockImplementation(() => usableFromMs);
+  assert.equal(await reload({ lists }), '');
 });
 
 test('a list that no listener uses, and an unreadable truststore of an OAuth handler, are reported', async (t) => {

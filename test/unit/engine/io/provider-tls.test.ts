@@ -21,6 +21,7 @@ test("requests share the context of a provider's truststore, which only a good f
   const [first, second] = await Promise.all([later(good), tls()]);
   assert.equal(first.problem, null);
   assert.ok(first.options.secureContext !== undefined && second === first && (await tls()) === first);
+  assert.ok(first.options.ca!.length > 1, "Node's own CAs stay trusted");
   assert.equal((await later(good)).options, first.options);
   for (const text of [good.slice(0, 200), authority(-1)]) {
     const { options, problem } = await later(text);

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { CompactSign, decodeJwt, exportJWK, generateKeyPair } from 'jose';
+import type { PeerFailures } from '#engine/base/failure-log.ts';
 import { configOf } from '#engine/coordinator/settings.ts';
 import { tokenChecker } from '#engine/io/jwt.ts';
 import { fetchToken } from '#engine/io/oauth-token.ts';
@@ -192,6 +193,20 @@ test('tokens are introspected, and the user info endpoint supplies a missing nam
   for (const claims of [{ active: false }, { active: 'true' }, { iss: 'other' }, { exp: 1 }, { token_type: 'refresh' }])
     assert.match(await bearer({ token_type: 'access', ...claims }), /^refused/, JSON.stringify(claims));
   assert.match(await listenerWith(`${endpoints} ${rules}`).bearer(), /cannot be introspected.*status 401/);
+});
+
+test('failed introspections count as failures of the provider, and a secret is not sent without its client ID', async () => {
+  const config = configWith(
+    `oauth.introspection.endpoint.uri="${home}/introspect" ${issuer} oauth.client.secret="secret"`,
+  );
+  const settings = oauthSettings(listenerValues(config, 'PLAINTEXT', 'OAUTHBEARER')) as ValidatorSettings;
+  assert.equal(settings.credentials, undefined);
+  const reasons: string[] = [];
+  const failures = {
+    ofProvider: () => ({ failed: (reason: string) => reasons.push(reason) }),
+  } as unknown as PeerFailures;
+  await tokenChecker(settings, new MemoryLogger(), { failures }).check(await token());
+  assert.match(reasons.join(), /status 401/);
 });
 
 test('clients cannot make a thread open any number of connections to the provider', async () => {

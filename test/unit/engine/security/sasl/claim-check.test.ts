@@ -39,3 +39,8 @@ test('a filter and its negation never both admit a token', () => {
   });
   fc.assert(property, freshRuns(500));
 });
+
+test('a pattern ignores case only with its flag', () => {
+  const matches = (flags: string): boolean => parseClaimCheck(`@.a =~ /ADMIN/${flags}`)({ a: 'admin' });
+  assert.deepEqual([matches(''), matches('i')], [false, true]);
+});

@@ -38,7 +38,7 @@ type Registered = Pick<DescribeLogDirsResponse, 'controllerExpiries' | 'controll
  */
 export async function controllerWarnings(
   ask: Parameters<typeof describeMembers>[0],
-  registered: Partial<Registered>,
+  registered: Registered,
 ): Promise<Diagnostic[]> {
   const certificates = Map.groupBy(registered.controllerExpiries?.certificates ?? [], ({ controller }) => controller);
   const all = [
@@ -95,7 +95,7 @@ export function pinnedLoadWarnings(node: number, pinned: DescribeLogDirsResponse
 
 export async function brokerConditions(client: Client): Promise<Diagnostic[]> {
   const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
-  const ofControllers: Partial<Registered> = {};
+  let ofControllers: Registered = {};
   const found = brokers.map(async ({ nodeId: node }) => {
     try {
       const response = await client.call(
@@ -104,8 +104,12 @@ export async function brokerConditions(client: Client): Promise<Diagnostic[]> {
         { node, timeoutMs },
       );
       throwIfError(response.errorCode, 'DescribeLogDirs');
-      ofControllers.controllerExpiries ??= response.controllerExpiries;
-      ofControllers.controllerStoreWarnings ??= response.controllerStoreWarnings;
+      // A broker of an earlier release knows less about the controllers.
+      if (
+        ofControllers.controllerStoreWarnings == null &&
+        (response.controllerStoreWarnings ?? response.controllerExpiries)
+      )
+        ofControllers = response;
       return [
         ...rejectedStoreWarnings(node, response.rejectedStores),
         ...storeProblemWarnings(node, response.storeProblems),

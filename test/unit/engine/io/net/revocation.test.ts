@@ -72,6 +72,7 @@ test("Node's TLS logs why it refuses a certificate, and keeps the complete list 
   assert.match(await open(), /did not return a certificate.*CERTIFICATE_REQUIRED/);
 });
 
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: it only groups tests
 describe('revocation lists', { skip: threadTls() === null && 'tls.c was not compiled' }, () => {
   it('refuse a client with a reason for the log and an alert', async (t) => {
     const open = await serve(t, [root], [list(root, { revoked: [eve] })]);

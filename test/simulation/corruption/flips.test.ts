@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { pick, SeededRandom } from '../../support/samples/seeded-random.ts';
 import { freshSeeds } from '../../support/samples/seeds.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
-import { ScrubbedCluster } from './scrubbed-cluster.ts';
+import { ScrubbedCluster } from '../../support/worlds/scrubbed-cluster.ts';
 
 async function writeHistory(world: ScrubbedCluster, random: SeededRandom, isCompacted: boolean): Promise<void> {
   const { cluster } = world;

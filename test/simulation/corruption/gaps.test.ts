@@ -5,8 +5,8 @@ import { completed, promised } from '#engine/base/promised.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { isAbandoned } from '#engine/protocol/scrub-report.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
+import { findingsOf, ScrubbedCluster } from '../../support/worlds/scrubbed-cluster.ts';
 import { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
-import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
 
 async function clusterWithRecords(choices: Parameters<typeof ScrubbedCluster.start>[0] = {}) {
   const world = await ScrubbedCluster.start({ nodes: 2, ...choices });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskError } from '#engine/base/disk.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { findingsOf, ScrubbedCluster } from '../../support/worlds/scrubbed-cluster.ts';
 import type { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
-import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
 
 async function clusterWithRecords(diskMs = 0): Promise<ScrubbedCluster> {
   const world = await ScrubbedCluster.start({ nodes: 2, diskMs });

@@ -6,7 +6,7 @@ import { toDiskError } from '#engine/io/disk/errors.ts';
 import { strayDirectoryName } from '#engine/log/files/file-names.ts';
 import { pausedMaxBytes } from '#engine/replica/fetcher-session.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
-import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
+import { findingsOf, ScrubbedCluster } from '../../support/worlds/scrubbed-cluster.ts';
 
 async function clusterWithRecords(choices: Parameters<typeof ScrubbedCluster.start>[0] = {}) {
   const world = await ScrubbedCluster.start({ nodes: 2, ...choices });

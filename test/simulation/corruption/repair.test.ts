@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
-import { findingsOf, ScrubbedCluster } from './scrubbed-cluster.ts';
+import { findingsOf, ScrubbedCluster } from '../../support/worlds/scrubbed-cluster.ts';
 
 /** Starts a cluster and writes thirty batches of two records. */
 async function clusterWithRecords(choices: Parameters<typeof ScrubbedCluster.start>[0] = {}): Promise<ScrubbedCluster> {

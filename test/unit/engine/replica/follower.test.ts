@@ -47,6 +47,27 @@ test('a log truncated below its recovery point accepts appends only after the ch
   assert.ok(checkpointAtTruncation! <= 2, `${checkpointAtTruncation}`);
 });
 
+test('the truncation of uncommitted records waits for a checkpoint only if the log starts inside a segment', async (t) => {
+  for (const [logStartOffset, expected] of [
+    [0, []],
+    [2, ['log-starts']],
+  ] as const) {
+    const { cluster, partition } = await durableFollower();
+    cluster.kill(1);
+    const followed = following(partition, false);
+    const batch = testBatch({ baseOffset: 5, partitionLeaderEpoch: partition.leaderEpoch });
+    const records = { ...leaderRecords(batch), highWatermark: 5, logStartOffset };
+    assert.equal(await cluster.finish(new Promise((done) => followed.append(records, done))), 'ok');
+    const { mock } = t.mock.method(partition.host, 'writeCheckpoints');
+    assert.equal(await cluster.finish(new Promise((done) => followed.truncateToOffset(5, done))), 'ok');
+    assert.deepEqual([partition.log.logStartOffset, partition.log.logEndOffset], [logStartOffset, 5]);
+    assert.deepEqual(
+      mock.calls.map((call) => call.arguments[0]),
+      expected,
+    );
+  }
+});
+
 test("following in a new epoch waits for the previous epoch's truncation", async () => {
   const { cluster, partition, checkpointed } = await durableFollower();
   const { leaderEpoch } = partition;

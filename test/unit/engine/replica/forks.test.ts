@@ -135,6 +135,19 @@ test('forked records are set aside although the checkpoint of the high watermark
   assert.deepEqual([own.length, strayBatchesIn(cluster, 2), forkWarningCount(cluster)], [2, own, 1]);
 });
 
+test('the alert about records that were set aside says whether the replica has forked or its leader lacks them', async () => {
+  for (const [ofFirst, reason] of [
+    [{ 2: 8 }, "this replica has forked from its leader's log within them"],
+    [{ 3: 2 }, 'its leader lacks them'],
+  ] as const) {
+    const cluster = await forked({ 2: 2 }, ofFirst);
+    await assertRejoins(cluster, 2);
+    const { corruptions } = (await cluster.finish(cluster.nodes.get(2)!.shards[0].scrubbing.scrubber!.respond({})))!;
+    assert.equal(corruptions.length, 1);
+    assert.ok(corruptions[0].detail.includes(reason), corruptions[0].detail);
+  }
+});
+
 test('replicas with any two histories end up with the same records, and destroy none', async () => {
   for (const seed of freshSeeds(20)) {
     const random = new SeededRandom(seed);

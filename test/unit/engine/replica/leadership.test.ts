@@ -222,3 +222,16 @@ test("every replica holds back the high watermark until the metadata has reached
   assert.equal(made.resume(sent, 20), false);
   assert.equal(made.highWatermark(100, 40, 1, 10 * lagMs), 100);
 });
+
+test("a follower that joins the ISR through a predecessor's proposal gets the whole lag time for its first fetch", () => {
+  const made = leadership();
+  const resumedMs = 10 * lagMs;
+  assert.equal(made.resume({ partitionEpoch: 7, follower: { brokerId: 3, brokerEpoch: 30 } }, resumedMs), true);
+  made.assign({ replicas: [1, 2, 3], isr: [1, 2, 3], leaderEpoch: 5, partitionEpoch: 8 }, 100, resumedMs);
+  assert.ok(made.fetched(2, 100, 0, 20, 100, resumedMs));
+  assert.equal(made.shrinking(100, resumedMs + lagMs), null);
+  assert.deepEqual(
+    made.shrinking(100, resumedMs + lagMs + 1)?.isr.map(({ brokerId }) => brokerId),
+    [1, 2],
+  );
+});

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PartitionLog } from '#engine/log/partition-log.ts';
 import { slotState } from '#engine/metadata/columns/shard-placement.ts';
+import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { errorCode, isRetriable } from '#engine/protocol/errors.ts';
 import { Append } from '#engine/replica/append.ts';
 import type { ReleasedReplicas } from '#engine/replica/replica-handoff.ts';
@@ -209,6 +210,28 @@ test("only a producer's own batches wait for its search, and a partition runs on
   searches[1]();
   await cluster.until(() => responses.length === 1, 'the second search has ended');
   assert.deepEqual(responses, ['2:0 0 1']);
+});
+
+test("a batch that is only a header waits for its producer's search, and a shorter one is refused at once", async (t) => {
+  const history = await History.start();
+  for (const producer of [1, 1]) await history.write(producer);
+  await history.sleep();
+  await history.write(2);
+  const { cluster } = history;
+  const partition = cluster.nodes.get(cluster.state(0).leader)!.partition(clusterTopic, 0);
+  const search = t.mock.method(partition.log, 'recallBatches', () => {}).mock;
+  const bytes = testBatch({ producerId: 1n, producerEpoch: 0, baseSequence: 0, timestampMs: cluster.clock.wallMs() });
+  const lengths = { retry: bytes.length, header: batchHeaderBytes, shorter: batchHeaderBytes - 1 };
+  const responses: string[] = [];
+  for (const [name, length] of Object.entries(lengths)) {
+    const sink = appendSink((_tag, code) => responses.push(`${name} ${code === 0 ? 'accepted' : 'refused'}`));
+    partition.append(new Append(bytes, 0, length, 1, sink, 0));
+  }
+  await cluster.until(() => responses.length > 0 && search.callCount() > 0, 'the search has begun');
+  assert.deepEqual(responses.splice(0), ['shorter refused']);
+  PartitionLog.prototype.recallBatches.apply(partition.log, search.calls[0].arguments as Search);
+  await cluster.until(() => responses.length === 2, 'the search has ended');
+  assert.deepEqual(responses.toSorted(), ['header refused', 'retry accepted']);
 });
 
 test('retries get the responses of the reference model in random histories', async () => {

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
+import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { recoveredStraysFileName, uncleanEpochFileName } from '#engine/log/files/file-names.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { PeerLogs } from '#engine/replica/recovery/peer-logs.ts';
+import { hasUncertainTail } from '#engine/replica/recovery/unclean-history.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
 
@@ -212,4 +214,51 @@ test('a log is moved only after the stray log of a power failure is checked', as
   cluster.fence(1);
   await cluster.until(() => replica(cluster, 2).logDirectory !== source, 'the log has moved');
   assert.equal(isChecked(), true);
+});
+
+test('the stray log of a power failure is checked on admission to the ISR, even if the leader responds no more', async () => {
+  const cluster = await startCluster(2);
+  await write(cluster, 1);
+  const held: (() => void)[] = [];
+  cluster.heldRequests = held;
+  cluster.controller.fence(2);
+  cluster.controller.unfence(2);
+  cluster.publish();
+  await cluster.run(20);
+  const isChecked = await restartWithRecoveredStray(cluster);
+  const { sleepState } = replica(cluster, 2);
+  await cluster.until(() => held.length > 0 && sleepState.hasHeardFromLeader, 'the replica is about to join');
+  cluster.kill(1);
+  await cluster.run(100);
+  assert.equal(isChecked(), false);
+  for (const deliver of held) deliver();
+  await cluster.until(isChecked, 'the stray log is checked', 2000);
+});
+
+test('a follower without checkpoints sets aside what a restored leader of the same epoch lacks', async () => {
+  const cluster = await startCluster();
+  cluster.controller.electUnclean(cluster.controller.topics[0], 0, 2);
+  cluster.publish();
+  await cluster.run(20);
+  await cluster.until(() => cluster.state(0).isr.length === 3, 'all replicas are in sync');
+  for (let i = 0; i < committedCount; i++) await write(cluster, 2);
+  const backup = cluster.disks.get(2)!.copy({});
+  await write(cluster, 2);
+  for (const id of [1, 2, 3]) cluster.kill(id);
+  for (const id of [1, 3]) cluster.controller.fence(id);
+  cluster.disks.set(2, backup);
+  await cluster.startNode(2);
+  await completed((done) => cluster.disks.get(1)!.remove(checkpointFileNames.highWatermark, () => done(null)));
+  cluster.controller.register(1);
+  // The leader's broker epoch lies within the metadata that node 1 knew, so it seems to have kept running.
+  const metadataOffset = cluster.controller.brokers.get(2)!.epoch + 1;
+  await cluster.startNode(1, undefined, { metadataOffset, isOutdated: true });
+  const follower = replica(cluster, 1);
+  await cluster.until(() => follower.isOpen, 'the log is open');
+  assert.deepEqual([hasUncertainTail(follower), follower.log.latestEpoch], [true, cluster.state(0).leaderEpoch]);
+  cluster.controller.unfence(1);
+  cluster.publish();
+  await cluster.until(() => cluster.state(0).isr.includes(1), 'the replica is in sync');
+  assert.equal(follower.log.logEndOffset, committedCount);
+  assert.deepEqual(straysOfFormerLeader(cluster), warning);
 });

@@ -361,3 +361,19 @@ test('a consumer beyond the end of a leader that still compares its log retries,
   assert.equal(replica(cluster, 1).log.logEndOffset, 2);
   assert.equal((await cluster.fetchAndWait(1, 0, batchCount, '')).errorCode, errorCode.NOT_LEADER_OR_FOLLOWER);
 });
+
+test('a leader copies all its lost records from a replica whose epoch is later than that of restored controllers', async () => {
+  const cluster = await crashedCluster({ batchesPerSegment: 5 });
+  const { partitions } = cluster.controller.topics[0];
+  const restored = cluster.state(0);
+  partitions[0] = { ...restored, isr: [2], leaderEpoch: restored.leaderEpoch + 10 };
+  await restart(cluster, 2);
+  assert.equal(await nextOffset(cluster, 2), batchCount);
+  cluster.kill(2);
+  cluster.controller.fence(2);
+  partitions[0] = restored;
+  zeroBatch(cluster, 1, 2);
+  // A response ends with its segment, so the copy takes several fetches.
+  await restart(cluster, 1, 2);
+  assert.ok((await nextOffset(cluster))! >= batchCount);
+});

@@ -1,8 +1,8 @@
 /** The steps of directed histories in which replicas of a compacted partition are away. */
 import assert from 'node:assert/strict';
 import { viewOfFiles } from '../../../../simulation/absences/consumer-view.ts';
-import { ScrubbedCluster } from '../../../../simulation/corruption/scrubbed-cluster.ts';
 import { clusterTopic } from '../../../../support/worlds/replica-cluster.ts';
+import { ScrubbedCluster } from '../../../../support/worlds/scrubbed-cluster.ts';
 
 export const directory = `${clusterTopic}-0`;
 export const retentionMs = 100;

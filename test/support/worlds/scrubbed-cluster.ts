@@ -7,10 +7,10 @@ import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import type { AlterScrubRequest, ScrubStatus } from '#engine/protocol/scrub-report.ts';
 import { checksum } from '#native/checksum.ts';
-import { cleanTestLog, jobsOver } from '../../support/worlds/cleaning-jobs.ts';
-import { readFrom, testMarker } from '../../support/worlds/log-fixture.ts';
-import { clusterTopic, ReplicaCluster } from '../../support/worlds/replica-cluster.ts';
-import { SimulatedDisk, type SimulatedDiskOptions } from '../../support/worlds/simulated-disk.ts';
+import { cleanTestLog, jobsOver } from './cleaning-jobs.ts';
+import { readFrom, testMarker } from './log-fixture.ts';
+import { clusterTopic, ReplicaCluster } from './replica-cluster.ts';
+import { SimulatedDisk, type SimulatedDiskOptions } from './simulated-disk.ts';
 
 interface ScrubbedClusterOptions {
   readonly seed?: number;

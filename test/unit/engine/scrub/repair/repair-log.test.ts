@@ -1,0 +1,85 @@
+/** What `repairLog` restores besides the bytes. Its interruptions and refusals are in test/simulation/corruption. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { testBatch } from '../../../../support/worlds/log-fixture.ts';
+import { findingsOf, ScrubbedCluster } from '../../../../support/worlds/scrubbed-cluster.ts';
+
+/** Writes more than a segment holds. */
+async function fillSegment(world: ScrubbedCluster): Promise<void> {
+  for (let count = 0; count < 14; count++) await world.write([`k${count}`]);
+}
+
+/** The leader replays its whole log, in which the batch at `offset` is zeroed, while the intact replica is down. */
+async function reopenWithCorrupt(world: ScrubbedCluster, offset: number) {
+  await fillSegment(world);
+  await world.replicated();
+  const { path, at, length } = world.batches(1).find((batch) => batch.offset === offset)!;
+  world.cluster.kill(2);
+  await world.restartWith(1, (files) => {
+    files[path] = Uint8Array.from(files[path]).fill(0, at, at + length);
+    for (const name of Object.keys(files)) if (name.endsWith('.snapshot')) delete files[name];
+  });
+  const { log } = await world.replica(1);
+  assert.equal(log.producers.hasSkippedBatches, true);
+  return log;
+}
+
+async function repairFromFollower(world: ScrubbedCluster, offset: number): Promise<void> {
+  await world.cluster.restart(2);
+  assert.deepEqual(await world.scrub(1), [`${offset}-${offset} repaired`]);
+  await world.replicated();
+}
+
+test('a leader that was opened with a corrupt batch recognizes its retry after the repair', async () => {
+  const world = await ScrubbedCluster.start({ nodes: 2 });
+  const { cluster } = world;
+  await world.write(['first']);
+  const batch = testBatch({ producerId: 7n, producerEpoch: 0, baseSequence: 0, timestampMs: cluster.clock.wallMs() });
+  const send = () => cluster.produceAndWait(1, 0, batch, { client: cluster.newClient(1) });
+  assert.deepEqual(await send(), { errorCode: 0, baseOffset: 1 });
+  const log = await reopenWithCorrupt(world, 1);
+  assert.equal(log.producers.size, 0);
+  const endOffset = log.logEndOffset;
+  await repairFromFollower(world, 1);
+  assert.deepEqual([await send(), log.logEndOffset], [{ errorCode: 0, baseOffset: 1 }, endOffset]);
+});
+
+for (const kind of ['commit', 'abort'] as const) {
+  test(`a transaction whose ${kind} marker was corrupt when the log was opened ends after the repair`, async () => {
+    const world = await ScrubbedCluster.start({ nodes: 2 });
+    await world.write(['first']);
+    await world.write(['in a transaction'], 7);
+    await world.end(7, kind);
+    const log = await reopenWithCorrupt(world, 2);
+    assert.equal(log.lastStableOffset, 1);
+    await repairFromFollower(world, 2);
+    assert.deepEqual([log.producers.hasOpenTransaction, log.lastStableOffset], [false, log.logEndOffset]);
+    assert.deepEqual(await world.consume(1), world.committed);
+  });
+}
+
+test('aborted records stay hidden after the repair of a segment that has vanished with their marker and its index', async () => {
+  const world = await ScrubbedCluster.start({ nodes: 2 });
+  await world.write(['aborted'], 7);
+  await fillSegment(world);
+  const markerOffset = (await world.replica(1)).log.logEndOffset;
+  await world.end(7, 'abort');
+  for (let count = 0; count < 2; count++) await fillSegment(world);
+  await world.replicated();
+  const stem = world
+    .batches(1)
+    .find(({ offset }) => offset === markerOffset)!
+    .path.replace(/log$/, '');
+  await world.restartWith(1, (files) => {
+    for (const name of Object.keys(files)) if (name.startsWith(stem)) delete files[name];
+  });
+  // Unlike a scrub, a failed fetch starts a repair of only the offsets that it has asked for.
+  assert.equal((await world.cluster.fetchAndWait(1, 0, markerOffset, '')).errorCode, errorCode.CORRUPT_MESSAGE);
+  const isRepaired = async () => findingsOf(await world.ask(1)).some((finding) => finding.endsWith('repaired'));
+  for (let round = 0; !(await isRepaired()); round++) {
+    assert.ok(round < 100, 'the segment is not repaired');
+    await world.cluster.run(50);
+  }
+  assert.deepEqual(await world.consume(1), world.committed);
+});

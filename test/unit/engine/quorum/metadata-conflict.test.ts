@@ -10,6 +10,9 @@ import { conflictText } from '#engine/quorum/loss-texts.ts';
 import { loadMetadataRecordCodec } from '#engine/quorum/metadata-record-codec.ts';
 import { MetadataSummary } from '#engine/quorum/metadata-summary.ts';
 import { conflictMarkerName } from '#engine/quorum/raft-startup.ts';
+import { recoverMetadata } from '#engine/quorum/recover-metadata.ts';
+import { checksum } from '#native/checksum.ts';
+import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { DriverQuorum, ids } from './driver-quorum.ts';
 
 async function writeHistory(quorum: DriverQuorum, started: readonly number[], name: string, count: number) {
@@ -139,4 +142,12 @@ test('a node that waits for other voters forgets its conflict, so that consent s
     await completed((done) => disk.remove(path, done));
   await quorum.start(1);
   await quorum.until(() => disk.nodeAt(conflictMarkerName) === undefined);
+});
+
+test('a sole controller keeps its conflicting metadata despite consent, because it has nowhere to fetch from', async () => {
+  const { quorum, disk } = await conflict(3, 3);
+  await completed((done) => disk.replaceFile(lossConsentPath, new Uint8Array(0), done));
+  const node = { nodeId: 1, clusterId: quorum.clusterId, isController: true, isAlone: true };
+  await recoverMetadata({ ...node, disk, checksum, logger: new MemoryLogger() });
+  assert.ok(Buffer.from(disk.contents()[`__cluster_metadata-0/${'0'.repeat(20)}.log`] ?? []).includes('orders 3'));
 });

@@ -229,3 +229,33 @@ test('a new disk does not elect a voter that knows of a removal, but has missed 
     assert.ok(stale.highWatermark > committed, `seed ${seed}: the successor is elected`);
   }
 });
+
+test('voters elect no leader while a broker has committed records that all of them have lost', () => {
+  for (const seed of freshSeeds(5)) {
+    const cluster = new Cluster({ seed, voters: [1, 2, 3], observers: [4], bootstrap: true });
+    for (const node of cluster.nodes.values()) node.start();
+    cluster.advance(20_000);
+    const voters = [1, 2, 3].map((id) => cluster.node(id));
+    const leader = voters.find(({ raft }) => raft!.canAppend)!;
+    const bestOffset = leader.log.end().offset;
+    leader.append('lost');
+    cluster.advance(5000);
+    for (const node of voters) {
+      const durable = node.log.end();
+      node.crash();
+      node.log.truncate(bestOffset);
+      node.state = { ...node.state!, loss: { state: stateWithin(durable), cause: { kind: 'missing-data', durable } } };
+    }
+    for (const node of voters) node.start();
+    cluster.advance(60_000);
+    const expected = {
+      kind: 'longer-on-broker',
+      cause: 'missing-data',
+      id: 4,
+      brokerOffset: bestOffset + 1,
+      bestOffset,
+    };
+    for (const { obstacle, log } of voters)
+      assert.deepEqual([obstacle, log.end().offset], [expected, bestOffset], `seed ${seed}`);
+  }
+});

@@ -6,7 +6,7 @@ import { completed, promised } from '#engine/base/promised.ts';
 import { lookupTimestamp, type OffsetAndTimestamp } from '#engine/log/read/offset-lookup.ts';
 import { appendTo, logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
-import { batchBytes, openStored, pathOf, storedLog } from '../stored-log.ts';
+import { batchBytes, openStored, pathOf, smallSegments, storedLog } from '../stored-log.ts';
 
 class PriorityDisk extends SimulatedDisk {
   readonly wereInBackground: boolean[] = [];
@@ -44,6 +44,16 @@ test('retention names the limit that made it delete', async () => {
   assert.equal(await reasonFor({ retentionMs: -1, retentionBytes: bytes }), `retention.bytes=${bytes}`);
   assert.equal(await reasonFor({ isTiered: true, localRetentionMs: 1000 }), 'local.retention.ms=1000');
   assert.equal(await reasonFor({}, 4), 'they are below the log start offset');
+});
+
+test('retention does not name a disabled time limit, although it knows that the records are old', async () => {
+  const retentionBytes = 6 * batchBytes;
+  const config = { ...smallSegments, retentionMs: -1, retentionBytes };
+  const log = await openTestLog(new SimulatedDisk(), logFixture(), { config });
+  for (let count = 0; count < 10; count++) await appendTo(log, { timestampMs: 1000 });
+  log.setHighWatermark(log.logEndOffset);
+  assert.equal(await promised((done) => log.applyRetention(1e12, done)), 1);
+  assert.equal(log.deletionReason, `retention.bytes=${retentionBytes}`);
 });
 
 test('after DeleteRecords has removed the latest record, only its segment is scanned for the next latest', async () => {

@@ -51,3 +51,13 @@ test('an empty log at offset 0 has no files', async () => {
   await completed((done) => log.storeStartOffset(done));
   assert.deepEqual(Object.keys(disk.contents()), []);
 });
+
+test('a log whose directory could not be created has failed, so that no flush confirms its lost batch', async () => {
+  const disk = new SimulatedDisk({ fault: ({ kind }) => (kind === 'makeDirectory' ? { code: 'EIO' } : null) });
+  const log = await openTestLog(disk, logFixture());
+  await assert.rejects(appendTo(log), { code: 'EIO' });
+  for (const operation of ['submit', 'flush'] as const) {
+    const confirmation = completed((done) => log[operation](done));
+    await assert.rejects(confirmation, { code: 'EIO' }, operation);
+  }
+});

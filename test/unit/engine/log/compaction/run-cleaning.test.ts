@@ -449,3 +449,12 @@ test('a log whose sealed segments are not durable yet is checked again without n
   const { isDue, nextCheckMs } = await planOf(log, fixture.clock.nowMs);
   assert.deepEqual([isDue, nextCheckMs], [false, fixture.clock.nowMs + 1]);
 });
+
+test('a log is not idle while it is being cleaned, so it is neither closed nor passed to another shard', async () => {
+  const { disk, fixture, log } = await filledLog();
+  const during: boolean[] = [];
+  const beforeReplace = async () => void during.push(log.isIdle || log.isExportable);
+  assert.equal((await cleanTestLog(log, jobsOver(disk, { beforeReplace }), fixture.clock.nowMs)).status, 'cleaned');
+  assert.deepEqual(new Set(during), new Set([false]));
+  assert.equal(log.isIdle, true);
+});

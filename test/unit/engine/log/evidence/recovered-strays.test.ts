@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { batchLayout } from '#engine/protocol/batch-layout.ts';
+import type { Fault } from '../../../../support/worlds/simulated-disk.ts';
 import { batchBytes, type Files, openStored, pathOf, storedLog } from '../stored-log.ts';
 
 const crashed = { cleanShutdown: false, recoveryPoint: 1, highWatermark: 0, replicaCount: 3, isAfterSystemCrash: true };
@@ -80,4 +81,41 @@ test('it is deleted if the leader has compacted its batches meanwhile', async ()
   await copy(opened.log, rest.subarray(-batchBytes));
   await opened.log.forRepair().settleStrays(() => false);
   assert.deepEqual(stateOf(opened), deleted);
+});
+
+/** The log has all batches again, and `onRead` runs before each read of the stray log. */
+async function caughtUpLog(onRead: (log: PartitionLog) => Fault | null): Promise<Opened> {
+  const { files, rest } = await logWithHole();
+  let log: PartitionLog | undefined;
+  const opened = await openStored(files, crashed, {
+    fault: ({ kind, path }) => (log !== undefined && kind === 'size' && path.includes('-stray/') ? onRead(log) : null),
+  });
+  await copy(opened.log, rest);
+  log = opened.log;
+  return opened;
+}
+
+test('it is kept and reported if it cannot be read', async () => {
+  const opened = await caughtUpLog(() => ({ code: 'EIO' }));
+  await opened.log.forRepair().settleStrays(() => true);
+  assert.deepEqual(stateOf(opened), reported);
+});
+
+test('it stays listed without a claim if its comparison fails because of a bug, or after the log was closed', async () => {
+  const undecided = { hasStray: true, isListed: true, claimCount: 0 };
+  const faulty = await caughtUpLog(() => assert.fail('a bug'));
+  await assert.rejects(
+    faulty.log.forRepair().settleStrays(() => true),
+    /a bug/,
+  );
+  assert.deepEqual(stateOf(faulty), undecided);
+  const closed = await caughtUpLog((log) => {
+    log.close(() => {});
+    return { code: 'EIO' };
+  });
+  await assert.rejects(
+    closed.log.forRepair().settleStrays(() => true),
+    { code: 'EIO' },
+  );
+  assert.deepEqual(stateOf(closed), undecided);
 });

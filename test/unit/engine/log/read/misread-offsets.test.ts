@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
 import type { LogFailure } from '#engine/log/common/log-error.ts';
 import type { OffsetAndTimestamp } from '#engine/log/read/offset-lookup.ts';
+import type { ReadLocation, ReadResult } from '#engine/log/read/reader.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
 import { BitRotDisk } from '../../../../support/worlds/bit-rot-disk.ts';
@@ -143,4 +144,14 @@ test('a log with a corrupt batch below the recovery point opens with warnings ab
   const warnings = JSON.stringify(fixture.logger.lines.filter(({ level }) => level === 'warn'));
   assert.match(warnings, /leader epochs after a corrupt batch are unknown/);
   assert.match(warnings, /producers after a corrupt batch are unknown/);
+});
+
+test('a read fails instead of returning nothing if its first batch seems to lie beyond the log end offset', async () => {
+  const { log, misreads } = await filledLog();
+  const location = await promised<ReadLocation>((done) => log.locate(0, 1 << 20, log.logEndOffset, true, done));
+  const read = () => promised<ReadResult>((done) => log.readInto(location, new Uint8Array(location.lengthBytes), done));
+  // The base offset becomes 256.
+  misreads.push(6 * 8);
+  await assert.rejects(read(), { reason: 'corrupt', message: /\.log at 0$/ });
+  assert.equal((await read()).nextOffset, batches * count);
 });

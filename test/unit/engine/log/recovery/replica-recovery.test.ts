@@ -109,3 +109,11 @@ test('a bad sector among the last batches starts a repair when a retry needs the
     { code: 'EMFILE' },
   );
 });
+
+test('the indexes of a missing segment put the end of the log in doubt only if no segment follows it', async () => {
+  const files = await storedLog();
+  const replicated = { replicaCount: 3 };
+  assert.deepEqual(await endsOf(without(files, pathOf(4)), replicated), { end: 10, expected: undefined });
+  assert.equal((await endsOf(without(files, pathOf(8)), replicated)).end, 8);
+  assert.notEqual((await endsOf(without(files, pathOf(8)), replicated)).expected, undefined);
+});

@@ -41,3 +41,19 @@ test('a snapshot may lack a registration that the active controller has written 
   };
   assert.deepEqual([isGoneAfter(5, true), isGoneAfter(5, false), isGoneAfter(6, true)], [false, false, true]);
 });
+
+test('a registration that follows a snapshot is expected only once it is committed, also by the next leader', () => {
+  const isGoneAfter = (isKept: boolean): boolean => {
+    const own = new OwnRegistrations(1, 'current');
+    own.beginSnapshot();
+    own.endSnapshot();
+    own.replay(registration(1, 'current', 5n), 5);
+    own.resigned();
+    if (isKept) own.replay(registration(1, 'current', 5n), 5);
+    own.committed(9);
+    own.beginSnapshot();
+    own.endSnapshot();
+    return own.isCurrentGone;
+  };
+  assert.deepEqual([isGoneAfter(false), isGoneAfter(true)], [false, true]);
+});

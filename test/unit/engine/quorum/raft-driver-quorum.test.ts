@@ -73,3 +73,38 @@ test('three replicas converge after a leader is partitioned and a follower loses
   assert.deepEqual(states[0], states[2]);
   for (const id of ids) await quorum.stop(id);
 });
+
+test('the inherited end offset is the log end offset at startup, and only a truncation changes it', async () => {
+  const quorum = new DriverQuorum(1 << 20);
+  for (const id of ids) await quorum.start(id);
+  const first = await quorum.elected();
+  quorum.append(first, 'last', 'first');
+  await quorum.until(() => quorum.agree('first'));
+  const { nodeId } = first.driver;
+  const sharedEndOffset = first.driver.endOffset();
+  assert.equal(first.driver.inheritedEndOffset, 0);
+
+  // The leader stops with two records that no other voter has.
+  quorum.isolated.add(nodeId);
+  for (const name of ['last', 'stray']) quorum.append(first, name, 'never');
+  const second = await quorum.elected();
+  await quorum.stop(nodeId);
+  await quorum.start(nodeId);
+  const { driver } = quorum.nodes.get(nodeId)!;
+  assert.deepEqual([driver.inheritedEndOffset, driver.endOffset()], [sharedEndOffset + 2, sharedEndOffset + 2]);
+
+  for (const name of ['a', 'b', 'last']) quorum.append(second, name, 'second');
+  quorum.isolated.delete(nodeId);
+  await quorum.until(() => quorum.agree('second'));
+  assert.ok(driver.endOffset() > sharedEndOffset + 2);
+  assert.equal(driver.inheritedEndOffset, sharedEndOffset);
+
+  // This truncation removes only a record that the second leader's own process has written.
+  quorum.isolated.add(second.driver.nodeId);
+  quorum.append(second, 'stray', 'never');
+  quorum.append(await quorum.elected(), 'last', 'third');
+  quorum.isolated.clear();
+  await quorum.until(() => quorum.agree('third'));
+  assert.deepEqual([second.driver.inheritedEndOffset, driver.inheritedEndOffset], [0, sharedEndOffset]);
+  for (const id of ids) await quorum.stop(id);
+});

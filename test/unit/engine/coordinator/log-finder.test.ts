@@ -7,6 +7,7 @@ import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { futureDirectoryName } from '#engine/log/files/file-names.ts';
 
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
+import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { lostDirectory } from '#engine/replica/log-directory.ts';
 import { formatOffsetCheckpoint } from '../../../support/samples/offset-checkpoint.ts';
@@ -26,10 +27,11 @@ async function find(
   nodeId = 1,
   replicas = [1],
   checkpointed: Partial<Record<keyof typeof checkpointFileNames, number>> = { recoveryPoint: 7, highWatermark: 7 },
+  state: Partial<PartitionState> = {},
 ) {
   const writer = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 4096, topicBuckets: 16 });
   writer.createTopic({ name: 't', id: topicId, isInternal: false, config: encodeTopicConfig(new Map()) }, [
-    partitionState({ replicas, directories: replicas.map(() => firstDirectory) }),
+    partitionState({ replicas, directories: replicas.map(() => firstDirectory), ...state }),
   ]);
   const metadata = new SharedMetadata(writer.describe());
   const files = Object.fromEntries(
@@ -76,6 +78,7 @@ async function find(
     future: runtime.futureDirectory(row),
     futureRecoveryPoint: runtime.futureRecoveryPoint(row),
     recoveryPoint: runtime.recoveryPoint(row),
+    logStartOffset: runtime.logStartOffset(row),
     left,
     warnings: logger.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields),
     counts: directories.map(({ logsWord }) => new Int32Array(logsWord)[0]),
@@ -164,6 +167,15 @@ test('a missing log is a loss only if a checkpoint shows that it had committed r
   assert.equal(await isLost({ logStartOffset: 1 }), true);
   assert.equal(await isLost({ highWatermark: 0, logStartOffset: 0 }), false);
   assert.equal(await isLost({ recoveryPoint: 1, cleanedOffset: 1 }), false);
+});
+
+test('a missing log keeps its log start offset, unless it must fetch from a leader before it can be elected', async () => {
+  const startOffsetOf = async (state: Partial<PartitionState>) =>
+    (await find([[]], -1, [], 1, [1, 2], { logStartOffset: 3, highWatermark: 7 }, state)).logStartOffset;
+  assert.equal(await startOffsetOf({ leader: 2, isr: [2] }), 0);
+  assert.equal(await startOffsetOf({ leader: -1, isr: [2] }), 3);
+  assert.equal(await startOffsetOf({ leader: 2, isr: [1, 2] }), 3);
+  assert.equal(await startOffsetOf({ leader: 2, isr: [2], elr: [1] }), 3);
 });
 
 test('the start waits for new checkpoint files only if the old ones name a log that does not exist', async (t) => {

@@ -363,3 +363,13 @@ test('requests without a response leave nothing behind an unread one', async (t)
   }
   assert.equal(wrote.mock.callCount(), 1);
 });
+
+test('a held connection reads again when it is released, unless it was closed meanwhile', () => {
+  for (const isClosed of [false, true]) {
+    const { connection, transport } = new ConnectionFixture();
+    connection.hold();
+    if (isClosed) transport.destroy();
+    connection.release();
+    assert.equal(transport.isPaused, isClosed);
+  }
+});

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readsToLogEnd } from '#engine/base/fetch-reader.ts';
+import { coordinatorAffinityLimits } from '#engine/base/move-limits.ts';
+import { CoordinatorAffinity } from '#engine/broker/coordinator-affinity.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
@@ -270,4 +272,23 @@ test('only fetches from authorized followers are prioritized as replication traf
     await fetch(broker, 12, [{ topic: 'a', partitions: [0] }], { replicaId });
     assert.equal(mock.callCount(), calls);
   }
+});
+
+test('a connection stops following its coordinator only when a fetch returns records', async () => {
+  const broker = new FakeBroker();
+  broker.addTopic('a');
+  const coordinator = new CoordinatorAffinity(0);
+  broker.peer.coordinator = coordinator;
+  for (let count = 0; count < coordinatorAffinityLimits.firstThreshold * 2; count++) coordinator.called(2);
+  const topics = [{ topic: 'a', partitions: [0] }];
+  await fetch(broker, 12, topics);
+  assert.equal(coordinator.elsewhere, 2);
+  broker.holdsCalls = true;
+  const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];
+  await broker.send(apiKey.Fetch, 12, { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 'a', partitions }] });
+  const call = broker.fetchCalls[1]!;
+  const records = { lengthBytes: 100, bytes: new Uint8Array(100), start: 0, fileRegion: undefined, release: () => {} };
+  call.session.ready()[0].records = records;
+  call.done();
+  assert.equal(coordinator.elsewhere, -1);
 });

@@ -95,6 +95,21 @@ export class CommittedRecords {
   }
 
   /**
+   * Like `intactUpTo`, for the log that a stopped node will open. After a crash, recovery verifies whole segments from the
+   * recovery point on, and ends the log at a hole even if that lies among deleted records, as Apache Kafka does. The
+   * batches after it go to a stray log, in which `audit` still requires them.
+   */
+  recoveredUpTo(node: SimulatedNode): number {
+    if (node.markedEpoch >= 0) return this.intactUpTo(node);
+    const baseOf = (path: string) => Number.parseInt(path.slice(path.indexOf('/') + 1), 10);
+    const segments = Object.entries(node.disk.contents(this.name)).filter(([path]) => path.endsWith('.log'));
+    const recoveryPoint = this.checkpointed(node, 'recoveryPoint');
+    const firstBase = Math.max(...segments.map(([path]) => baseOf(path)).filter((base) => base <= recoveryPoint));
+    const verified = Object.fromEntries(segments.filter(([path]) => baseOf(path) >= firstBase));
+    return Math.min(this.intactUpTo(node), Math.max(this.deletedBelow, scanSegments(verified, -1).firstCorruptOffset));
+  }
+
+  /**
    * The offset up to which the checkpoints of a stopped node prove that it had committed records. Beyond the timeout, it
    * waits for an absent replica only if they were flushed.
    */

@@ -218,7 +218,7 @@ export class LossSimulation {
     const damaged = this.#damaged;
     let isSelfSufficient = !present.some((node) => damaged.hasMetadata(node));
     for (const [at, model] of this.#models.entries()) {
-      const longest = (among: readonly SimulatedNode[]) => Math.max(...among.map((node) => model.intactUpTo(node)));
+      const longest = (among: readonly SimulatedNode[]) => Math.max(...among.map((node) => model.recoveredUpTo(node)));
       const [inReach, anywhere] = [longest(present), longest(nodes)];
       const known = Math.max(...present.map((node) => proofs.get(node)![at]!));
       if (nodes.some((node) => damaged.has(node, model.name))) {

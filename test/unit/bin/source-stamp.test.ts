@@ -10,7 +10,7 @@ test('the stamp changes if and only if a source file changes', () => {
   const root = makeTempDir();
   for (const folder of [...bundles.broker.folders, 'engine/log', 'native-bindings/prebuilt'])
     mkdirSync(join(root, folder), { recursive: true });
-  const source = join(root, 'engine/log/read/reader.ts');
+  const source = join(root, 'engine/log/reader.ts');
   writeFileSync(source, 'one');
   const first = sourceStamp(root, 'broker');
   writeFileSync(join(root, 'native-bindings/prebuilt/records.node'), 'built');

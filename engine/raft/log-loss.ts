@@ -90,6 +90,17 @@ export function noteVoterEnd(
   if (isAfterLoss(epoch, core.loss)) core.logEnds.ofVoters.set(candidate.id, { offset: lastOffset, epoch: lastEpoch });
 }
 
+/**
+ * A voter of a dynamic quorum that has lost its snapshots knows no voters, so it never sends a pre-vote, and a replica
+ * with a damaged log would wait for its report for ever. Its fetch from offset 0 shows as well that its log is empty. A
+ * replica with an empty disk does not take that for a report, because it may not know all voters either.
+ */
+export function noteEmptyVoter({ loss, voters, logEnds }: RaftCore, { replica, epoch, offset }: FetchRequest): void {
+  if (loss === undefined || loss.cause.kind === 'empty-disk' || offset > 0 || !voters.latest.has(replica)) return;
+  if (isAfterLoss(epoch, loss) && !logEnds.ofVoters.has(replica.id))
+    logEnds.ofVoters.set(replica.id, { offset: 0, epoch: 0 });
+}
+
 /** Older fetch versions have no high watermark, and its default lies beyond every log. */
 export function noteObserverEnd(core: RaftCore, { replica, offset, highWatermark }: FetchRequest): void {
   if (core.loss === undefined || highWatermark > offset || highWatermark <= core.logEnds.observed.offset) return;

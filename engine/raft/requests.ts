@@ -2,7 +2,7 @@ import { backoffDelayMs } from '../base/backoff.ts';
 import type { LeaderEpoch, NodeId } from '../base/brands.ts';
 import { emptySnapshot, type RaftCore } from './core.ts';
 import { loseContact } from './leader-comparison.ts';
-import { noteObserverEnd, noteVoterEnd } from './log-loss.ts';
+import { noteEmptyVoter, noteObserverEnd, noteVoterEnd } from './log-loss.ts';
 import { isBehind, reachesBound } from './loss-states.ts';
 import type {
   BeginEpochRequest,
@@ -135,6 +135,7 @@ export function leaderError(core: RaftCore, epoch: LeaderEpoch): RaftError {
 
 function handleFetch(core: RaftCore, id: number, request: FetchRequest) {
   noteObserverEnd(core, request);
+  noteEmptyVoter(core, request);
   const error = leaderError(core, request.epoch);
   if (error !== 'none') return core.respond(id, core.emptyFetch(error));
   const valid = request.offset >= 0 && request.lastEpoch >= 0 && request.lastEpoch <= request.epoch;

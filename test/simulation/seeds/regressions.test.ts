@@ -83,6 +83,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   ],
   [{ withLosses: true }, [1_143_147, 1_145_043], 'the model allows a leader not to use the end of a stray log'],
   [{ withLosses: true }, [1_150_507], 'the model allows recovery to stop at a hole among deleted records'],
+  [{ withLosses: true }, [1_152_036, 1_152_394], 'a voter that has lost the list of voters reports its empty log'],
   [{ withLosses: true }, [930_056], 'a corrupt header does not end a closed log inside its last batch'],
   [{ withHosts: true }, [29], 'a voter does not take records that its leader has just deleted for a fork'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],

@@ -99,7 +99,9 @@ function damageOf(evidence: LossEvidence): Exclude<LossCause['kind'], 'empty-dis
   // A power failure may keep a later write and lose an earlier one, but only beyond the flush checkpoint.
   if (survey.hasBatchAfterCut && isBehind(survey.end, survey.lastBatch))
     return isShort || flushed === null ? 'bad-records' : 'torn-write';
-  if (!isShort) return 'none';
+  // Without the flush checkpoint, nothing shows that a broken last batch was never acknowledged. If it was, and this node
+  // voted at once, it could elect a voter that had stopped before that commit.
+  if (!isShort) return flushed === null && survey.cut !== null ? 'torn-write' : 'none';
   return survey.damagedSnapshots.length > 0 ? 'bad-records' : 'missing-data';
 }
 

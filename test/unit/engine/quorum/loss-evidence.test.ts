@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
 import { FlushCheckpoint } from '#engine/quorum/flush-checkpoint.ts';
-import { findEvidence } from '#engine/quorum/loss-evidence.ts';
+import { findEvidence, lossOf } from '#engine/quorum/loss-evidence.ts';
 import { MetadataSurvey } from '#engine/quorum/metadata-survey.ts';
 import {
   encodeQuorumState,
@@ -77,4 +77,28 @@ test('after bad bytes, only a batch with a plausible later offset shows that the
     const { end, lastBatch, hasBatchAfterCut } = await MetadataSurvey.of(disk, checksum, true);
     assert.deepEqual([end.offset, lastBatch.offset, hasBatchAfterCut], [2, lastEnd, lastEnd > 2], `offset ${offset}`);
   }
+});
+
+test('a broken last batch may have been acknowledged, unless the flush checkpoint ends before it', async () => {
+  const batch = controlBatch(checksum, { baseOffset: 0, epoch: 1, timestampMs: 0 }, [
+    { kind: 'kraft-version', version: 1 },
+  ]);
+  const causeOf = async (brokenBytes: number, hasCheckpoint: boolean) => {
+    const files = {
+      [`${metadataLogDirectory}/quorum-state`]: encodeQuorumState(undecided, 1, []),
+      [`${metadataLogDirectory}/${'0'.repeat(20)}.log`]: Uint8Array.of(
+        ...batch,
+        ...new Uint8Array(brokenBytes).fill(7),
+      ),
+    };
+    const disk = new SimulatedDisk({ files });
+    if (hasCheckpoint)
+      await FlushCheckpoint.open(disk, new SteppedClock(), new MemoryLogger(), { offset: 1, epoch: 1 });
+    const survey = await MetadataSurvey.of(disk, checksum, true);
+    return lossOf(await findEvidence({ disk, clusterId, isController: true }, survey))?.cause.kind;
+  };
+  assert.deepEqual(
+    [await causeOf(70, false), await causeOf(70, true), await causeOf(0, false)],
+    ['torn-write', undefined, undefined],
+  );
 });

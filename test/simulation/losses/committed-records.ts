@@ -17,6 +17,8 @@ export class CommittedRecords {
   deletedBelow = 0;
   /** The partition may have two histories, and either may win. The records of the other must still be kept. */
   mayFork = false;
+  /** The offset of a deletion that a power failure may have undone on the nodes that go on. */
+  #undoneBelow = 0;
   /** Every record that was ever committed. No node may destroy one. */
   readonly #committed: RecordSet = new Map();
   /** The committed records that readers must get, by offset. */
@@ -42,6 +44,8 @@ export class CommittedRecords {
     const other = this.#readable.get(offset) ?? record;
     if (other !== record && !this.mayFork)
       throw new InvariantViolated(notSkipped, `${this.name}: ${record} has replaced ${other}`);
+    if (offset < this.#undoneBelow && !this.#committed.has(record))
+      this.deletedBelow = Math.min(this.deletedBelow, offset);
     this.#committed.set(record, offset);
     this.#readable.set(offset, record);
   }
@@ -131,6 +135,15 @@ export class CommittedRecords {
     for (const offset of this.#readable.keys()) if (offset >= from) this.#readable.delete(offset);
   }
 
+  /**
+   * DeleteRecords is not awaited. Nodes that have lost all their records may therefore continue from their durable start
+   * offset, below the requested one. The next new record shows where.
+   */
+  undoDeletion(durableStartOffset: number): void {
+    this.#undoneBelow = Math.max(this.#undoneBelow, this.deletedBelow);
+    this.forfeit(durableStartOffset);
+  }
+
   /** Readers must get the records that these nodes still have in their logs, from the first one up to the first gap. */
   keepStored(nodes: readonly SimulatedNode[]): void {
     const stored = nodes.map(({ disk }) => scanSegments(disk.contents(this.name)).records);
@@ -171,7 +184,8 @@ export class CommittedRecords {
 
   #assertKept({ id }: SimulatedNode, before: RecordSet | undefined, now: RecordSet, cause: string): void {
     const gone = [...(before ?? [])].filter(
-      ([record, offset]) => offset >= this.deletedBelow && this.#committed.has(record) && !now.has(record),
+      ([record, offset]) =>
+        offset >= Math.max(this.deletedBelow, this.#undoneBelow) && this.#committed.has(record) && !now.has(record),
     );
     if (gone.length === 0) return;
     const detail = `node ${id} loses ${gone[0]![0]} and ${gone.length - 1} more of ${this.name} by ${cause}`;

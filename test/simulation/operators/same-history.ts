@@ -1,5 +1,10 @@
 /** Whatever an operator has done, nodes that count as being in sync must have the same records. */
-import { batchBaseOffset, batchCrc, batchNextOffset } from '#engine/protocol/records/batch-view.ts';
+import {
+  batchBaseOffset,
+  batchCrc,
+  batchNextOffset,
+  batchPartitionLeaderEpoch,
+} from '#engine/protocol/records/batch-view.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
@@ -35,10 +40,22 @@ function snapshotEnd(node: SimulatedNode): number {
   return Math.max(0, ...metadataFiles(node, '.checkpoint').map(([path]) => Number.parseInt(path.split('/')[1], 10)));
 }
 
-/** Whether the node lacks records that another one has in a snapshot, and so can never give up. */
+function snapshotEpoch(node: SimulatedNode): number {
+  return Math.max(
+    0,
+    ...metadataFiles(node, '.checkpoint').map(([path]) => Number.parseInt(path.split('-').at(-1)!, 10)),
+  );
+}
+
+/**
+ * Whether the node lacks records that another one has in a snapshot, and so can never give up. A log of the same length
+ * lacks some too if it ends in an earlier epoch.
+ */
 export function lacksSnapshot(node: SimulatedNode, nodes: readonly SimulatedNode[]): boolean {
-  const endOffset = Math.max(snapshotEnd(node), ...metadataBatches(node).map((batch) => batchNextOffset(batch, 0)));
-  return nodes.some((other) => snapshotEnd(other) > endOffset);
+  const batches = metadataBatches(node);
+  const endOffset = Math.max(snapshotEnd(node), ...batches.map((batch) => batchNextOffset(batch, 0)));
+  const epoch = Math.max(snapshotEpoch(node), ...batches.map((batch) => batchPartitionLeaderEpoch(batch, 0)));
+  return nodes.some((other) => snapshotEnd(other) > endOffset || snapshotEpoch(other) > epoch);
 }
 
 export function checkSameMetadata(nodes: readonly SimulatedNode[]): void {

@@ -65,12 +65,14 @@ async function removeUnshared(
   const outcome = await new Promise<ReplicationOutcome>((done) =>
     follower.truncateToOffset(offset, done, kind === 'fork'),
   );
-  if (outcome !== 'ok' || kind !== 'fork' || partition.mirror !== undefined) return outcome;
-  partition.host.logger.warn(
-    { partition: partition.name, leader, epoch, firstOffset: offset, endOffset, leaderEndOffset: peer.endOffset },
-    "this replica had records from another history of the partition than its leader's, as happens when controllers are restored or start without their volumes. It has moved them to a stray log, which kafka-dump-log.sh can read",
-  );
-  // Only the other history may have deleted the records before this log's start.
+  if (outcome !== 'ok' || partition.mirror !== undefined) return outcome;
+  if (kind === 'fork')
+    partition.host.logger.warn(
+      { partition: partition.name, leader, epoch, firstOffset: offset, endOffset, leaderEndOffset: peer.endOffset },
+      "this replica had records from another history of the partition than its leader's, as happens when controllers are restored or start without their volumes. It has moved them to a stray log, which kafka-dump-log.sh can read",
+    );
+  // Only the history that was given up may have deleted the records before this log's start. The leader may have others
+  // at those offsets, which this replica would otherwise never fetch.
   const startsLater = follower.endOffset === follower.logStartOffset && follower.logStartOffset > peer.startOffset;
   return startsLater && !partition.logConfig.isTiered
     ? new Promise<ReplicationOutcome>((done) => follower.beginAt(peer.startOffset, done))

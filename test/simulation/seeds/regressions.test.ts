@@ -85,7 +85,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withLosses: true }, [1_150_507], 'the model allows recovery to stop at a hole among deleted records'],
   [{ withLosses: true }, [1_152_036, 1_152_394], 'a voter that has lost the list of voters reports its empty log'],
   [{ withLosses: true }, [1_154_583], 'a broken last batch is a loss if the flush checkpoint is gone too'],
-  [{ withLosses: true }, [1_154_371], 'the model allows a power failure to undo a deletion that was not awaited'],
+  [{ withLosses: true }, [1_154_371], 'a returning replica fetches new records below its own log start offset'],
   [{ withOperators: true }, [73], 'the model sees that a log of an earlier epoch lacks the records of a snapshot'],
   [{ withLosses: true }, [930_056], 'a corrupt header does not end a closed log inside its last batch'],
   [{ withHosts: true }, [29], 'a voter does not take records that its leader has just deleted for a fork'],

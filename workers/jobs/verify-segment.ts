@@ -20,6 +20,7 @@ class SegmentFile {
   /** V8 maps whole pages for a resizable buffer, so it is aligned. */
   private readonly buffer =
     spareBuffers.pop() ?? new Uint8Array(new ArrayBuffer(bufferBytes, { maxByteLength: bufferBytes }), 0, bufferBytes);
+  readonly badBlocks = new Set<number>();
   private readonly path: string;
   private directFlag: number;
   private descriptor = -1;
@@ -58,8 +59,10 @@ class SegmentFile {
       } else if (code === 'EIO' && blocks.length > blockBytes) {
         for (let at = 0; at < blocks.length; at += blockBytes)
           this.fill(blocks.subarray(at, at + blockBytes), positionBytes + at);
-      } else if (code === 'EIO' || code === 'ENOENT') blocks.fill(0);
-      else throw error;
+      } else if (code === 'EIO' || code === 'ENOENT') {
+        if (code === 'EIO') this.badBlocks.add(positionBytes / blockBytes);
+        blocks.fill(0);
+      } else throw error;
     }
   }
 
@@ -93,7 +96,7 @@ export default async function verifySegmentJob(request: VerificationRequest): Pr
     }
   };
   try {
-    return await verifySegment(request, { read, readIndex }, checksum);
+    return await verifySegment(request, { read, badBlocks: file.badBlocks, readIndex }, checksum);
   } finally {
     file.close();
   }

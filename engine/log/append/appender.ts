@@ -171,11 +171,7 @@ export class Appender {
     if (failure !== null) this.#fail(failure);
     else if (state.isClosed) this.#fail(closedError(state.directory));
     else if (state.files.isMade) this.#writeNext();
-    else this.#makeDirectory();
-  }
-
-  #makeDirectory(): void {
-    this.#state.files.make((error) => (error === null ? this.#writeNext() : this.#fail(error)));
+    else state.files.make((error) => (error === null ? this.#writeNext() : this.#fail(error)));
   }
 
   #writeNext(): void {
@@ -187,8 +183,7 @@ export class Appender {
 
   /** If a power failure lost the first segment's directory entry but not the second's, the log would seem to begin later. */
   #syncDirectoryBefore(write: SegmentWrite): void {
-    const { disk, directory } = this.#state;
-    disk.syncDirectory(directory, (error) =>
+    this.#state.files.sync((error) =>
       error === null ? this.#write(write) : this.#truncateAndFail(write.segment, error),
     );
   }
@@ -259,7 +254,7 @@ export class Appender {
   }
 
   /** The file may contain part of the failed write, so it is truncated, and the directory goes offline. */
-  #truncateAndFail(segment: Segment, error: DiskError): void {
+  #truncateAndFail(segment: Segment, error: LogFailure): void {
     const state = this.#state;
     state.fail(error);
     state.disk.truncate(segment.file, segment.sizeBytes, (truncateError) => {

@@ -5,7 +5,7 @@
  */
 
 import { newSegment } from '../append/roll.ts';
-import { eachInOrder, inOrder } from '../common/continuation.ts';
+import { eachInOrder } from '../common/continuation.ts';
 import type { Finished, LogDone } from '../common/log-error.ts';
 import { removeIndexes } from '../files/directory-files.ts';
 import { fileSuffix, offsetFileName, parseOffsetFileName } from '../files/file-names.ts';
@@ -35,16 +35,11 @@ export function findMissingSegments(state: LogState, evidence: SegmentEvidence, 
       addMissing(state, baseOffset, evidence);
       return next(null);
     });
-  inOrder(
-    [
-      (next) => eachInOrder(evidence.orphans.toReversed(), check, next),
-      (next) => {
-        checkStart(state, evidence);
-        reportEmpty(state, next);
-      },
-    ],
-    done,
-  );
+  eachInOrder(evidence.orphans.toReversed(), check, (error) => {
+    if (error !== null) return done(error);
+    checkStart(state, evidence);
+    return reportEmpty(state, done);
+  });
 }
 
 /**

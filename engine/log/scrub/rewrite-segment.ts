@@ -34,10 +34,7 @@ export async function rewriteSegment(
       throw new LogError('gone', `${segment.file.path} has changed`);
   };
   requireCurrent();
-  const stop = (): void => {
-    isStopped = true;
-  };
-  state.maintenance.beginCleaning({ whenEnded: [], stop });
+  state.maintenance.beginCleaning({ whenEnded: [], stop: () => (isStopped = true) });
   const { baseOffset } = segment;
   const writer = new CleanedWriter(state.disk, state.directory, baseOffset, state.config.indexIntervalBytes);
   let isFinished = false;

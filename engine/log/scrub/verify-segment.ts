@@ -20,7 +20,13 @@ import {
 import { isBadSector } from '../common/log-error.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import type { CorruptRange } from '../segments/corrupt-ranges.ts';
-import { nullIfMissing, type ReadSegment, readFromDisk, SegmentWindow } from '../segments/segment-window.ts';
+import {
+  blockBytes,
+  nullIfMissing,
+  type ReadSegment,
+  readFromDisk,
+  SegmentWindow,
+} from '../segments/segment-window.ts';
 import { IndexCheck } from './index-check.ts';
 import { TransactionCheck } from './transaction-check.ts';
 import type { DisputedHeader, ScrubbedSegment, SegmentFindings, VerificationRequest } from './verification.ts';
@@ -32,6 +38,8 @@ const maxGaps = 4;
 
 export interface SegmentFiles {
   readonly read: ReadSegment;
+  /** The numbers of the blocks that `read` has found unreadable so far. */
+  readonly badBlocks: ReadonlySet<number>;
   /** A missing file reads as empty. */
   readIndex(suffix: string): Promise<Uint8Array>;
 }
@@ -58,7 +66,7 @@ export async function verifySegment(
   const indexes = new IndexCheck(segment, offsets, await readIndex(fileSuffix.timeIndex));
   const aborts = await readIndex(fileSuffix.transactionIndex);
   const transactions = history && new TransactionCheck(history, aborts, segment.baseOffset, segment.isFlushed);
-  const found = await new SegmentScan(segment, files.read, checksum, indexes, transactions).run();
+  const found = await new SegmentScan(segment, files, checksum, indexes, transactions).run();
   return hasUnreadableIndex && found.corrupt.length === 0 ? { ...found, hasCorruptIndex: true } : found;
 }
 
@@ -71,8 +79,9 @@ export async function verifyOnDisk(
   const { segment } = request;
   const file = disk.file(segmentPath(segment, fileSuffix.log));
   const readIndex = (suffix: string) => readIndexFile(disk, segment, suffix);
+  const badBlocks = new Set<number>();
   try {
-    return await verifySegment(request, { read: readFromDisk(disk, file), readIndex }, checksum);
+    return await verifySegment(request, { read: readFromDisk(disk, file, badBlocks), badBlocks, readIndex }, checksum);
   } finally {
     await completed((done) => disk.close(file, done));
   }
@@ -87,6 +96,7 @@ export async function readIndexFile(disk: Disk, segment: ScrubbedSegment, suffix
 class SegmentScan {
   private readonly segment: ScrubbedSegment;
   private readonly window: SegmentWindow;
+  private readonly badBlocks: ReadonlySet<number>;
   private readonly checksum: Checksum;
   private readonly indexes: IndexCheck;
   private readonly transactions: TransactionCheck | null;
@@ -111,13 +121,14 @@ class SegmentScan {
 
   constructor(
     segment: ScrubbedSegment,
-    read: ReadSegment,
+    { read, badBlocks }: SegmentFiles,
     checksum: Checksum,
     indexes: IndexCheck,
     transactions: TransactionCheck | null,
   ) {
     this.segment = segment;
     this.window = new SegmentWindow(read, segment.sizeBytes);
+    this.badBlocks = badBlocks;
     this.checksum = checksum;
     this.indexes = indexes;
     this.transactions = transactions;
@@ -133,7 +144,8 @@ class SegmentScan {
         sizeBytes > 0 &&
         (window.has(position, sizeBytes)
           ? isIntactStoredBatch(window.bytes, position - window.startBytes, checksum)
-          : await window.isIntact(position, checksum));
+          : await window.isIntact(position, checksum)) &&
+        this.isReadable(position, sizeBytes);
       if (isIntact) this.checkBatch(position, sizeBytes);
       position = isIntact ? position + sizeBytes : await this.nextBatchAfter(position);
     }
@@ -159,6 +171,13 @@ class SegmentScan {
       hasTransactions: this.hasTransactions,
       transactions: (isWhole && this.transactions?.history) || null,
     };
+  }
+
+  /** An unreadable block reads as zeros. If it held only zeros, such as a batch's last byte, the CRC is still right. */
+  private isReadable(position: number, sizeBytes: number): boolean {
+    for (let block = Math.floor(position / blockBytes); block * blockBytes < position + sizeBytes; block++)
+      if (this.badBlocks.has(block)) return false;
+    return true;
   }
 
   /** The size of the batch whose header is in the window, or 0 if no batch can have that header. */

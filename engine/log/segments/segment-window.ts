@@ -12,13 +12,15 @@ export const blockBytes = 4096;
 /** Returns exactly `lengthBytes`, valid until the next call. Bytes that are missing or unreadable are zeros. */
 export type ReadSegment = (positionBytes: number, lengthBytes: number) => Promise<Uint8Array>;
 
-export function readFromDisk(disk: Disk, file: DiskFile): ReadSegment {
+/** Adds the numbers of unreadable blocks to `badBlocks`. */
+export function readFromDisk(disk: Disk, file: DiskFile, badBlocks?: Set<number>): ReadSegment {
   const fill = async (bytes: Uint8Array, positionBytes: number): Promise<void> => {
     try {
       await nullIfMissing(promised<number>((done) => disk.read(file, positionBytes, bytes, false, done)));
     } catch (error) {
       if (!isBadSector(error)) throw error;
       const firstBytes = blockBytes - (positionBytes % blockBytes);
+      if (bytes.length <= firstBytes) badBlocks?.add(Math.floor(positionBytes / blockBytes));
       if (bytes.length <= firstBytes) return void bytes.fill(0);
       for (let at = 0, end = firstBytes; at < bytes.length; at = end, end += blockBytes)
         await fill(bytes.subarray(at, end), positionBytes + at);

@@ -87,6 +87,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withLosses: true }, [1_154_583], 'a broken last batch is a loss if the flush checkpoint is gone too'],
   [{ withLosses: true }, [1_154_371], 'a returning replica fetches new records below its own log start offset'],
   [{ withOperators: true }, [73], 'the model sees that a log of an earlier epoch lacks the records of a snapshot'],
+  [{ withLosses: true }, [1_156_949], 'an unreadable block that held only zeros is repaired'],
   [{ withLosses: true }, [930_056], 'a corrupt header does not end a closed log inside its last batch'],
   [{ withHosts: true }, [29], 'a voter does not take records that its leader has just deleted for a fork'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],

@@ -30,6 +30,7 @@ function verify(bytes: Uint8Array, nextOffset: number) {
   };
   const files = {
     read: async (at: number, length: number) => bytes.slice(at, at + length),
+    badBlocks: new Set<number>(),
     readIndex: async () => new Uint8Array(0),
   };
   return verifySegment(

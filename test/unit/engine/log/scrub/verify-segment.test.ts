@@ -181,3 +181,13 @@ test('only the block with a bad sector reads as zeros, and other errors fail the
   const failing = new SimulatedDisk({ files, fault: () => ({ code: 'EMFILE' }) });
   await assert.rejects(readFromDisk(failing, failing.file('file'))(0, 10), { code: 'EMFILE' });
 });
+
+test('a batch is corrupt if only its last byte, which is zero, lies in an unreadable block', async () => {
+  const batchOf = (valueBytes: number) => testBatch({ valueBytes, partitionLeaderEpoch: 0 });
+  const batch = batchOf(4000 + blockBytes + 1 - batchOf(4000).length);
+  assert.deepEqual([batch.length, batch.at(-1)], [blockBytes + 1, 0]);
+  const { files, segment } = await sealedLog([batch]);
+  const request = { segment, transactions: noTransactions(), bytesPerSecond: 0, usesPageCache: true };
+  const { corrupt } = await verifyOnDisk(new BadBlockDisk({ files }), checksum, request);
+  assert.deepEqual(corrupt, [{ fromBytes: 0, toBytes: batch.length, firstOffset: 0, nextOffset: 1 }]);
+});

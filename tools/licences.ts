@@ -47,6 +47,8 @@ export function licenceTexts(modules: Iterable<string>): string {
     const path = found[0].slice(found[0].indexOf('node_modules/'));
     packages.set(path, [...(packages.get(path) ?? []), module.slice(found[0].length + 1)]);
   }
+  /** The first package with each text. Most packages of one vendor have the same. */
+  const firstWith = new Map<string, string>();
   const texts = [...packages].sort().map(([path, files]) => {
     const directory = join(repositoryRoot, path);
     const [file] = globSync('{LICENSE,LICENCE,license}*', { cwd: directory }).sort();
@@ -55,6 +57,9 @@ export function licenceTexts(modules: Iterable<string>): string {
     // Some AWS packages omit this licence's text. It names no copyright holder, and Millrace already ships it.
     if (text === '' && license === 'Apache-2.0') return `${name} ${version}\n\nApache License 2.0: see LICENSE.\n`;
     if (text === '') throw new Error(`${path} has no licence file, so it can't be bundled`);
+    const first = firstWith.get(text.trim());
+    if (first !== undefined) return `${name} ${version}\n\nThe same licence text as for ${first} above.\n`;
+    firstWith.set(text.trim(), `${name} ${version}`);
     return `${name} ${version}\n\n${text.trim()}\n`;
   });
   return `Millrace contains these packages.\n\n${texts.join(`\n${'-'.repeat(80)}\n\n`)}`;

@@ -33,6 +33,17 @@ test("each bundled package's licence text is included once", () => {
   assert.equal(text.match(/MIT License/g)?.length, 1);
 });
 
+test('a licence text that several packages share is printed once, and the others refer to it', () => {
+  const text = licenceTexts([
+    'node_modules/@smithy/core/a.js',
+    'node_modules/@smithy/types/a.js',
+    'node_modules/@smithy/signature-v4/a.js',
+    'node_modules/@smithy/node-http-handler/a.js',
+  ]);
+  assert.equal(text.match(/^@smithy\/\S+ \d/gm)?.length, 4);
+  assert.match(text, /The same licence text as for @smithy\/\S+ \S+ above\./);
+});
+
 test('a package without a licence file uses the notices in its modules', () => {
   const modules = ['registry.js', 'create.js', 'wire/varint.js'];
   const text = licenceTexts(modules.map((each) => `node_modules/@bufbuild/protobuf/dist/esm/${each}`));

@@ -9,7 +9,7 @@ import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 test('a bundle loses the names of its local variables, but not those in stack traces', async (t) => {
   const path = join(tempDirFor(t), 'bundle.mjs');
   const source = `export function outermost(longParameter) {
-    class LocalClass { method(text) { return this.#hidden(text); } #hidden(text) { return new Error('#a ' + text).stack; } }
+    class LocalClass { #longField = ''; method(text) { return this.#hidden(text + this.#longField); } #hidden(text) { return new Error('#a ' + text).stack; } }
     function localFunction(text) { return new LocalClass().method(text); }
     const localArrow = (text) => localFunction(text);
     const longVariable = localArrow(longParameter);
@@ -19,7 +19,7 @@ test('a bundle loses the names of its local variables, but not those in stack tr
   writeFileSync(path, source);
   await shortenLocalNames(path, esbuild);
   const code = readFileSync(path, 'utf8');
-  assert.doesNotMatch(code, /longParameter|longVariable|.{200}/);
+  assert.doesNotMatch(code, /longParameter|longVariable|longField|.{200}/);
   const [stack] = (await import(path)).outermost('why');
   assert.match(
     stack,

@@ -21,6 +21,8 @@ export interface RecoveredStray {
 export const maxRecoveredStrays = 8;
 
 export class RecoveredStrayFile extends StateFile<readonly RecoveredStray[]> {
+  protected override readonly maxFileBytes = 512;
+
   load(logger: Logger, done: Finished): void {
     const idsOf = (lines: readonly string[]) => lines.slice(1).filter((line) => /^[0-9a-f]{32}$/.test(line));
     const parse = (lines: readonly string[]) => idsOf(lines).map((id) => ({ id, isOfLastCrash: false }));

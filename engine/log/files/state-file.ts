@@ -6,6 +6,8 @@ import { splitAsciiLines } from './text-lines.ts';
 export abstract class StateFile<T> {
   protected readonly files: Readonly<PartitionFiles>;
   protected current: T;
+  /** `loadLines` takes a longer file for a corrupt one. */
+  protected readonly maxFileBytes: number = 256;
 
   constructor(files: Readonly<PartitionFiles>, initial: T) {
     this.files = files;
@@ -23,11 +25,9 @@ export abstract class StateFile<T> {
 
   /** Sets the value from the file's lines, of which a corrupt file has none. */
   protected loadLines(name: string, parse: (lines: readonly string[]) => T, done: Finished): void {
-    this.files.read(name, maxLinesBytes, done, (bytes) => {
+    this.files.read(name, this.maxFileBytes, done, (bytes) => {
       this.current = parse((bytes && splitAsciiLines(bytes)) ?? []);
       done(null);
     });
   }
 }
-
-const maxLinesBytes = 512;

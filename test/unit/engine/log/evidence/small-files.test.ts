@@ -48,3 +48,9 @@ test('a corrupt list of stray logs causes one warning, and is removed', async ()
   assert.equal(logger.lines.filter(({ message }) => message.includes('list of stray logs')).length, 1);
   assert.equal(path in disk.contents(), false);
 });
+
+test('a file of unclean epochs that is longer than 256 bytes is corrupt, whatever it begins with', async () => {
+  const bytes = new TextEncoder().encode('0\n-1\n-1\n'.padEnd(257, '\n'));
+  const { log } = await openStored({ ...(await storedLog()), [`topic-0/${uncleanEpochFileName}`]: bytes });
+  assert.ok(log.uncleanEpochs.unclean > log.latestEpoch);
+});

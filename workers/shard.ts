@@ -36,6 +36,7 @@ import { turnTimer } from '#engine/io/turn-timer.ts';
 import { decodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { clientPushed, lagService, shareActivityService, trafficService } from '#engine/metrics/metrics-services.ts';
 import { usesTls } from '#engine/security/protocols.ts';
+import { flushService } from '#engine/shard/flush-service.ts';
 import { SaturationTimer } from '#engine/shard/loop-meter.ts';
 import { trafficReportOf } from '#engine/shard/monitoring/traffic-report.ts';
 import { journalService } from '#engine/shard/partitions/shard-journals.ts';
@@ -176,6 +177,7 @@ class ShardThread {
   private openLinks(): void {
     const { shard, toCoordinator, toMetrics, toMirror } = this;
     toCoordinator.serve(statsService, (_, reply) => reply(null, shard.stats()));
+    toCoordinator.serve(flushService, (_, reply) => shard.maintenance.flushAll(() => reply(null, null)));
     toCoordinator.peerStarted();
     toMetrics.serve(shareActivityService, (_, reply) => reply(null, shard.shares.report()));
     toMetrics.serve(lagService, (_, reply) => shard.monitoring.lag.find((report) => reply(null, report)));

@@ -14,6 +14,7 @@ interface RegistrationChange {
   readonly inControlledShutdown?: number;
   readonly logDirs?: readonly string[];
   readonly cordonedLogDirs?: readonly string[] | null;
+  readonly mayStop?: true;
 }
 
 export function registrationChange(broker: BrokerState, change: RegistrationChange, version: number): MetadataRecord {
@@ -24,6 +25,7 @@ export function registrationChange(broker: BrokerState, change: RegistrationChan
     inControlledShutdown: change.inControlledShutdown ?? 0,
     logDirs: change.logDirs ?? [],
     cordonedLogDirs: change.cordonedLogDirs ?? null,
+    ...(change.mayStop && { mayStop: true }),
   };
   return { apiKey: recordKey.brokerRegistrationChange, version, message };
 }

@@ -6,6 +6,7 @@ import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-requ
 import type { SilentHost } from '../protocol/silent-hosts.ts';
 import { CrashedIsrs } from './crashed-isrs.ts';
 import { isActive } from './placement.ts';
+import { StopRequests } from './stop-requests.ts';
 
 /** The contents of a broker's heartbeat, and its outcome. */
 export interface BrokerContact {
@@ -27,6 +28,7 @@ export interface BrokerContact {
 /** The read-only view of broker sessions that decisions use. */
 export interface SessionView {
   readonly crashedIsrs: Pick<CrashedIsrs, 'membersOf'>;
+  readonly stopRequests: Pick<StopRequests, 'find' | 'activeSinceMs'>;
   /** Whether the broker sent anything under this registration within the session timeout. */
   isAlive(id: NodeId, epoch: Offset, nowMs: number): boolean;
   /** The offset up to which every active broker has published the metadata log; Infinity if no broker is active. */
@@ -65,6 +67,7 @@ const none: readonly ImpairedLogDir[] = [];
  */
 export class BrokerSessions implements SessionView {
   readonly crashedIsrs = new CrashedIsrs();
+  readonly stopRequests = new StopRequests();
   /** The brokers that were unfenced when this controller became active, and have sent nothing since. */
   readonly silentSinceActivation = new Set<NodeId>();
   /** Those among them whose successors have tried to register. */
@@ -81,6 +84,7 @@ export class BrokerSessions implements SessionView {
   activate(brokers: Iterable<BrokerState>, nowMs: number): void {
     this.#sessions.clear();
     this.#apacheKafkaBrokers.clear();
+    this.stopRequests.activate(nowMs);
     for (const { id, epoch, fenced } of brokers) if (!fenced) this.#sessions.set(id, this.#newSession(epoch, nowMs));
     for (const known of [this.crashedIsrs, this.silentSinceActivation, this.returning]) known.clear();
     for (const id of this.#sessions.keys()) this.silentSinceActivation.add(id);

@@ -344,6 +344,7 @@ export class Controller {
       ...(log.kraftVersion === undefined ? {} : { kraftVersion: log.kraftVersion }),
       kraftUpgradeError: (level) => log.kraftUpgradeError?.(level) ?? null,
       voters: () => log.describeQuorum?.()?.voters.map(({ id }) => id) ?? [],
+      quorum: () => log.describeQuorum?.() ?? null,
       isBacklogged: log.isBacklogged,
       nextOffset: log.endOffset(),
       nowMs: clock.monotonicMs(),
@@ -355,11 +356,15 @@ export class Controller {
     };
   }
 
-  #appendDecision({ records, atomic, contact, kraftVersion }: Decision<object>, connection?: object): void {
+  #appendDecision(
+    { records, atomic, contact, kraftVersion, stopRequest }: Decision<object>,
+    connection?: object,
+  ): void {
     if (kraftVersion !== undefined) this.#options.log.upgradeKraftVersion?.(this.#epoch, kraftVersion);
     const step = atomic ? records.length : controllerLimits.recordsPerBatch;
     for (let i = 0; i < records.length; i += step) this.#append(records.slice(i, i + step), i > 0);
     const { log, clock } = this.#options;
+    if (stopRequest !== undefined) this.#sessions.stopRequests.heard(stopRequest, clock.monotonicMs());
     if (contact === undefined) return;
     const before = this.#sessions.impairedLogDirs(contact.brokerId);
     this.#sessions.heard(contact, log.endOffset() - 1, clock.monotonicMs(), connection);

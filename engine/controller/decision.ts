@@ -1,5 +1,6 @@
 import type { NodeId, Offset } from '../base/brands.ts';
 import type { Digests } from '../base/digests.ts';
+import type { QuorumProgress } from '../base/quorum-members.ts';
 import type { Random } from '../base/random.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import type { WrittenView } from '../metadata/image/image-view.ts';
@@ -10,6 +11,7 @@ import type { MutationQuota } from './admission.ts';
 import type { BrokerContact, SessionView } from './broker-sessions.ts';
 import type { BrokerLayers, ConfigRules } from './config-rules.ts';
 import type { TokenSettings } from './delegation-tokens.ts';
+import type { StopRequest } from './stop-requests.ts';
 
 /** The read-only inputs of a decision, besides the request. */
 export interface DecisionContext {
@@ -24,6 +26,8 @@ export interface DecisionContext {
   readonly kraftUpgradeError?: (level: number) => string | null;
   /** The latest voter set, which need not be committed; absent if no decision needs it. */
   readonly voters?: () => readonly NodeId[];
+  /** How far each replica of the metadata log has fetched; absent if no decision needs it. */
+  readonly quorum?: () => QuorumProgress | null;
   /** Too many records are not committed yet, so no decision can be written. */
   readonly isBacklogged?: boolean;
   /** Counts changed partitions; absent if nothing limits them. */
@@ -84,6 +88,8 @@ export interface Decision<R> {
   readonly needsElections?: boolean;
   /** The broker's heartbeat, which updates its session when the records are written. */
   readonly contact?: BrokerContact;
+  /** A request to stop a node, which is remembered when the records are written. */
+  readonly stopRequest?: StopRequest;
   /** The existing registration with a live session that caused a duplicate broker ID to be rejected. */
   readonly duplicateOf?: BrokerState;
 }

@@ -17,6 +17,12 @@ export const controllerLimits = {
   impairedLogDirs: 1000,
   /** How often all partitions are checked again while a log directory is full or hung. */
   demotionIntervalMs: 10_000,
+  /** How long a node counts as asked to stop after its last request. */
+  stopRequestMs: 5000,
+  /** How long a command has to stop a node after it was allowed to. */
+  stopPermissionMs: 60_000,
+  /** When a node asks to stop, a voter counts as down unless it has fetched within this time, which is three fetches. */
+  liveVoterMs: 1500,
   /** Producer ids handed to a broker at a time. */
   producerIdBlock: 1000,
 } as const;

@@ -1,12 +1,7 @@
 import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
+import type { QuorumProgress } from '../base/quorum-members.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
-
-interface FetchingReplica {
-  readonly id: NodeId;
-  /** Wall clock; -1 for never. */
-  readonly lastFetchTimestampMs: number;
-}
 
 /** The part of the metadata log that the controller writes to. */
 export interface ControllerLog {
@@ -17,7 +12,7 @@ export interface ControllerLog {
   /** Sets kraft.version to the level (KIP-853). Throws like `append`. */
   upgradeKraftVersion?(epoch: LeaderEpoch, level: number): void;
   /** Null unless this node leads. */
-  describeQuorum?(): Record<'voters' | 'observers', readonly FetchingReplica[]> | null;
+  describeQuorum?(): QuorumProgress | null;
   isLeader(): boolean;
   leaderId(): NodeId;
   endOffset(): Offset;

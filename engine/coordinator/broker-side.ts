@@ -274,6 +274,12 @@ export class BrokerSide {
     this.registration.hostsChanged();
   }
 
+  /** Flushes the logs and records how far, so that little is left to recover if the process is killed. */
+  async flushLogs(): Promise<void> {
+    await this.threads.flushLogs();
+    if (!this.isLeaving) await this.checkpoints?.write();
+  }
+
   /** Asks the controller to move the leaderships to other brokers. */
   leave(): Promise<void> {
     this.isLeaving = true;

@@ -100,7 +100,7 @@ export async function main(options: MainOptions): Promise<void> {
   }
   // Install the signal handlers before logging readiness, because a script that waits for that line may stop the node
   // at once.
-  options.signals.handOver(stopOnce(node, logger));
+  options.signals.handOver(stopOnce(node, config, logger));
   logStart(node, config, nativesOf(options), logger);
   const startMs = Math.round(performance.timeOrigin + performance.now() - startedAt);
   // A script that waits for the readiness line may also use the HTTP ports at once.
@@ -209,29 +209,35 @@ function formatListeners(endpoints: readonly ConfiguredEndpoint[]): string {
   return endpoints.map(({ listener, host, port }) => `${listener}://${hostAndPort(host, port)}`).join(', ');
 }
 
-/** Stops the node at the first signal. */
-function stopOnce(node: Node, logger: Logger): (signal: NodeJS.Signals) => void {
-  let isStopping = false;
+/** Stops the node at the first signal. If it waits until that is safe, the second signal ends the wait. */
+function stopOnce(node: Node, { values }: BrokerConfig, logger: Logger): (signal: NodeJS.Signals) => void {
+  let isAsked = false;
   return (signal) => {
-    if (isStopping) return;
-    isStopping = true;
-    const begunAtMs = performance.now();
-    logger.info({ signal }, 'shutting down');
-    node.stop().then(
-      () => {
-        const stopMs = Math.round(performance.now() - begunAtMs);
-        const upSeconds = Math.round(performance.now() / 1000);
-        // Stop scripts wait for these words of Apache Kafka.
-        logger.info({}, 'shut down completed');
-        logger.info({ stopMs, upSeconds, counters: node.counters() }, 'stopped');
-        process.exit(exitStatus.ok);
-      },
-      (error: unknown) => {
-        logger.error({ err: error }, 'the shutdown was not clean');
-        process.exit(exitStatus.fatal);
-      },
-    );
+    if (isAsked) return node.skipWait(`${signal} was the second signal`);
+    isAsked = true;
+    if (values.number('millrace.safe.shutdown.timeout.ms') === 0) return shutDown(node, signal, logger);
+    logger.info({ signal }, 'checking that it is safe to stop; a second signal stops the node at once');
+    node.untilSafeToStop().then(() => shutDown(node, signal, logger));
   };
+}
+
+function shutDown(node: Node, signal: NodeJS.Signals, logger: Logger): void {
+  const begunAtMs = performance.now();
+  logger.info({ signal }, 'shutting down');
+  node.stop().then(
+    () => {
+      const stopMs = Math.round(performance.now() - begunAtMs);
+      const upSeconds = Math.round(performance.now() / 1000);
+      // Stop scripts wait for these words of Apache Kafka.
+      logger.info({}, 'shut down completed');
+      logger.info({ stopMs, upSeconds, counters: node.counters() }, 'stopped');
+      process.exit(exitStatus.ok);
+    },
+    (error: unknown) => {
+      logger.error({ err: error }, 'the shutdown was not clean');
+      process.exit(exitStatus.fatal);
+    },
+  );
 }
 
 /** Throws if there is no such level. Kafka's most detailed level, trace, is debug here. */

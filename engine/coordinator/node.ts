@@ -33,6 +33,7 @@ import type { NodeOptions } from './node-options.ts';
 import { registeredEndpoint, supportedFeatures } from './node-settings.ts';
 import { evictDoubtfulPages } from './page-cache.ts';
 import { plannedShards } from './planned-shards.ts';
+import { SafeStop } from './safe-stop.ts';
 import { ShardFailures } from './shard-failures.ts';
 import { bootThreads, type ShardRunner } from './shard-pool.ts';
 import { TlsStores } from './tls-stores.ts';
@@ -64,6 +65,9 @@ export class Node {
   private mirror: MirrorThread | undefined;
   /** The broker serves clients, and has not seen a mirror yet. */
   private awaitsMirror = false;
+  /** Identifies this process in its registrations. */
+  private incarnationId!: Uuid;
+  private safeStop: SafeStop | undefined;
 
   constructor(options: NodeOptions) {
     this.options = options;
@@ -235,6 +239,18 @@ export class Node {
       .catch((err: unknown) => options.logger.error({ err }, 'mirroring did not start'));
   }
 
+  /** Resolves when the node may stop, or when waiting for that is futile. It goes on serving meanwhile. */
+  untilSafeToStop(): Promise<void> {
+    const { options, metadata, broker, incarnationId } = this;
+    this.safeStop ??= new SafeStop({ ...options, metadata, broker, incarnationId });
+    return this.safeStop.over;
+  }
+
+  /** Ends `untilSafeToStop`. */
+  skipWait(why: string): void {
+    this.safeStop?.giveUp(why);
+  }
+
   /** Shuts down cleanly: closes connections, flushes and closes logs, and writes the clean shutdown markers. */
   async stop(): Promise<void> {
     const { broker, observer } = this;
@@ -263,6 +279,7 @@ export class Node {
     const { metadata, broker, directories, observer } = this;
     const online = directories.map(({ disk }) => disk).filter((disk) => disk.isOnline());
     await metadata.open(online, directory.disk, newClusterId);
+    this.incarnationId = broker?.incarnationId ?? randomUuid(metadata.random);
     if (broker === undefined) {
       // A controller's directories hold no replicas, so those without meta.properties are new.
       await claimNewDirectories(directories, metadata.storage, () => [], this.options);
@@ -285,6 +302,7 @@ export class Node {
   /** The committed image changed. */
   private committed(changes: ImageChanges): void {
     const { broker, metadata, registration } = this;
+    this.safeStop?.imageChanged();
     this.stores.imageChanged(metadata.image.committed);
     this.observer.committed(changes, metadata.image.committed.timestampMs);
     if (broker !== undefined) {
@@ -316,7 +334,7 @@ export class Node {
     const { config, logger } = this.options;
     const registration = new ControllerRegistration({
       nodeId: config.nodeId,
-      incarnationId: randomUuid(this.metadata.random),
+      incarnationId: this.incarnationId,
       endpoints: config.advertisedControllerListeners.map(registeredEndpoint),
       features: supportedFeatures(),
       clock: systemClock,

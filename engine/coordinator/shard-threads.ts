@@ -10,6 +10,7 @@ import type { PublisherMessage } from '../metadata/delta.ts';
 import type { CheckpointFiles } from '../replica/host.ts';
 import { crashOf } from '../replica/log-directory.ts';
 import type { LastStop } from '../replica/recovery/unclean-recovery.ts';
+import { flushService } from '../shard/flush-service.ts';
 import { journalService } from '../shard/partitions/shard-journals.ts';
 import { type ShardStats, statsService } from '../shard/shard-stats.ts';
 import type { ShardReport, ShardTask } from '../shard/shard-task.ts';
@@ -208,6 +209,12 @@ export class ShardThreads {
   /** Ends the threads. */
   async close(): Promise<void> {
     await this.pool.close();
+  }
+
+  /** Rejects with a `LinkError` if a shard does not respond. */
+  async flushLogs(): Promise<void> {
+    const links = this.pool.links.slice(0, this.options.placement.runningShards);
+    await Promise.all(links.map((link) => link.call(flushService, null)));
   }
 
   /** Each shard's resource usage and pending work. Rejects with a `LinkError` if a shard does not respond. */

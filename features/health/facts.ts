@@ -1,8 +1,9 @@
 /** The facts that both a check and a report need. Each is read at most once, so the two cannot disagree. */
 import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
-import { describeMembers, type QuorumMember } from '#client/quorum.ts';
+import { describeMembers } from '#client/quorum.ts';
 import { registeredBrokers } from '#client/registered-brokers.ts';
+import type { QuorumMember } from '#engine/base/quorum-members.ts';
 import { CommandError } from '../common/command-error.ts';
 import { disksOf } from './disks.ts';
 import { describeMaintenance } from './maintenance.ts';

@@ -1,11 +1,12 @@
 /** `millrace node drain`: reassigns a node's partitions, and can then decommission the node. */
 
 import { KafkaError, throwIfError } from '#client/errors.ts';
+import { votersIn } from '#engine/base/quorum-members.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { drainBroker } from '#features/balance/nodes/drain.ts';
 import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
-import { partitionsText, votersIn } from '#features/balance/nodes/safety.ts';
+import { partitionsText } from '#features/balance/nodes/safety.ts';
 import {
   hostOf,
   isKnown,

@@ -1,10 +1,11 @@
 /** `millrace node add` and `replace`: joins a node with empty disks to the cluster. */
 
 import { resolve } from 'node:path';
+import { votersIn } from '#engine/base/quorum-members.ts';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { fillBroker } from '#features/balance/nodes/drain.ts';
 import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
-import { partitionsText, votersIn } from '#features/balance/nodes/safety.ts';
+import { partitionsText } from '#features/balance/nodes/safety.ts';
 import { isKnown, isUpIn, untilBrokerIs, waitUntilRecovered } from '#features/balance/nodes/steps.ts';
 import type { RunSettings } from '#features/balance/once.ts';
 import type { ClusterSurvey } from '#features/balance/survey.ts';

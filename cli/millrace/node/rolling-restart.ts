@@ -1,7 +1,8 @@
 /** `millrace node restart`: a rolling restart or upgrade. Nodes restart one at a time, each once it is safe to stop. */
 
+import { isCaughtUp, votersIn } from '#engine/base/quorum-members.ts';
+import { quorumRisks } from '#engine/base/stop-risks.ts';
 import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
-import { isCaughtUp, quorumRisks, votersIn } from '#features/balance/nodes/safety.ts';
 import {
   hostOf,
   isKnown,

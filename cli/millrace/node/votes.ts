@@ -1,10 +1,9 @@
 /** Adds and removes voters (KIP-853). */
 
 import { KafkaError } from '#client/errors.ts';
-import { lostVoters, type QuorumMember } from '#client/quorum.ts';
+import { isCaughtUp, lostVoters, type QuorumMember, votersIn } from '#engine/base/quorum-members.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
-import { isCaughtUp, votersIn } from '#features/balance/nodes/safety.ts';
 import { readSetting } from '#features/balance/nodes/steps.ts';
 import { addController, removeController } from '../../kit/change-voters.ts';
 

@@ -21,6 +21,7 @@ export function registerController(
     const errorMessage = 'The current MetadataVersion is too old to support controller registrations.';
     return respond({ throttleTimeMs: 0, errorCode: errorCode.UNSUPPORTED_VERSION, errorMessage });
   }
+  const before = context.image.controller(request.controllerId);
   const record: MetadataRecord = {
     apiKey: recordKey.registerController,
     version: 0,
@@ -31,6 +32,8 @@ export function registerController(
       ...registeredFields(request),
       ...(request.expiries && { expiries: request.expiries }),
       ...(request.storeWarnings && { storeWarnings: request.storeWarnings }),
+      // A process may register again while it stops, and must not count as running then.
+      ...(before?.mayStop && before.incarnationId === request.incarnationId && { mayStop: true }),
     },
   };
   return decide([record, ...recordsAfterLoss(context, request)], { throttleTimeMs: 0, errorCode: 0, errorMessage: '' });

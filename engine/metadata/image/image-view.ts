@@ -87,6 +87,10 @@ export class WrittenView {
     return this.#state.brokers.entries();
   }
 
+  controller(id: NodeId): ControllerState | undefined {
+    return this.#state.controllers.get(id);
+  }
+
   controllers(): IterableIterator<[NodeId, ControllerState]> {
     return this.#state.controllers.entries();
   }

@@ -180,6 +180,7 @@ function replayRegisterBroker(state: ImageState, record: RegisterBrokerRecord): 
     inControlledShutdown: record.inControlledShutdown,
     logDirs: record.logDirs,
     cordonedLogDirs: record.cordonedLogDirs,
+    ...(record.mayStop && { mayStop: true }),
   });
 }
 
@@ -210,6 +211,7 @@ function replayRegistrationChange(state: ImageState, record: BrokerRegistrationC
   if (record.inControlledShutdown !== 0) change.inControlledShutdown = record.inControlledShutdown === 1;
   if (record.logDirs.length > 0) change.logDirs = record.logDirs;
   if (record.cordonedLogDirs !== null) change.cordonedLogDirs = record.cordonedLogDirs;
+  if (record.mayStop) change.mayStop = true;
   changeBroker(state, record.brokerId, change);
 }
 
@@ -228,6 +230,7 @@ function replayRegisterController(state: ImageState, record: RegisterControllerR
     features: record.features.map(plainRange),
     ...(record.expiries && { certificates: record.expiries.certificates.map(plainExpiry) }),
     ...(record.storeWarnings && { storeWarnings: [...record.storeWarnings.texts] }),
+    ...(record.mayStop && { mayStop: true }),
   });
 }
 

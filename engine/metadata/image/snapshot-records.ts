@@ -110,11 +110,12 @@ function brokerRecord(broker: BrokerState, version: number): MetadataRecord {
     inControlledShutdown: broker.inControlledShutdown,
     logDirs: version >= 3 ? broker.logDirs : [],
     cordonedLogDirs: version >= 4 ? broker.cordonedLogDirs : null,
+    ...(broker.mayStop && { mayStop: true }),
   };
   return { apiKey: recordKey.registerBroker, version, message };
 }
 
-function controllerRecord(controller: ControllerState): MetadataRecord {
+export function controllerRecord(controller: ControllerState): MetadataRecord {
   const message = {
     controllerId: controller.id,
     incarnationId: controller.incarnationId,
@@ -123,6 +124,7 @@ function controllerRecord(controller: ControllerState): MetadataRecord {
     features: controller.features,
     ...(controller.certificates && { expiries: { certificates: controller.certificates } }),
     ...(controller.storeWarnings && { storeWarnings: { texts: controller.storeWarnings } }),
+    ...(controller.mayStop && { mayStop: true }),
   };
   return { apiKey: recordKey.registerController, version: 0, message };
 }

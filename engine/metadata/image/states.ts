@@ -35,6 +35,8 @@ export interface BrokerState {
   readonly logDirs: readonly DirectoryId[];
   /** Directories that get no new replicas, or null if the broker has not reported them. */
   readonly cordonedLogDirs: readonly DirectoryId[] | null;
+  /** The controller has allowed this process to stop. */
+  readonly mayStop?: true;
 }
 
 export interface ControllerState {
@@ -47,6 +49,8 @@ export interface ControllerState {
   readonly certificates?: readonly CertificateExpiry[];
   /** Absent unless such a node warns about its stores. */
   readonly storeWarnings?: readonly string[];
+  /** The controller has allowed this process to stop. */
+  readonly mayStop?: true;
 }
 
 /** The configs of one resource, as records set them. Never empty. */

@@ -176,6 +176,14 @@ export class PartitionMaintenance {
     });
   }
 
+  /** Flushes the open logs. The others were flushed when they were closed. */
+  flushAll(done: () => void): void {
+    const rows = Array.from(this.replicas.live(), ({ identity }) => identity.row);
+    const flush = (partition: Partition, next: () => void): void => this.flush(partition, next);
+    const oneDone = countdown(this.replicas.directories.length, done);
+    visitLogs(this.replicas, this.slices, rows, maintenanceLimits.visitsAtOnce, flush, oneDone);
+  }
+
   /** Looks for vanished files in one open log after the other. A closed log is checked when it is opened. */
   private checkFiles(): void {
     this.nextFileCheckMs = Number.POSITIVE_INFINITY;
@@ -268,10 +276,14 @@ export class PartitionMaintenance {
 
   private flushIfDue(partition: Partition, wallMs: number): void {
     partition.published.recoveryPoint();
-    if (!partition.log.isFlushDue(wallMs)) return;
+    if (partition.log.isFlushDue(wallMs)) this.flush(partition);
+  }
+
+  private flush(partition: Partition, done?: () => void): void {
     partition.log.flush((error) => {
       if (error !== null) this.logger.error({ err: error, partition: partition.name }, 'a flush failed');
       else partition.published.recoveryPoint();
+      done?.();
     }, true);
   }
 

@@ -2,8 +2,9 @@
 import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
-import { describeMembers, type QuorumMember } from '#client/quorum.ts';
+import { describeMembers } from '#client/quorum.ts';
 import { isRetriable } from '#client/with-retries.ts';
+import type { QuorumMember } from '#engine/base/quorum-members.ts';
 import { CommandError } from '../../common/command-error.ts';
 import { pause } from '../../common/pause.ts';
 import { timeText } from '../explain.ts';

@@ -2,14 +2,16 @@
 
 import { alterConfigs } from '#client/alter-configs.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
-import { type QuorumMember, quorumRequest } from '#client/quorum.ts';
+import { quorumRequest } from '#client/quorum.ts';
+import { type QuorumMember, votersIn } from '#engine/base/quorum-members.ts';
+import { risksOfStop, type StopRisk } from '#engine/base/stop-risks.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { CommandError } from '../../common/command-error.ts';
 import { countText } from '../../common/text/count-text.ts';
-import { type ClusterSurvey, readMinIsr } from '../survey.ts';
+import { askTimeoutMs, type ClusterSurvey, readMinIsr } from '../survey.ts';
 import { hiddenLastReplicas } from './hidden-topics.ts';
 import type { NodeOperation } from './node-operation.ts';
-import { laggingPartitions, partitionsText, risksOfStop, type StopRisk, votersIn } from './safety.ts';
+import { laggingPartitions, partitionsText } from './safety.ts';
 
 export const cordonKey = 'cordoned.log.dirs';
 
@@ -71,9 +73,20 @@ export async function untilSafeToStop(work: NodeOperation, id: number): Promise<
   await work.waitFor(`node ${id} can stop`, async () => {
     const risks = await readRisks(work, id);
     rejectPermanentRisks(work, id, risks);
-    return risks.find(({ isLasting }) => !isLasting)?.text ?? null;
+    return risks.find(({ isLasting }) => !isLasting)?.text ?? (await controllersObstacle(work, id));
   });
   await work.cluster.confirmLease();
+}
+
+/**
+ * Asks the controller too, because only it knows which other nodes it has allowed to stop. With its permission, the node
+ * skips its own wait. A controller that lacks this extension, or refuses the user, gives no verdict, and then the node
+ * decides for itself.
+ */
+async function controllersObstacle(work: NodeOperation, nodeToStop: number): Promise<string | null> {
+  const options = { controller: true, isRepeatable: true, timeoutMs: askTimeoutMs } as const;
+  const { stopVerdict } = await work.client.call(apiKey.ElectLeaders, { topicPartitions: [], nodeToStop }, options);
+  return stopVerdict?.mayStop === false ? stopVerdict.reason : null;
 }
 
 export function untilBrokerIs(work: NodeOperation, id: number, state: 'up' | 'down'): Promise<void> {

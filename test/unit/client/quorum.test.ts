@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeMembers, type QuorumMember } from '#client/quorum.ts';
+import { describeMembers } from '#client/quorum.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
+import type { QuorumMember } from '#engine/base/quorum-members.ts';
 import { quorumWarnings } from '#features/health/quorum.ts';
 
 const nowMs = 1_000_000;

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { QuorumMember } from '#client/quorum.ts';
-import { laggingPartitions, risksOfStop } from '#features/balance/nodes/safety.ts';
+
+import type { QuorumMember } from '#engine/base/quorum-members.ts';
+import { risksOfStop } from '#engine/base/stop-risks.ts';
+import { laggingPartitions } from '#features/balance/nodes/safety.ts';
 import { twoVotersWarning } from '#features/health/quorum.ts';
 import { partition } from '../clusters.ts';
 

@@ -1,0 +1,174 @@
+/** Decides whether a node may stop now (docs/decisions/0074). */
+import { assert } from '../base/assert.ts';
+import type { NodeId, Uuid } from '../base/brands.ts';
+import { metadataLogLimits } from '../base/metadata-limits.ts';
+import { membersOf, type QuorumMember, votersIn } from '../base/quorum-members.ts';
+import { isNeededInSync, type ReplicatedPartition, risksOfStop, type StopRisk } from '../base/stop-risks.ts';
+import type { PartitionShape } from '../metadata/image/partition-state.ts';
+import { controllerRecord } from '../metadata/image/snapshot-records.ts';
+import type { BrokerState, ControllerState } from '../metadata/image/states.ts';
+import type { StopVerdict } from '../protocol/generated/broker-heartbeat-response.js';
+import type { MetadataRecord } from '../protocol/record-frame.ts';
+import { registrationChange } from './broker-lifecycle.ts';
+import { type Decision, type DecisionContext, decide, respond } from './decision.ts';
+import { controllerLimits } from './limits.ts';
+import { PartitionChanger } from './partition-changer.ts';
+import type { KnownStopRequest, StopRequest } from './stop-requests.ts';
+
+/** One process of a node, with its registrations. */
+interface KnownNode {
+  readonly id: NodeId;
+  readonly incarnationId: Uuid | null;
+  readonly broker: BrokerState | undefined;
+  readonly controller: ControllerState | undefined;
+  readonly request: KnownStopRequest | undefined;
+  /** It was allowed to stop, or has begun a controlled shutdown without asking. It counts as down. */
+  readonly isStopping: boolean;
+}
+
+/** A node that was asked to stop wants to know whether it may. Its permission lasts until it registers again. */
+export function decideOwnStop(context: DecisionContext, id: NodeId, incarnationId: Uuid): Decision<StopVerdict> {
+  const cluster = new Cluster(context);
+  const registered = [context.image.broker(id), context.image.controller(id)].filter((each) => each !== undefined);
+  const isRegistered = registered.some((each) => each.incarnationId === incarnationId);
+  // A process that has only just started must not use the permission of its predecessor.
+  if (!isRegistered && registered.length > 0) {
+    return respond({ mayStop: false, reason: 'another process is registered with its ID' });
+  }
+  const node = cluster.node(id, isRegistered ? incarnationId : null);
+  const allow = (reason: string, others: readonly KnownNode[] = []): Decision<StopVerdict> => ({
+    ...decide([node, ...others].flatMap(permissionRecords), { mayStop: true, reason }),
+    ...(node.incarnationId === null && { stopRequest: requestOf(node, 'allowed') }),
+  });
+  if (node.isStopping) return allow('the controller has allowed it already');
+  const risks = cluster.risksOf(node);
+  const obstacle = risks.find(({ isLasting }) => !isLasting);
+  if (obstacle === undefined) return allow(reasonDespite(risks));
+  const others = cluster.remaining().filter((other) => other.id !== id);
+  // All get their permission now, because there may be no controller left to ask afterwards.
+  if (others.every(({ request }) => request?.is === 'waiting')) {
+    return allow('all remaining nodes were asked to stop', others);
+  }
+  return { ...respond({ mayStop: false, reason: obstacle.text }), stopRequest: requestOf(node, 'waiting') };
+}
+
+/** A command is about to stop a node, which then does not wait. The permission expires, in case the command fails. */
+export function decidePlannedStop(context: DecisionContext, id: NodeId): Decision<StopVerdict> {
+  const cluster = new Cluster(context);
+  const node = cluster.node(id);
+  const risks = cluster.risksOf(node);
+  const obstacle = risks.find(({ isLasting }) => !isLasting);
+  const decision = respond({ mayStop: obstacle === undefined, reason: obstacle?.text ?? reasonDespite(risks) });
+  // Remembering any ID that a client names would take unbounded memory.
+  if (!cluster.has(id)) return decision;
+  const is = obstacle === undefined ? 'allowed' : (node.request?.is ?? 'planned');
+  return { ...decision, stopRequest: requestOf(node, is) };
+}
+
+function requestOf({ id, incarnationId }: KnownNode, is: StopRequest['is']): StopRequest {
+  return { nodeId: id, incarnationId, is };
+}
+
+function reasonDespite(risks: readonly StopRisk[]): string {
+  assert(
+    risks.every(({ isLasting }) => isLasting),
+    'a node must wait for a risk that can pass',
+  );
+  if (risks.length === 0) return 'the quorum and min.insync.replicas hold without it';
+  return `waiting cannot help, because ${risks.map(({ text }) => text).join(', and ')}`;
+}
+
+function permissionRecords({ broker, controller }: KnownNode): MetadataRecord[] {
+  const records: MetadataRecord[] = [];
+  if (broker !== undefined && !broker.mayStop) records.push(registrationChange(broker, { mayStop: true }, 0));
+  if (controller !== undefined && !controller.mayStop) records.push(controllerRecord({ ...controller, mayStop: true }));
+  return records;
+}
+
+/** The cluster as it will be once the nodes that are stopping have stopped. */
+class Cluster {
+  private readonly context: DecisionContext;
+  private readonly members: readonly QuorumMember[];
+  private readonly leaderTimeMs: number;
+
+  constructor(context: DecisionContext) {
+    const quorum = context.quorum?.();
+    assert(quorum != null, 'only the leader of the quorum decides whether a node may stop');
+    this.context = context;
+    this.members = membersOf(quorum);
+    this.leaderTimeMs = this.members.find(({ role }) => role === 'active')!.lastFetchMs;
+  }
+
+  has(id: NodeId): boolean {
+    return this.context.image.broker(id) !== undefined || this.members.some((member) => member.id === id);
+  }
+
+  node(id: NodeId, incarnationId = this.latestIncarnation(id)): KnownNode {
+    const { image, sessions, nowMs } = this.context;
+    const [anyBroker, anyController] = [image.broker(id), image.controller(id)];
+    const broker = anyBroker?.incarnationId === incarnationId ? anyBroker : undefined;
+    const controller = anyController?.incarnationId === incarnationId ? anyController : undefined;
+    const request = sessions.stopRequests.find(id, incarnationId, nowMs);
+    const isStopping = Boolean(
+      broker?.mayStop || broker?.inControlledShutdown || controller?.mayStop || request?.is === 'allowed',
+    );
+    return { id, incarnationId, broker, controller, request, isStopping };
+  }
+
+  /** A node that has changed its roles leaves a registration behind, and a combined node registers its controller first. */
+  private latestIncarnation(id: NodeId): Uuid | null {
+    const [broker, controller] = [this.context.image.broker(id), this.context.image.controller(id)];
+    const isVoter = votersIn(this.members).some((voter) => voter.id === id);
+    return (isVoter ? (controller ?? broker) : (broker ?? controller))?.incarnationId ?? null;
+  }
+
+  risksOf(node: KnownNode): StopRisk[] {
+    const { image, nowMs } = this.context;
+    // A voter that has stopped without asking appears live for seconds, so it must have fetched since the request.
+    const maxAgeMs = Math.min(nowMs - (node.request?.sinceMs ?? nowMs), controllerLimits.liveVoterMs);
+    const isDown = (voter: QuorumMember): boolean =>
+      this.node(voter.id).isStopping || this.leaderTimeMs - voter.lastFetchMs > maxAgeMs;
+    const members = this.members.map((member): QuorumMember => {
+      if (member.role === 'observer') return member;
+      // A new controller may not have heard from the node itself yet, which must not pass for a voter that is lost.
+      if (member.id === node.id) return { ...member, role: 'standby' };
+      return isDown(member) ? { ...member, role: 'silent' } : member;
+    });
+    const changer = new PartitionChanger(this.context);
+    const minimumOf = (topic: string): number => changer.minInsyncReplicas(image.topicByName(topic)!.id);
+    return risksOfStop(node.id, this.partitionsThatNeed(node.id, minimumOf), minimumOf, members);
+  }
+
+  private *partitionsThatNeed(id: NodeId, minimumOf: (topic: string) => number): Generator<ReplicatedPartition> {
+    const { image } = this.context;
+    if (image.broker(id) === undefined) return;
+    const isDown = ({ id: other, mayStop }: BrokerState): boolean => mayStop === true || this.node(other).isStopping;
+    const down = new Set(
+      [...image.brokers()].flatMap(([other, broker]) => (other !== id && isDown(broker) ? [other] : [])),
+    );
+    const inSyncOf = ({ isr }: PartitionShape) => (down.size === 0 ? isr : isr.filter((each) => !down.has(each)));
+    for (const [topicId, { name: topic }] of image.topics()) {
+      const minimum = minimumOf(topic);
+      // Most topics are skipped by their few shapes, because this is repeated while a node waits.
+      if (image.partitionShapes(topicId)?.some((each) => isNeededInSync(id, inSyncOf(each), minimum)) === false)
+        continue;
+      for (let partition = 0, count = image.partitionCount(topicId); partition < count; partition++) {
+        const state = image.partition(topicId, partition)!;
+        yield { topic, partition, replicas: state.replicas, inSync: inSyncOf(state) };
+      }
+    }
+  }
+
+  /** The nodes that may be running, including those that are starting, and that are not stopping. */
+  remaining(): KnownNode[] {
+    const { image, sessions, nowMs } = this.context;
+    // A new controller cannot know yet whether a voter that it has not heard from is down.
+    const ageOf = ({ lastFetchMs }: QuorumMember): number =>
+      lastFetchMs < 0 ? nowMs - sessions.stopRequests.activeSinceMs : this.leaderTimeMs - lastFetchMs;
+    const ids = new Set(
+      this.members.filter((each) => ageOf(each) <= metadataLogLimits.silentVoterMs).map(({ id }) => id),
+    );
+    for (const [id, { fenced }] of image.brokers()) if (!fenced) ids.add(id);
+    return [...ids].map((id) => this.node(id)).filter(({ isStopping }) => !isStopping);
+  }
+}

@@ -1,6 +1,8 @@
 import { membersOf, type QuorumMember } from '#engine/base/quorum-members.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import type { ControllerProperty } from '#engine/protocol/generated/describe-quorum-response.js';
 import type { ResponseOf } from './api.ts';
+import type { Client } from './client.ts';
 import { throwIfError } from './errors.ts';
 
 type Response = ResponseOf<typeof apiKey.DescribeQuorum>;
@@ -30,4 +32,13 @@ export async function describeMembers(
     voters: currentVoters.map(replicaOf),
     observers: observers.map(replicaOf),
   });
+}
+
+/** The properties that the controllers have registered. Other active controllers than Millrace's know none. */
+export async function describeControllerProperties(
+  client: Pick<Client, 'call'>,
+): Promise<readonly ControllerProperty[]> {
+  const response = await client.call(apiKey.DescribeQuorum, { ...quorumRequest, includeProperties: true });
+  throwIfError(response.errorCode, 'DescribeQuorum', response.errorMessage);
+  return response.properties ?? [];
 }

@@ -254,6 +254,8 @@ function sourceOf(
     listeners,
     maxPartitions,
     lagNames,
+    machine: task.machine,
+    hasSafeShutdown: task.hasSafeShutdown,
     servesStrimzi: task.servesStrimzi,
     exports: task.otlp === null ? undefined : { sent: 0, failed: 0 },
     threads: task.threads.map((cells) => new Float64Array(cells)),

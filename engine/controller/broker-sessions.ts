@@ -5,6 +5,7 @@ import type { BrokerState } from '../metadata/image/states.ts';
 import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-request.js';
 import type { SilentHost } from '../protocol/silent-hosts.ts';
 import { CrashedIsrs } from './crashed-isrs.ts';
+import { NodeReturns } from './node-returns.ts';
 import { isActive } from './placement.ts';
 import { StopRequests } from './stop-requests.ts';
 
@@ -29,6 +30,7 @@ export interface BrokerContact {
 export interface SessionView {
   readonly crashedIsrs: Pick<CrashedIsrs, 'membersOf'>;
   readonly stopRequests: Pick<StopRequests, 'find' | 'activeSinceMs'>;
+  readonly returns: Pick<NodeReturns, 'msSinceReturn'>;
   /** Whether the broker sent anything under this registration within the session timeout. */
   isAlive(id: NodeId, epoch: Offset, nowMs: number): boolean;
   /** The offset up to which every active broker has published the metadata log; Infinity if no broker is active. */
@@ -68,6 +70,7 @@ const none: readonly ImpairedLogDir[] = [];
 export class BrokerSessions implements SessionView {
   readonly crashedIsrs = new CrashedIsrs();
   readonly stopRequests = new StopRequests();
+  readonly returns = new NodeReturns();
   /** The brokers that were unfenced when this controller became active, and have sent nothing since. */
   readonly silentSinceActivation = new Set<NodeId>();
   /** Those among them whose successors have tried to register. */

@@ -249,6 +249,9 @@ export class Controller {
   }
 
   #imageChanged(changes: ImageChanges): void {
+    const { image, clock } = this.#options;
+    if (changes.brokersChanged || changes.controllersChanged)
+      this.#sessions.returns.update(image.committed, clock.monotonicMs());
     this.#admission.imageChanged(changes);
     this.#options.committed(changes);
     this.#awaitingCommit.reached(changes.imageOffset);

@@ -1,4 +1,4 @@
-/** Decides whether a node may stop now (docs/decisions/0074). */
+/** Decides whether a node may stop now (docs/internals/safe-shutdown.md). */
 import { assert } from '../base/assert.ts';
 import type { NodeId, Uuid } from '../base/brands.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
@@ -7,6 +7,7 @@ import { isNeededInSync, type ReplicatedPartition, risksOfStop, type StopRisk } 
 import type { PartitionShape } from '../metadata/image/partition-state.ts';
 import { controllerRecord } from '../metadata/image/snapshot-records.ts';
 import type { BrokerState, ControllerState } from '../metadata/image/states.ts';
+import type { OwnStopRequest } from '../protocol/generated/broker-heartbeat-request.js';
 import type { StopVerdict } from '../protocol/generated/broker-heartbeat-response.js';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { registrationChange } from './broker-lifecycle.ts';
@@ -27,7 +28,11 @@ interface KnownNode {
 }
 
 /** A node that was asked to stop wants to know whether it may. Its permission lasts until it registers again. */
-export function decideOwnStop(context: DecisionContext, id: NodeId, incarnationId: Uuid): Decision<StopVerdict> {
+export function decideOwnStop(
+  context: DecisionContext,
+  id: NodeId,
+  { incarnationId, pauseMs }: OwnStopRequest,
+): Decision<StopVerdict> {
   const cluster = new Cluster(context);
   const registered = [context.image.broker(id), context.image.controller(id)].filter((each) => each !== undefined);
   const isRegistered = registered.some((each) => each.incarnationId === incarnationId);
@@ -42,14 +47,14 @@ export function decideOwnStop(context: DecisionContext, id: NodeId, incarnationI
   });
   if (node.isStopping) return allow('the controller has allowed it already');
   const risks = cluster.risksOf(node);
-  const obstacle = risks.find(({ isLasting }) => !isLasting);
-  if (obstacle === undefined) return allow(reasonDespite(risks));
   const others = cluster.remaining().filter((other) => other.id !== id);
+  const obstacle = risks.find(({ isLasting }) => !isLasting)?.text ?? recentReturn(context, others, pauseMs);
+  if (obstacle === undefined) return allow(reasonDespite(risks));
   // All get their permission now, because there may be no controller left to ask afterwards.
   if (others.every(({ request }) => request?.is === 'waiting')) {
     return allow('all remaining nodes were asked to stop', others);
   }
-  return { ...respond({ mayStop: false, reason: obstacle.text }), stopRequest: requestOf(node, 'waiting') };
+  return { ...respond({ mayStop: false, reason: obstacle }), stopRequest: requestOf(node, 'waiting') };
 }
 
 /** A command is about to stop a node, which then does not wait. The permission expires, in case the command fails. */
@@ -63,6 +68,18 @@ export function decidePlannedStop(context: DecisionContext, id: NodeId): Decisio
   if (!cluster.has(id)) return decision;
   const is = obstacle === undefined ? 'allowed' : (node.request?.is ?? 'planned');
   return { ...decision, stopRequest: requestOf(node, is) };
+}
+
+/** Clients may still have the former address of a node that has just returned, so it cannot take over yet. */
+function recentReturn(
+  { sessions, nowMs }: DecisionContext,
+  nodes: readonly KnownNode[],
+  pauseMs: number,
+): string | undefined {
+  const recent = nodes.find(
+    ({ broker, controller }) => sessions.returns.msSinceReturn(broker, controller, nowMs) < pauseMs,
+  );
+  return recent && `node ${recent.id} has been back for less than millrace.safe.shutdown.pause.ms`;
 }
 
 function requestOf({ id, incarnationId }: KnownNode, is: StopRequest['is']): StopRequest {

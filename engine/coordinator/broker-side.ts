@@ -39,7 +39,7 @@ import type { MetadataSide } from './metadata-side.ts';
 import { Milestones } from './milestones.ts';
 import { claimNewDirectories, directoriesOfReplicas } from './new-directories.ts';
 import { journalsOf } from './node-journals.ts';
-import { cordonedDirectories, registeredEndpoint, supportedFeatures } from './node-settings.ts';
+import { cordonedDirectories, registeredEndpoint, registeredProperties, supportedFeatures } from './node-settings.ts';
 import { markRunning, removeRunningMarker } from './running-marker.ts';
 import { type ShardSetup, ShardThreads } from './shard-threads.ts';
 import { StaleCheckpoints } from './stale-checkpoints.ts';
@@ -168,7 +168,7 @@ export class BrokerSide {
         // At the controller's first attempt, the cluster's metadata.version may not have supported controller
         // registration.
         if (isAfter && hasControllerRegistration(metadataVersion)) {
-          this.controller?.imageChanged(committed.controllers.get(config.nodeId));
+          this.controller?.imageChanged(committed.controllers.get(config.nodeId), committed.epoch);
         }
         this.milestones.note('published');
       },
@@ -387,7 +387,8 @@ export class BrokerSide {
     const common = { nodeId, incarnationId, features: supportedFeatures(), clock: systemClock, logger };
     const { ask } = metadata.toController;
     const endpoints = config.isController ? config.advertisedControllerListeners.map(registeredEndpoint) : null;
-    if (endpoints !== null) this.controller = new ControllerRegistration({ ...common, endpoints, ask });
+    const properties = registeredProperties(config);
+    if (endpoints !== null) this.controller = new ControllerRegistration({ ...common, endpoints, properties, ask });
     return new BrokerRegistration({
       ...common,
       clusterId: metadata.clusterId,

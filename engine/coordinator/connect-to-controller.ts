@@ -30,6 +30,7 @@ export function connectToController(node: NodeOptions, metadata: MetadataSide, l
     own: localController({
       controller,
       quorum: raft,
+      properties: () => metadata.image.committed.controllerProperties(),
       logger,
       authorizer: metadata.authorizer,
       changeVoters: (key, version, body, by) =>

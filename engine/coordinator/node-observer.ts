@@ -140,6 +140,8 @@ export class NodeObserver {
       nodeId: config.nodeId,
       clusterId,
       version: millraceVersion(),
+      machine: values.text('millrace.machine'),
+      hasSafeShutdown: values.number('millrace.safe.shutdown.timeout.ms') > 0,
       shards,
       maxPartitions: values.number('millrace.metrics.partitions.max'),
       measuresLag: values.number('millrace.metrics.lag.offsets.max') > 0,
@@ -238,6 +240,7 @@ export class NodeObserver {
     cells.set('raftVoters', quorum?.voters.length ?? 0);
     cells.set('raftObservers', quorum?.observers.length ?? 0);
     cells.set('silentVoters', quorum === null ? 0 : silentVoters(quorum).length);
+    cells.set('isVoter', raft.isVoter);
     cells.set('lacksVote', isController && missingVote(raft) !== null);
     cells.set('hasMetadataLoss', isController && raft.hasLoss);
     cells.set('hasLostMetadata', raft.losses.hasLostMetadata);

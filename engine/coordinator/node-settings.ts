@@ -8,7 +8,7 @@ import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
 import { type DynamicBrokerConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
 import type { CommittedView } from '../metadata/image/image-view.ts';
-import type { Endpoint, SupportedRange } from '../metadata/image/states.ts';
+import type { Endpoint, NodeProperty, SupportedRange } from '../metadata/image/states.ts';
 import { features, latestMetadataVersion, metadataVersionFeature, minMetadataVersion } from '../protocol/features.ts';
 import { TokenIndex } from '../security/sasl/tokens.ts';
 
@@ -85,6 +85,15 @@ export function cordonedDirectories<D extends { readonly path: string }>(
     }
     return cordoned;
   };
+}
+
+/** The properties that `millrace status` needs from a controller. It can ask a broker for those that a broker has. */
+export function registeredProperties({ originals, isBroker }: BrokerConfig): NodeProperty[] {
+  const overridable = isBroker ? [] : ['min.insync.replicas', 'unclean.leader.election.enable'];
+  return ['millrace.machine', ...overridable].flatMap((name) => {
+    const value = originals.get(name)?.trim();
+    return value ? { name, value } : [];
+  });
 }
 
 export function registeredEndpoint({ listener, host, port, securityProtocol }: ConfiguredEndpoint): Endpoint {

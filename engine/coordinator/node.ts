@@ -30,7 +30,7 @@ import type { MirrorThread } from './mirror-thread.ts';
 import { claimNewDirectories } from './new-directories.ts';
 import { NodeObserver } from './node-observer.ts';
 import type { NodeOptions } from './node-options.ts';
-import { registeredEndpoint, supportedFeatures } from './node-settings.ts';
+import { registeredEndpoint, registeredProperties, supportedFeatures } from './node-settings.ts';
 import { evictDoubtfulPages } from './page-cache.ts';
 import { plannedShards } from './planned-shards.ts';
 import { SafeStop } from './safe-stop.ts';
@@ -316,7 +316,7 @@ export class Node {
     const { committed } = metadata.image;
     // Older metadata.versions do not support controller registration.
     if (!hasControllerRegistration(committed.features.get(metadataVersionFeature) ?? 0)) return;
-    registration?.imageChanged(committed.controllers.get(this.options.config.nodeId));
+    registration?.imageChanged(committed.controllers.get(this.options.config.nodeId), committed.epoch);
   }
 
   private announceControllerCertificates(broker: BrokerSide): void {
@@ -337,6 +337,7 @@ export class Node {
       incarnationId: this.incarnationId,
       endpoints: config.advertisedControllerListeners.map(registeredEndpoint),
       features: supportedFeatures(),
+      properties: registeredProperties(config),
       clock: systemClock,
       logger,
       ask: this.metadata.toController.ask,

@@ -26,6 +26,7 @@ export class SafeStop {
       nodeId: config.nodeId,
       incarnationId,
       timeoutMs: config.values.number('millrace.safe.shutdown.timeout.ms'),
+      pauseMs: config.values.number('millrace.safe.shutdown.pause.ms'),
       silenceMs: config.values.number('broker.session.timeout.ms'),
       clock: systemClock,
       logger,

@@ -282,6 +282,7 @@ millrace_open_partitions | gauge | shard | Partitions whose log is open.
 millrace_authentications_total | counter | result | SASL authentications and re-authentications, by result: accepted or refused.
 millrace_connections_refused_total | counter | | Connections closed immediately because of a connection limit.
 millrace_controller_without_vote | gauge | | 1 on a controller that is not a voter, for example after losing its disk, or that waits for lost metadata. The log and millrace status show the fix.
+millrace_voter_machine | info | machine | The millrace.machine of a voter. It is absent on other nodes, and if that property is not set.
 millrace_peer_failures_total | counter | peer | Failed connections, handshakes and requests to another node or to the identity_provider, and failed renewals of s3_credentials that are still valid. The log names each peer and reason.
 millrace_certificate_expiry_timestamp_seconds | gauge | listener, store, subject, serial | When a certificate in a listener's keystore or truststore expires, in seconds since 1970. The listener of HTTPS is http. The store crl has the revocation lists, by issuer.
 millrace_metadata_lost | gauge | | 1 on a node whose metadata the cluster has given up, until the file metadata-loss is deleted from its metadata directory.

@@ -32,6 +32,7 @@ export function collectNode(out: Exposition, source: MetricsSource, sums: Sums, 
   );
   out.single(`${controller}lastcommittedrecordoffset`, node.get('raftHighWatermark') - 1);
   out.single('millrace_controller_without_vote', Math.max(node.get('lacksVote'), node.get('hasMetadataLoss')));
+  if (source.machine && node.get('isVoter') === 1) out.begin('millrace_voter_machine').sample(1, source.machine);
   out.single(`${controller}metadataerrorcount`, sumScalar(source, 'metadataErrors'));
   out.single('millrace_metadata_lost', node.get('hasLostMetadata'));
   out.single('millrace_broker_without_controller', node.get('lacksController'));

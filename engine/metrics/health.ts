@@ -14,6 +14,8 @@ export interface Health {
   readonly nodeId: number;
   readonly clusterId: string;
   readonly version: string;
+  /** Whether the node waits until it is safe to stop. */
+  readonly safeShutdown: boolean;
   readonly shards: readonly { readonly shard: number; readonly isAlive: boolean; readonly lateMs: number }[];
   readonly logDirectories: readonly { readonly path: string; readonly isOnline: boolean }[];
   readonly metadataLog: { readonly leaderId: number; readonly epoch: number; readonly highWatermark: number };
@@ -64,6 +66,7 @@ export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {
     nodeId: source.nodeId,
     clusterId: source.clusterId,
     version: source.version,
+    safeShutdown: source.hasSafeShutdown === true,
     shards,
     logDirectories,
     metadataLog: {

@@ -17,6 +17,9 @@ export interface MetricsSource {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly version: string;
+  /** millrace.machine; absent or empty if it is unknown. */
+  readonly machine?: string;
+  readonly hasSafeShutdown?: boolean;
   /** The maximum number of shards of the node: see `runningShards`. */
   readonly shards: number;
   /** Cells of the shards, then of the coordinator. */

@@ -16,6 +16,9 @@ export interface MetricsTask {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly version: string;
+  /** millrace.machine; empty if it is unknown. */
+  readonly machine: string;
+  readonly hasSafeShutdown: boolean;
   readonly shards: number;
   readonly maxPartitions: number;
   readonly measuresLag: boolean;

@@ -30,6 +30,7 @@ const nodeFields = [
   'silentVoters',
   /** A controller that only observes a quorum whose voters are dynamic. */
   'lacksVote',
+  'isVoter',
   /** A controller that may have lost committed metadata, and has not caught up yet. */
   'hasMetadataLoss',
   /** The cluster went on without metadata that this node had, and the operator has not removed the marker. */

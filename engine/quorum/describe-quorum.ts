@@ -1,6 +1,6 @@
 import { errorCode } from '../protocol/errors.ts';
 import type { DescribeQuorumRequest } from '../protocol/generated/describe-quorum-request.js';
-import type { DescribeQuorumResponse } from '../protocol/generated/describe-quorum-response.js';
+import type { ControllerProperty, DescribeQuorumResponse } from '../protocol/generated/describe-quorum-response.js';
 import { nullIfMalformed } from '../protocol/null-if-malformed.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { Init } from '../protocol/types.ts';
@@ -20,6 +20,7 @@ export async function describeQuorumApi(
   log: Pick<MetadataLog, 'describeQuorum'>,
   version: number,
   body: Uint8Array,
+  properties: () => ControllerProperty[] = () => [],
 ): Promise<Uint8Array | null> {
   const [{ decodeDescribeQuorumRequest }, { encodeDescribeQuorumResponse }] = await Promise.all([
     import('../protocol/generated/describe-quorum-request.js'),
@@ -28,7 +29,8 @@ export async function describeQuorumApi(
   return nullIfMalformed(() => {
     const writer = new Writer();
     const request = decodeDescribeQuorumRequest(new Reader(body), version);
-    encodeDescribeQuorumResponse(writer, describe(log, request, version), version);
+    const asked = request.includeProperties && { properties: properties() };
+    encodeDescribeQuorumResponse(writer, { ...describe(log, request, version), ...asked }, version);
     return writer.toBytes();
   });
 }

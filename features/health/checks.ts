@@ -14,12 +14,14 @@ import type { HealthFacts } from './facts.ts';
 import type { HealthFinding } from './finding.ts';
 import { internalReplication } from './internal-replication.ts';
 import { listenerWarnings } from './listeners.ts';
+import { sharedMachines } from './machines.ts';
 import { partitionWarnings } from './partitions.ts';
 import { stalledQueues } from './queues.ts';
 import { quorumWarnings, twoVotersWarning } from './quorum.ts';
 import { downBrokers, hiddenTopics, offlineReplicas } from './replicas.ts';
 import type { StatusCheck } from './run-checks.ts';
 import { registryWarnings } from './schemas.ts';
+import { unappliedSettings } from './settings/check.ts';
 import { remoteMetadataReplication, tierWarnings } from './tier.ts';
 import { hangingTransactions } from './transactions.ts';
 
@@ -59,6 +61,12 @@ const factChecks: readonly HealthCheck[] = [
   {
     subject: 'the number of voters',
     run: async (_client, facts) => twoVotersWarning(await facts.members()),
+    onlyIn: 'status',
+  },
+  {
+    subject: 'whether voters share a machine',
+    run: async (_client, facts) => sharedMachines(await facts.members(), await facts.controllerProperties()),
+    mayBeUnknown: true,
     onlyIn: 'status',
   },
   {
@@ -176,6 +184,7 @@ export function healthChecks(schemasTopic = defaultSchemasTopic): HealthCheck[] 
     { name: 'schemas', subject: 'the schema topic', run: (client) => registryWarnings(client, schemasTopic) },
     { name: 'listeners', subject: 'the client authentication of listeners', run: listenerWarnings },
     differencesCheck,
+    { subject: 'for settings that do not apply', run: unappliedSettings, mayBeUnknown: true, onlyIn: 'status' },
   ];
 }
 

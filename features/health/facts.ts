@@ -1,7 +1,7 @@
 /** The facts that both a check and a report need. Each is read at most once, so the two cannot disagree. */
 import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
-import { describeMembers } from '#client/quorum.ts';
+import { describeControllerProperties, describeMembers } from '#client/quorum.ts';
 import { registeredBrokers } from '#client/registered-brokers.ts';
 import type { QuorumMember } from '#engine/base/quorum-members.ts';
 import { CommandError } from '../common/command-error.ts';
@@ -29,6 +29,7 @@ export function healthFacts(client: Client, { members, server = 'HOST:PORT', may
   return {
     server,
     members: once(async () => members ?? describeMembers((key, request) => client.call(key, request))),
+    controllerProperties: once(() => describeControllerProperties(client)),
     brokers: once(() => readBrokers(client, mayDescribe)),
     partitions: once(() => countPartitions(client)),
     maintenance: once(() => describeMaintenance(client)),

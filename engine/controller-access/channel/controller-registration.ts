@@ -1,8 +1,8 @@
-import type { NodeId, Uuid } from '../../base/brands.ts';
+import type { LeaderEpoch, NodeId, Uuid } from '../../base/brands.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { CertificateExpiry, StoreWarning } from '../../base/tls.ts';
-import type { ControllerState, Endpoint, SupportedRange } from '../../metadata/image/states.ts';
+import type { ControllerState, Endpoint, NodeProperty, SupportedRange } from '../../metadata/image/states.ts';
 import { errorCode, errorName } from '../../protocol/errors.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import type { ControllerRegistrationResponse } from '../../protocol/generated/controller-registration-response.js';
@@ -15,6 +15,8 @@ export interface ControllerRegistrationOptions {
   readonly incarnationId: Uuid;
   readonly endpoints: readonly Endpoint[];
   readonly features: readonly SupportedRange[];
+  /** The properties that `millrace status` reads from the registration. */
+  readonly properties?: readonly NodeProperty[];
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ask: SendRequest;
@@ -49,15 +51,21 @@ export class ControllerRegistration {
   /** The image cannot tell what was registered, because other implementations drop the certificates. */
   #registeredReport = this.#report;
   #hasImage = false;
+  #epoch: LeaderEpoch = -1;
+  #registeredEpoch: LeaderEpoch = -1;
 
   constructor(options: ControllerRegistrationOptions) {
     this.#options = options;
   }
 
   /** Registers again if this controller's registration in the committed image is missing or outdated. */
-  imageChanged(own: ControllerState | undefined): void {
+  imageChanged(own: ControllerState | undefined, epoch: LeaderEpoch = -1): void {
+    const { incarnationId, properties = [] } = this.#options;
     this.#hasImage = true;
-    if (own?.incarnationId === this.#options.incarnationId && this.#registeredReport === this.#report) {
+    this.#epoch = epoch;
+    // Earlier releases and Apache Kafka drop the properties from registrations and snapshots, so each leader gets them.
+    const lacksProperties = properties.length > 0 && this.#registeredEpoch !== epoch;
+    if (own?.incarnationId === incarnationId && this.#registeredReport === this.#report && !lacksProperties) {
       this.#timer?.cancel();
       this.#timer = null;
     } else if (!this.#isRequestInFlight && this.#timer === null) this.#register();
@@ -83,17 +91,25 @@ export class ControllerRegistration {
     const { ask, logger } = this.#options;
     if (this.#isClosed) return;
     this.#isRequestInFlight = true;
-    const report = this.#report;
+    const [report, epoch] = [this.#report, this.#epoch];
+    const { properties = [] } = this.#options;
     const { certificates, texts } = report;
     const warnings = texts.length > 0 && { storeWarnings: { texts } };
     const expiries = certificates.length > 0 && { expiries: { certificates } };
     const loss = this.#options.hasLostMetadata?.() === true && { hasLostMetadata: true };
-    const request = { ...controllerRegistrationRequest(this.#options), ...expiries, ...warnings, ...loss };
+    const request = {
+      ...controllerRegistrationRequest(this.#options),
+      ...expiries,
+      ...warnings,
+      ...loss,
+      ...(properties.length > 0 && { properties }),
+    };
     ask(apiKey.ControllerRegistration, request, (response) => {
       this.#isRequestInFlight = false;
       const code = (response as ControllerRegistrationResponse | null)?.errorCode ?? errorCode.REQUEST_TIMED_OUT;
       if (code === errorCode.NONE) {
         this.#registeredReport = report;
+        this.#registeredEpoch = epoch;
         if (report !== this.#report) this.#register();
         return;
       }

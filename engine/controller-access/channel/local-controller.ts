@@ -2,6 +2,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Controller } from '../../controller/controller.ts';
 import type { RespondWithBody } from '../../controller/controller-requests.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
+import type { ControllerProperty } from '../../protocol/generated/describe-quorum-response.js';
 import { describeQuorumApi } from '../../quorum/describe-quorum.ts';
 import type { MetadataLog } from '../../quorum/metadata-log.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
@@ -12,6 +13,7 @@ import { quorumError } from './quorum-permission.ts';
 export interface LocalControllerParts {
   readonly controller: Pick<Controller, 'isActive' | 'handle'>;
   readonly quorum: Pick<MetadataLog, 'describeQuorum'>;
+  readonly properties?: () => ControllerProperty[];
   readonly logger: Logger;
   /** Absent if authorization is disabled. */
   readonly authorizer?: Authorizer | undefined;
@@ -20,7 +22,7 @@ export interface LocalControllerParts {
 
 /** Asks the controller and the quorum of this process directly, as its listener would. */
 export function localController(parts: LocalControllerParts): LocalController {
-  const { controller, quorum, logger, authorizer, changeVoters } = parts;
+  const { controller, quorum, properties, logger, authorizer, changeVoters } = parts;
   const respondWith = (response: Promise<Uint8Array | null>, respond: RespondWithBody): void => {
     response.then(respond, (error: unknown) => {
       logger.error({ err: error }, 'a request to the quorum failed');
@@ -38,7 +40,8 @@ export function localController(parts: LocalControllerParts): LocalController {
       const isTrusted = authorizer === undefined || context.isOwnBroker === true;
       const error = isTrusted ? null : quorumError(authorizer.accessOf(context.identity), key, version);
       if (error !== null) respondWith(error, respond);
-      else if (key === apiKey.DescribeQuorum) respondWith(describeQuorumApi(quorum, version, body), respond);
+      else if (key === apiKey.DescribeQuorum)
+        respondWith(describeQuorumApi(quorum, version, body, properties), respond);
       else respondWith(changeVoters!(key, version, body, context.identity), respond);
     },
   };

@@ -11,6 +11,8 @@ export interface StopPermissionOptions {
   readonly incarnationId: Uuid;
   /** millrace.safe.shutdown.timeout.ms */
   readonly timeoutMs: number;
+  /** millrace.safe.shutdown.pause.ms */
+  readonly pauseMs: number;
   /** How long no controller may respond. It must cover an election. */
   readonly silenceMs: number;
   readonly clock: Clock;
@@ -24,9 +26,9 @@ export interface StopPermissionOptions {
 
 /** A hung disk must not keep the controller from learning that this node was asked to stop. */
 const maxFlushMs = 5000;
-const minPauseMs = 200;
+const minRetryMs = 200;
 /** Well below `controllerLimits.stopRequestMs`. */
-const maxPauseMs = 2000;
+const maxRetryMs = 2000;
 /** Even a healthy quorum takes a moment to confirm its voters, which is not worth a line in the log. */
 const firstReportMs = 1000;
 const reportIntervalMs = 10_000;
@@ -64,7 +66,7 @@ export class StopPermission {
   /** The metadata has the permission. A response may be about to say why, so it gets a moment to arrive. */
   foundInMetadata(): void {
     if (this.phase === 'over') return;
-    this.found ??= this.options.clock.schedule(minPauseMs, () => this.granted('the controller has allowed it'));
+    this.found ??= this.options.clock.schedule(minRetryMs, () => this.granted('the controller has allowed it'));
   }
 
   private granted(reason: string): void {
@@ -89,16 +91,16 @@ export class StopPermission {
   }
 
   private ask(): void {
-    const { nodeId, incarnationId, clock, ask } = this.options;
+    const { nodeId, incarnationId, pauseMs, clock, ask } = this.options;
     const sentMs = clock.monotonicMs();
     // No broker has this epoch, so a controller that does not know the extension rejects the heartbeat.
-    const request = { brokerId: nodeId, brokerEpoch: -1n, stopRequest: { incarnationId } };
+    const request = { brokerId: nodeId, brokerEpoch: -1n, stopRequest: { incarnationId, pauseMs } };
     ask(apiKey.BrokerHeartbeat, request, (response) => {
       if (this.phase === 'asking' && response !== null) this.onResponse(response as BrokerHeartbeatResponse);
       if (this.phase !== 'asking') return;
       // With very many partitions, a decision takes long, and the controller needs most of its time for other work.
-      const pauseMs = response === null ? 0 : 4 * (clock.monotonicMs() - sentMs);
-      this.next = clock.schedule(Math.min(maxPauseMs, Math.max(minPauseMs, pauseMs)), () => this.ask());
+      const retryMs = response === null ? 0 : 4 * (clock.monotonicMs() - sentMs);
+      this.next = clock.schedule(Math.min(maxRetryMs, Math.max(minRetryMs, retryMs)), () => this.ask());
     });
   }
 

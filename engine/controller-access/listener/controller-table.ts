@@ -133,7 +133,9 @@ export const controllerApis: readonly Api<ControllerServices>[] = [
   { key: apiKey.Vote, authorize: clusterAction, handler: decoded(fromReplica(serveVote)) },
   { key: apiKey.BeginQuorumEpoch, authorize: clusterAction, handler: decoded(fromReplica(serveBeginEpoch)) },
   { key: apiKey.EndQuorumEpoch, authorize: clusterAction, handler: decoded(fromReplica(serveEndEpoch)) },
-  quorumApi(apiKey.DescribeQuorum, ({ log }, _key, version, body) => describeQuorumApi(log, version, body)),
+  quorumApi(apiKey.DescribeQuorum, ({ log, image }, _key, version, body) =>
+    describeQuorumApi(log, version, body, () => image.committed.controllerProperties()),
+  ),
   { key: apiKey.Envelope, authorize: inHandler(needs('ClusterAction', 'Cluster')), handler: envelopeHandler },
   { key: apiKey.FetchSnapshot, authorize: clusterAction, handler: decoded(fromReplica(serveFetchSnapshot)) },
   {

@@ -27,7 +27,7 @@ type BrokerMode = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now'
 /** BrokerHeartbeat (KIP-631): the broker requests a state, and the controller responds with its actual state. */
 export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbeatRequest): Decision<Response> {
   if (request.stopRequest !== undefined) {
-    const decision = decideOwnStop(context, request.brokerId, request.stopRequest.incarnationId);
+    const decision = decideOwnStop(context, request.brokerId, request.stopRequest);
     return { ...decision, response: { stopVerdict: decision.response } };
   }
   const broker = currentBroker(context, request);

@@ -32,6 +32,7 @@ export function registerController(
       ...registeredFields(request),
       ...(request.expiries && { expiries: request.expiries }),
       ...(request.storeWarnings && { storeWarnings: request.storeWarnings }),
+      ...(request.properties && { properties: request.properties }),
       // A process may register again while it stops, and must not count as running then.
       ...(before?.mayStop && before.incarnationId === request.incarnationId && { mayStop: true }),
     },

@@ -6,6 +6,7 @@ import { noLeader, type PartitionShape, type PartitionState } from './partition-
 import {
   type BrokerState,
   type ControllerState,
+  type NodeProperty,
   type ProducerIdsState,
   type ResourceConfigs,
   resourceKey,
@@ -162,6 +163,13 @@ export class CommittedView {
 
   get controllers(): ReadonlyMap<NodeId, ControllerState> {
     return this.#state.controllers.committed;
+  }
+
+  /** The properties that the controllers have registered. */
+  controllerProperties(): (NodeProperty & { readonly id: NodeId })[] {
+    return [...this.controllers.values()].flatMap(({ id, properties = [] }) =>
+      properties.map((each) => ({ id, ...each })),
+    );
   }
 
   get features(): ReadonlyMap<string, number> {

@@ -230,6 +230,7 @@ function replayRegisterController(state: ImageState, record: RegisterControllerR
     features: record.features.map(plainRange),
     ...(record.expiries && { certificates: record.expiries.certificates.map(plainExpiry) }),
     ...(record.storeWarnings && { storeWarnings: [...record.storeWarnings.texts] }),
+    ...(record.properties && { properties: record.properties.map(({ name, value }) => ({ name, value })) }),
     ...(record.mayStop && { mayStop: true }),
   });
 }

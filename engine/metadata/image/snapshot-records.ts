@@ -124,6 +124,7 @@ export function controllerRecord(controller: ControllerState): MetadataRecord {
     features: controller.features,
     ...(controller.certificates && { expiries: { certificates: controller.certificates } }),
     ...(controller.storeWarnings && { storeWarnings: { texts: controller.storeWarnings } }),
+    ...(controller.properties && { properties: controller.properties }),
     ...(controller.mayStop && { mayStop: true }),
   };
   return { apiKey: recordKey.registerController, version: 0, message };

@@ -39,6 +39,11 @@ export interface BrokerState {
   readonly mayStop?: true;
 }
 
+export interface NodeProperty {
+  readonly name: string;
+  readonly value: string;
+}
+
 export interface ControllerState {
   readonly id: NodeId;
   readonly incarnationId: Uuid;
@@ -49,6 +54,8 @@ export interface ControllerState {
   readonly certificates?: readonly CertificateExpiry[];
   /** Absent unless such a node warns about its stores. */
   readonly storeWarnings?: readonly string[];
+  /** Those of its properties that `millrace status` checks; absent if it has set none of them. */
+  readonly properties?: readonly NodeProperty[];
   /** The controller has allowed this process to stop. */
   readonly mayStop?: true;
 }

@@ -86,6 +86,7 @@ function load(fixture: MetricsFixture): void {
 test('every metric of the catalog is written, and nothing twice, in both formats', () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);
+  fixture.node.set('isVoter', true);
   const shares = new ShareTotals(1);
   const activity = { group: 'b', topic: 'a', partition: 0, counts: noShareCounts(), records: null };
   shares.reported(0, { partitions: [activity], leftOut: 0 }, 0);
@@ -101,6 +102,7 @@ test('every metric of the catalog is written, and nothing twice, in both formats
     shares: () => shares.all(0),
     lagNames: ['kafka_exporter', 'burrow'],
     servesStrimzi: true,
+    machine: 'm',
     lag: () => ({ groups: [groupLag('a', false, [1, 1]), groupLag('b', true, [1, 1])], leftOut: 0 }),
     clients: new ClientMetrics(1, () => null),
     exports: { sent: 1, failed: 0 },
@@ -125,6 +127,17 @@ test('every metric of the catalog is written, and nothing twice, in both formats
     assert.notDeepEqual(series(current), [], current);
     assert.deepEqual(series(deprecated), series(current), deprecated);
   }
+});
+
+test('only a voter that knows its machine reports it', () => {
+  const { source, node } = metricsSource({ sharedMs: 4900 });
+  const reported = (machine: string) =>
+    render({ ...source, machine }).samples.flatMap(({ name, labels }) =>
+      name === 'millrace_voter_machine_info' ? labels : [],
+    );
+  assert.deepEqual(reported('a'), []);
+  node.set('isVoter', true);
+  assert.deepEqual([reported('a'), reported('')], [[{ machine: 'a' }], []]);
 });
 
 test('a controller-only node does not report zero partitions or zero offline partitions', () => {

@@ -2,11 +2,12 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId, Uuid } from '../base/brands.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
-import { membersOf, type QuorumMember, votersIn } from '../base/quorum-members.ts';
+import { membersOf, type QuorumMember, type QuorumProgress, votersIn } from '../base/quorum-members.ts';
 import { isNeededInSync, type ReplicatedPartition, risksOfStop, type StopRisk } from '../base/stop-risks.ts';
 import type { PartitionShape } from '../metadata/image/partition-state.ts';
 import { controllerRecord } from '../metadata/image/snapshot-records.ts';
 import type { BrokerState, ControllerState } from '../metadata/image/states.ts';
+import { errorCode } from '../protocol/errors.ts';
 import type { OwnStopRequest } from '../protocol/generated/broker-heartbeat-request.js';
 import type { StopVerdict } from '../protocol/generated/broker-heartbeat-response.js';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
@@ -27,13 +28,25 @@ interface KnownNode {
   readonly isStopping: boolean;
 }
 
+type StopResponse = { readonly stopVerdict: StopVerdict } | { readonly errorCode: number };
+
+/** @param own absent if a command asks. */
+export function decideStop(context: DecisionContext, id: NodeId, own?: OwnStopRequest): Decision<StopResponse> {
+  const quorum = context.quorum?.() ?? null;
+  // The controller learns a moment later that this node no longer leads.
+  if (quorum === null) return respond({ errorCode: errorCode.NOT_CONTROLLER });
+  const cluster = new Cluster(context, quorum);
+  const decision = own === undefined ? decidePlannedStop(cluster, id) : decideOwnStop(cluster, id, own);
+  return { ...decision, response: { stopVerdict: decision.response } };
+}
+
 /** A node that was asked to stop wants to know whether it may. Its permission lasts until it registers again. */
-export function decideOwnStop(
-  context: DecisionContext,
+function decideOwnStop(
+  cluster: Cluster,
   id: NodeId,
   { incarnationId, pauseMs }: OwnStopRequest,
 ): Decision<StopVerdict> {
-  const cluster = new Cluster(context);
+  const { context } = cluster;
   const registered = [context.image.broker(id), context.image.controller(id)].filter((each) => each !== undefined);
   const isRegistered = registered.some((each) => each.incarnationId === incarnationId);
   // A process that has only just started must not use the permission of its predecessor.
@@ -50,16 +63,17 @@ export function decideOwnStop(
   const others = cluster.remaining().filter((other) => other.id !== id);
   const obstacle = risks.find(({ isLasting }) => !isLasting)?.text ?? recentReturn(context, others, pauseMs);
   if (obstacle === undefined) return allow(reasonDespite(risks));
+  // A new controller knows a broker that is starting only once that has fetched from it.
+  const knowsAll = context.nowMs - context.sessions.stopRequests.activeSinceMs > controllerLimits.liveVoterMs;
   // All get their permission now, because there may be no controller left to ask afterwards.
-  if (others.every(({ request }) => request?.is === 'waiting')) {
+  if (knowsAll && others.every(({ request }) => request?.is === 'waiting')) {
     return allow('all remaining nodes were asked to stop', others);
   }
   return { ...respond({ mayStop: false, reason: obstacle }), stopRequest: requestOf(node, 'waiting') };
 }
 
 /** A command is about to stop a node, which then does not wait. The permission expires, in case the command fails. */
-export function decidePlannedStop(context: DecisionContext, id: NodeId): Decision<StopVerdict> {
-  const cluster = new Cluster(context);
+function decidePlannedStop(cluster: Cluster, id: NodeId): Decision<StopVerdict> {
   const node = cluster.node(id);
   const risks = cluster.risksOf(node);
   const obstacle = risks.find(({ isLasting }) => !isLasting);
@@ -67,7 +81,7 @@ export function decidePlannedStop(context: DecisionContext, id: NodeId): Decisio
   // Remembering any ID that a client names would take unbounded memory.
   if (!cluster.has(id)) return decision;
   const is = obstacle === undefined ? 'allowed' : (node.request?.is ?? 'planned');
-  return { ...decision, stopRequest: requestOf(node, is) };
+  return { ...decision, stopRequest: { ...requestOf(node, is), isOfCommand: true } };
 }
 
 /** Clients may still have the former address of a node that has just returned, so it cannot take over yet. */
@@ -104,13 +118,11 @@ function permissionRecords({ broker, controller }: KnownNode): MetadataRecord[] 
 
 /** The cluster as it will be once the nodes that are stopping have stopped. */
 class Cluster {
-  private readonly context: DecisionContext;
+  readonly context: DecisionContext;
   private readonly members: readonly QuorumMember[];
   private readonly leaderTimeMs: number;
 
-  constructor(context: DecisionContext) {
-    const quorum = context.quorum?.();
-    assert(quorum != null, 'only the leader of the quorum decides whether a node may stop');
+  constructor(context: DecisionContext, quorum: QuorumProgress) {
     this.context = context;
     this.members = membersOf(quorum);
     this.leaderTimeMs = this.members.find(({ role }) => role === 'active')!.lastFetchMs;

@@ -11,6 +11,7 @@ export interface StopRequest {
    * permission is in no registration, because a command may still fail to stop the node, or there is no registration.
    */
   readonly is: 'waiting' | 'planned' | 'allowed';
+  readonly isOfCommand?: true;
 }
 
 export interface KnownStopRequest extends StopRequest {
@@ -31,7 +32,11 @@ export class StopRequests {
   }
 
   heard(request: StopRequest, nowMs: number): void {
-    for (const [id, { untilMs }] of this.requests) if (untilMs < nowMs) this.requests.delete(id);
+    for (const [id, { untilMs, is, isOfCommand }] of this.requests) {
+      // Commands hold a lease, so the earlier one has ended. If it has failed, its permission must not delay this one.
+      const isSuperseded = request.isOfCommand && isOfCommand && is === 'allowed' && id !== request.nodeId;
+      if (isSuperseded || untilMs < nowMs) this.requests.delete(id);
+    }
     const sinceMs = this.find(request.nodeId, request.incarnationId, nowMs)?.sinceMs ?? nowMs;
     const { stopRequestMs, stopPermissionMs } = controllerLimits;
     const untilMs = nowMs + (request.is === 'allowed' ? stopPermissionMs : stopRequestMs);

@@ -13,7 +13,7 @@ import { type Decision, type DecisionContext, respond } from '../decision.ts';
 import { controllerLimits } from '../limits.ts';
 import type { Election } from '../partition-change.ts';
 import { PartitionChanger } from '../partition-changer.ts';
-import { decidePlannedStop } from '../safe-stop.ts';
+import { decideStop } from '../safe-stop.ts';
 
 type Response = Init<ElectLeadersResponse>;
 
@@ -21,10 +21,7 @@ const electionTypes: readonly (Election | undefined)[] = ['preferred', 'unclean'
 
 /** ElectLeaders (KIP-183, KIP-460): runs the requested type of election for the given partitions, or for all. */
 export function electLeaders(context: DecisionContext, request: ElectLeadersRequest): Decision<Response> {
-  if (request.nodeToStop !== undefined) {
-    const decision = decidePlannedStop(context, request.nodeToStop);
-    return { ...decision, response: { stopVerdict: decision.response } };
-  }
+  if (request.nodeToStop !== undefined) return decideStop(context, request.nodeToStop);
   const election = electionTypes[request.electionType];
   if (election === undefined)
     return respond(refuseElectLeaders(request, errorCode.INVALID_REQUEST, null, context.version));

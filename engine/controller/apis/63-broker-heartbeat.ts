@@ -19,17 +19,14 @@ import {
 } from '../leadership.ts';
 import { controllerLimits } from '../limits.ts';
 import { PartitionChanger } from '../partition-changer.ts';
-import { decideOwnStop } from '../safe-stop.ts';
+import { decideStop } from '../safe-stop.ts';
 
 type Response = Init<BrokerHeartbeatResponse>;
 type BrokerMode = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now';
 
 /** BrokerHeartbeat (KIP-631): the broker requests a state, and the controller responds with its actual state. */
 export function brokerHeartbeat(context: DecisionContext, request: BrokerHeartbeatRequest): Decision<Response> {
-  if (request.stopRequest !== undefined) {
-    const decision = decideOwnStop(context, request.brokerId, request.stopRequest);
-    return { ...decision, response: { stopVerdict: decision.response } };
-  }
+  if (request.stopRequest !== undefined) return decideStop(context, request.brokerId, request.stopRequest);
   const broker = currentBroker(context, request);
   const { silentHosts = [], impairedLogDirs = [] } = request;
   const isInvalid =

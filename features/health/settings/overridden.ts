@@ -1,7 +1,7 @@
 /** Finds the values in nodes' properties files that a dynamic config overrides, and the reverse. */
 import { configSource } from '#client/describe-configs.ts';
 import { findBrokerKey } from '#engine/metadata/config/describe.ts';
-import { keysWithoutLiveEffect } from '#engine/metadata/config/effect.ts';
+import { hasEffect, keysWithoutLiveEffect, unnamedKeys } from '#engine/metadata/config/effect.ts';
 import { valueError } from '#engine/metadata/config/resolve.ts';
 import { valueToString } from '#engine/metadata/config/types.ts';
 import { parseValue } from '#engine/metadata/config/values.ts';
@@ -23,6 +23,15 @@ export function overriddenOnBroker({ node, settings, isMillrace }: BrokerSetting
     const deletions = stored.map(({ source }) =>
       alterCommand(server, source === configSource.broker ? node : 'default', `--delete-config ${name}`),
     );
+    if (isMillrace && findBrokerKey(name) !== undefined && !hasEffect(name) && !unnamedKeys.has(name)) {
+      const what = `the metadata has ${name}, which has no effect in Millrace`;
+      return [{ node, what, advice: 'To remove it:', commands: deletions }];
+    }
+    // Another implementation may have stored a value that this broker rejects.
+    if (isMillrace && !setting.isSensitive && stored.length > 0 && effectOf(stored[0]) !== effectOf(setting)) {
+      const what = `${name}=${stored[0].value} in the metadata does not apply, because the broker rejects it`;
+      return [{ node, what, advice: 'Set a valid value, or remove it:', commands: deletions.slice(0, 1) }];
+    }
     // Neither of two secrets is ever described, so they cannot be compared.
     if (own !== undefined && !setting.isSensitive && effectOf(own) === effectOf(setting)) return [];
     if (isMillrace && keysWithoutLiveEffect.has(name)) {

@@ -59,3 +59,12 @@ test('in a scale-in, drained brokers stop at once, and one that still has replic
   await client.call(apiKey.AlterPartitionReassignments, { topics, timeoutMs: 60_000 });
   await assertStops(second, isSafe);
 });
+
+test('a node that pauses after the return of another is released by the last signal', async (t) => {
+  const properties = { 'millrace.safe.shutdown.pause.ms': '3600000' };
+  const { cluster } = await startCluster(t, [{ id: 1 }, { id: 2, roles: 'broker', properties }]);
+  askToStop(cluster.node(2));
+  await assertWaits(cluster.node(2), /node 1 has been back for less than millrace.safe.shutdown.pause.ms/);
+  askToStop(cluster.node(1));
+  for (const node of cluster.nodes) await assertStops(node, /this node may stop/);
+});

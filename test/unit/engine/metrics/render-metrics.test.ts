@@ -133,7 +133,7 @@ test('only a voter that knows its machine reports it', () => {
   const { source, node } = metricsSource({ sharedMs: 4900 });
   const reported = (machine: string) =>
     render({ ...source, machine }).samples.flatMap(({ name, labels }) =>
-      name === 'millrace_voter_machine_info' ? labels : [],
+      name === 'millrace_voter_machine_info' ? [labels] : [],
     );
   assert.deepEqual(reported('a'), []);
   node.set('isVoter', true);

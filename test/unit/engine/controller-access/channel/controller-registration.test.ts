@@ -51,3 +51,25 @@ test('a controller without any certificate registers a bounded number of warning
   const registered = (count: number) => ({ texts: new Array(count).fill('a'.repeat(1000)) });
   assert.deepEqual(sent, [undefined, registered(1), registered(16), undefined]);
 });
+
+test('a controller registers its properties with each leader, because earlier releases drop them', () => {
+  const identity = { incarnationId: 'AAAAAAAAAAAAAAAAAAAAAQ' as Uuid, endpoints: [], features: [] };
+  const registeredWith = (properties: { name: string; value: string }[]) => {
+    const sent: unknown[] = [];
+    const registration = new ControllerRegistration({
+      ...identity,
+      nodeId: 1 as NodeId,
+      properties,
+      clock: systemClock,
+      logger: new MemoryLogger(),
+      ask: (_key, request, respond) => {
+        sent.push((request as { properties?: object }).properties);
+        respond({ errorCode: 0 });
+      },
+    });
+    for (const epoch of [1, 1, 2, 2]) registration.imageChanged({ ...identity, id: 1, zkMigrationReady: false }, epoch);
+    return sent;
+  };
+  const machine = [{ name: 'millrace.machine', value: 'a' }];
+  assert.deepEqual([registeredWith(machine), registeredWith([])], [[machine, machine], []]);
+});

@@ -1,10 +1,10 @@
 import type { Disk, DiskFile } from '../../base/disk.ts';
 import { cleanerLimits } from '../../base/partition-limits.ts';
 import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch-view.ts';
-import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import { fileSuffix, offsetFileName, segmentSuffixes } from '../files/file-names.ts';
 import type { EntryTable } from '../indexes/entry-table.ts';
 import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
-import { dataSuffixes, emptyIndexes, Segment, type SegmentIndexes } from '../segments/segment.ts';
+import { emptyIndexes, Segment, type SegmentIndexes } from '../segments/segment.ts';
 import { asPromise } from './batch-reader.ts';
 import { CleaningError } from './cleaning-error.ts';
 
@@ -110,7 +110,7 @@ export class CleanedWriter {
   }
 
   async #removeFiles(): Promise<void> {
-    for (const suffix of dataSuffixes) {
+    for (const suffix of segmentSuffixes) {
       await asPromise<void>((done) => this.#disk.remove(this.#path(suffix), done));
     }
   }

@@ -4,10 +4,10 @@ import { DiskError } from '../../base/disk.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { type Finished, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
 import { finishSwaps, removeSwap } from '../files/directory-files.ts';
-import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import { fileSuffix, offsetFileName, segmentSuffixes } from '../files/file-names.ts';
 import { maxTransactionBytes } from '../lookup/index-loader.ts';
 import { retireSegments } from '../retention/segment-deletion.ts';
-import { dataSuffixes, emptyIndexes, Segment, sparseTables } from '../segments/segment.ts';
+import { emptyIndexes, Segment, sparseTables } from '../segments/segment.ts';
 import { compactionOf, storeCompactionState } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
 import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
@@ -41,7 +41,7 @@ export function replaceSegments(
 /** The swap itself. The sources are sealed, and begin at index `first` of the log's segments. */
 export function swapInSegment(state: LogState, cleaned: CleanedSegment, first: number, done: LogDone<ReplaceVerdict>) {
   const segment = segmentOf(state, cleaned);
-  const suffixes = dataSuffixes.filter((suffix) => suffix !== fileSuffix.transactionIndex || cleaned.hasAborts);
+  const suffixes = segmentSuffixes.filter((suffix) => suffix !== fileSuffix.transactionIndex || cleaned.hasAborts);
   return loadCleaned(state, segment, (error) => {
     if (error === null) swap(state, segment, first, cleaned.sources.length, suffixes, done);
     else state.disk.close(segment.file, () => done(error, 'stop'));

@@ -1,7 +1,14 @@
 import type { DirectoryEntry } from '../../base/disk.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
-import { fileSuffix, offsetFileName, type ParsedFileName, parseOffsetFileName } from './file-names.ts';
+import {
+  fileSuffix,
+  indexSuffixes,
+  offsetFileName,
+  type ParsedFileName,
+  parseOffsetFileName,
+  segmentSuffixes,
+} from './file-names.ts';
 import type { PartitionFiles } from './partition-files.ts';
 
 /** The files in a partition's directory, sorted by kind. */
@@ -23,9 +30,6 @@ export interface DirectoryFiles {
   readonly lateSwaps: string[];
   readonly names: ReadonlySet<string>;
 }
-
-const indexSuffixes: readonly string[] = [fileSuffix.offsetIndex, fileSuffix.timeIndex, fileSuffix.transactionIndex];
-const segmentSuffixes: readonly string[] = [fileSuffix.log, ...indexSuffixes];
 
 /** `wasClosedCleanly` means that no deletion was interrupted. */
 export function classifyFiles(entries: readonly DirectoryEntry[], wasClosedCleanly = false): DirectoryFiles {

@@ -16,6 +16,13 @@ export const fileSuffix = {
   temporary: '.tmp',
 } as const;
 
+export const indexSuffixes: readonly string[] = [
+  fileSuffix.offsetIndex,
+  fileSuffix.timeIndex,
+  fileSuffix.transactionIndex,
+];
+export const segmentSuffixes: readonly string[] = [fileSuffix.log, ...indexSuffixes];
+
 export const leaderEpochFileName = 'leader-epoch-checkpoint';
 export const partitionMetadataFileName = 'partition.metadata';
 /** This file is specific to Millrace, and exists only in logs with delayed records. */

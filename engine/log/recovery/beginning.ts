@@ -62,11 +62,9 @@ export function readBeginning(state: LogState, done: LogDone<LogBeginning>): voi
   };
   const path = state.files.path(offsetFileName(localLogStartOffset, fileSuffix.snapshot));
   state.disk.readFile(path, logLimits.snapshotFileBytes, (error, bytes) => {
-    if (state.localLogStartOffset !== localLogStartOffset) done(new LogError('gone', `${path} is gone`), bare);
-    else if (error !== null) done(isUnusableFile(error) ? null : error, bare);
-    else {
-      const isIntact = decodeProducerSnapshot(bytes, state.environment.checksum) !== null;
-      done(null, isIntact ? { ...bare, producerSnapshot: bytes } : bare);
-    }
+    if (state.localLogStartOffset !== localLogStartOffset) return done(new LogError('gone', `${path} is gone`), bare);
+    if (error !== null) return done(isUnusableFile(error) ? null : error, bare);
+    const isIntact = decodeProducerSnapshot(bytes, state.environment.checksum) !== null;
+    return done(null, isIntact ? { ...bare, producerSnapshot: bytes } : bare);
   });
 }

@@ -4,12 +4,12 @@ import { logLimits } from '../../base/limits.ts';
 import { eachConcurrently, eachInOrder } from '../common/continuation.ts';
 import type { Finished, LogFailure } from '../common/log-error.ts';
 import { backgroundDiskOf } from '../files/background-disk.ts';
-import { fileSuffix, offsetFileName } from '../files/file-names.ts';
-import { dataSuffixes, type Segment } from '../segments/segment.ts';
+import { fileSuffix, indexSuffixes, offsetFileName, segmentSuffixes } from '../files/file-names.ts';
+import type { Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /** The other files of a deleted segment. */
-const auxiliarySuffixes = [...dataSuffixes.filter((suffix) => suffix !== fileSuffix.log), fileSuffix.snapshot];
+const auxiliarySuffixes = [...indexSuffixes, fileSuffix.snapshot];
 
 /**
  * Renames the segments' `.log` files to `.deleted`, and removes them after file.delete.delay.ms. Renames are
@@ -100,7 +100,7 @@ function forgetSnapshots(state: LogState, segments: readonly Segment[]) {
 
 /** A failure is reported at the end: the other files must still be removed, because nothing refers to them any more. */
 function renameFiles(state: LogState, segment: Segment, andSnapshot: boolean, done: Finished) {
-  const suffixes: string[] = andSnapshot ? [...dataSuffixes, fileSuffix.snapshot] : [...dataSuffixes];
+  const suffixes = andSnapshot ? [...segmentSuffixes, fileSuffix.snapshot] : segmentSuffixes;
   const renamed: string[] = [];
   let failure: LogFailure | null = null;
   const rename = (suffix: string, next: Finished) => {

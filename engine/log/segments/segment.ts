@@ -197,13 +197,6 @@ export class Segment {
   }
 }
 
-export const dataSuffixes = [
-  fileSuffix.log,
-  fileSuffix.offsetIndex,
-  fileSuffix.timeIndex,
-  fileSuffix.transactionIndex,
-] as const;
-
 /** Index of the last segment whose base offset is at or before `offset`, or -1. */
 export function segmentIndexFor(segments: readonly Segment[], offset: number): number {
   let low = 0;

@@ -27,6 +27,8 @@ export interface LossEvidence {
   readonly election: ElectionState | 'missing' | 'corrupt';
   readonly isElectionFromCopy: boolean;
   readonly flushed: FlushedEnd | null;
+  /** The node crashed and has no flush checkpoint, although every release that copies `quorum-state` writes one. */
+  readonly hasLostCheckpoint: boolean;
   /**
    * What other files show where there is no flush checkpoint. `leftovers`: only the hidden files that `rm -rf DIR/*`
    * leaves, after which a new cluster may have been formatted.
@@ -49,16 +51,17 @@ export async function findEvidence(
   const copy = isController ? await readQuorumStateCopy(disk) : null;
   const flushed = await readFlushCheckpoint(disk);
   const isClean = await hasFile(disk, cleanShutdownFileName);
-  const found = { survey, election: stored, isElectionFromCopy: false, flushed, traces: 'none' } as const;
-  const isEmptied = stored === 'missing' && laterEnd(survey.end, survey.lastBatch).offset === 0;
   const own = copy?.clusterId === clusterId ? copy.state : undefined;
+  const files = { survey, flushed, hasLostCheckpoint: flushed === null && own !== undefined && !isClean };
+  const found = { ...files, election: stored, isElectionFromCopy: false, traces: 'none' } as const;
+  const isEmptied = stored === 'missing' && laterEnd(survey.end, survey.lastBatch).offset === 0;
   // Whatever remains is from another cluster.
   if (isEmptied && copy !== null && own === undefined) return { ...found, flushed: null };
   if (isEmptied && flushed === null && (isClean || copy !== null)) return { ...found, traces: 'leftovers' };
   const election = own === undefined ? stored : laterElection(stored, own);
   const isElectionFromCopy = election !== stored;
   const wasLonger = flushed === null && (await showsLongerLog(disk, survey, election, isClean));
-  return { survey, election, isElectionFromCopy, flushed, traces: wasLonger ? 'longer log' : 'none' };
+  return { ...files, election, isElectionFromCopy, traces: wasLonger ? 'longer log' : 'none' };
 }
 
 /** An operator who restores the metadata log also brings an older `quorum-state`, or that of another node. */
@@ -99,9 +102,9 @@ function damageOf(evidence: LossEvidence): Exclude<LossCause['kind'], 'empty-dis
   // A power failure may keep a later write and lose an earlier one, but only beyond the flush checkpoint.
   if (survey.hasBatchAfterCut && isBehind(survey.end, survey.lastBatch))
     return isShort || flushed === null ? 'bad-records' : 'torn-write';
-  // Without the flush checkpoint, nothing shows that a broken last batch was never acknowledged. If it was, and this node
-  // voted at once, it could elect a voter that had stopped before that commit.
-  if (!isShort) return flushed === null && survey.cut !== null ? 'torn-write' : 'none';
+  // Without the flush checkpoint, nothing shows that a broken last batch was never acknowledged, or that no whole batch
+  // has vanished with that file. If this node voted at once, it could elect a voter that had stopped before that commit.
+  if (!isShort) return evidence.hasLostCheckpoint || (flushed === null && survey.cut !== null) ? 'torn-write' : 'none';
   return survey.damagedSnapshots.length > 0 ? 'bad-records' : 'missing-data';
 }
 

@@ -128,11 +128,14 @@ async function repair(context: MetadataRecovery, survey: MetadataSurvey, damage:
   logger.warn(fields, findingOf(evidence, lacksRecords, movedTo));
 }
 
-function findingOf({ election, traces }: LossEvidence, lacksRecords: boolean, movedTo: string | undefined): string {
+function findingOf(evidence: LossEvidence, lacksRecords: boolean, movedTo: string | undefined): string {
+  const { election, flushed, traces } = evidence;
   const remedy = 'this node compares itself with the other copies of the metadata';
   if (traces === 'leftovers') return `the metadata log is empty, but files of an earlier node remain; ${remedy}`;
   if (movedTo !== undefined) return `the metadata log is damaged; ${remedy}`;
   if (lacksRecords) return `the metadata log ends earlier than it once did on this node; ${remedy}`;
+  if (flushed === null && lossOf(evidence)?.cause.kind === 'torn-write')
+    return `${flushCheckpointFileName} is missing or corrupt, so the metadata log may have been longer; ${remedy}`;
   return `${quorumStateFileName} is ${typeof election === 'string' ? election : 'older than the log'}; ${remedy}`;
 }
 

@@ -3,6 +3,7 @@
  * spared throughout a run, so a good copy exists unless a power failure takes it. See ./committed-records.ts for the
  * invariant.
  */
+import { flushCheckpointFileName } from '#engine/quorum/flush-checkpoint.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { pick, pickWeighted, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
@@ -15,7 +16,7 @@ import { DamagedFiles, damagedFilePaths } from './damaged-files.ts';
 import { LossOperator } from './loss-operator.ts';
 import { compactedTopic, drawLossSetup, recoveryTimeoutMs } from './loss-setup.ts';
 import { LossWorkload } from './loss-workload.ts';
-import { isOfPartition } from './stored-records.ts';
+import { isOfPartition, scanSegments } from './stored-records.ts';
 
 const endings = { 'no stop': 2, 'a clean stop': 2, 'kill -9': 3, 'a power failure': 3 };
 type Ending = keyof typeof endings;
@@ -31,7 +32,7 @@ export const lossPaths = [
 ];
 
 /** For each node and partition, the offset up to which the node can tell that it had committed records. */
-type Proofs = ReadonlyMap<SimulatedNode, readonly number[]>;
+type Proofs = Map<SimulatedNode, readonly number[]>;
 
 export class LossSimulation {
   readonly #world: World;
@@ -85,7 +86,7 @@ export class LossSimulation {
     const others = this.#shuffled(nodes.filter((node) => node !== this.#spared));
     const victims = others.slice(0, isStopping && random.oneIn(4) ? 0 : 1 + random.below(2));
     const behind = isStopping && random.oneIn(4) ? pick(random, others) : undefined;
-    const absent = isStopping && random.oneIn(3) ? pick(random, nodes) : undefined;
+    let absent = isStopping && random.oneIn(3) ? pick(random, nodes) : undefined;
     const summary = `${ending}, ${victims.length} damaged`;
     this.#world.coverage.count(summary);
     this.#world.trace.note(
@@ -97,12 +98,18 @@ export class LossSimulation {
     if (random.oneIn(2)) await workload.pass(random.below(2_000));
     workload.isReading = random.oneIn(2);
     await this.#end(ending);
-    const absentMs = absent === undefined ? 0 : random.below(2 * recoveryTimeoutMs);
+    let absentMs = absent === undefined ? 0 : random.below(2 * recoveryTimeoutMs);
     // The others may have begun to wait while they started, one after the other.
     const proofs = this.#damage(victims, absentMs > (2 * recoveryTimeoutMs) / 3);
     if (!isStopping) return;
+    const lagging = this.#laggingBehindUnprovenLoss(victims, absent !== undefined);
+    if (lagging !== undefined) {
+      this.#world.trace.note(`${lagging.id} returns last, because committed metadata has vanished without evidence`);
+      [absent, absentMs] = [lagging, 3 * recoveryTimeoutMs];
+      for (const node of nodes) proofs.set(node, [0, 0]);
+    }
     const present = this.#shuffled(nodes.filter((node) => node !== absent));
-    const isSelfSufficient = this.#forfeit(present, proofs) && behind === undefined;
+    const isSelfSufficient = this.#forfeit(present, proofs) && (behind ?? lagging) === undefined;
     this.#forfeitStrays(present, proofs);
     for (const node of present) {
       node.start();
@@ -112,6 +119,26 @@ export class LossSimulation {
     if (isSelfSufficient) await this.#untilWritableWithout(absent, ending);
     else await workload.pass(absentMs, true);
     absent.start();
+  }
+
+  /**
+   * A voter that has lost committed batches above its flush checkpoint has the same files as one that never flushed them,
+   * so it must vote. Without that checkpoint it waits, but not for an absent voter. Returns the other voter that lacks
+   * such batches, with which it would form a majority that no protocol can tell from a healthy one.
+   */
+  #laggingBehindUnprovenLoss(victims: readonly SimulatedNode[], isAnyAbsent: boolean): SimulatedNode | undefined {
+    const { committed } = this.#world.checkers;
+    const hadAll = ({ observed }: SimulatedNode): boolean => committed.areAllIn(observed!.shadow);
+    const hasUnprovenLoss = (node: SimulatedNode): boolean => {
+      const { records, firstCorruptOffset } = scanSegments(node.disk.contents(metadataLogDirectory));
+      const end = Math.min(firstCorruptOffset, Math.max(-1, ...records.values()) + 1);
+      if (end >= committed.end || !hadAll(node) || !this.#damaged.hasMetadata(node)) return false;
+      const checkpoint = Buffer.from(node.disk.contents()[flushCheckpointFileName] ?? []).toString('latin1', 0, 20);
+      return (
+        (isAnyAbsent && this.#damaged.has(node, flushCheckpointFileName)) || Number.parseInt(checkpoint, 10) <= end
+      );
+    };
+    return victims.some(hasUnprovenLoss) ? this.#cluster.nodes.find((node) => !hadAll(node)) : undefined;
   }
 
   /**

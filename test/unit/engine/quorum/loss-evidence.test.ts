@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
+import { cleanShutdownFileName } from '#engine/log/files/checkpoints.ts';
 import { FlushCheckpoint } from '#engine/quorum/flush-checkpoint.ts';
 import { findEvidence, lossOf } from '#engine/quorum/loss-evidence.ts';
 import { MetadataSurvey } from '#engine/quorum/metadata-survey.ts';
@@ -101,4 +102,35 @@ test('a broken last batch may have been acknowledged, unless the flush checkpoin
     [await causeOf(70, false), await causeOf(70, true), await causeOf(0, false)],
     ['torn-write', undefined, undefined],
   );
+});
+
+test('a controller that has lost its flush checkpoint in a crash doubts even a log that ends between batches', async () => {
+  const batch = controlBatch(checksum, { baseOffset: 0, epoch: 1, timestampMs: 0 }, [
+    { kind: 'kraft-version', version: 1 },
+  ]);
+  const causeOf = async (more: Record<string, Uint8Array>) => {
+    const files = {
+      [`${metadataLogDirectory}/quorum-state`]: encodeQuorumState(undecided, 1, []),
+      [`${metadataLogDirectory}/${'0'.repeat(20)}.log`]: batch,
+      ...more,
+    };
+    const disk = new SimulatedDisk({ files });
+    const survey = await MetadataSurvey.of(disk, checksum, true);
+    return lossOf(await findEvidence({ disk, clusterId, isController: true }, survey))?.cause.kind;
+  };
+  const copy = { [quorumStateCopyName]: encodeQuorumStateCopy(undecided, clusterId) };
+  assert.equal(await causeOf(copy), 'torn-write');
+  assert.equal(await causeOf({ ...copy, [cleanShutdownFileName]: new Uint8Array(0) }), undefined);
+  assert.equal(await causeOf({}), undefined, 'Apache Kafka writes neither file');
+  assert.equal(await causeOf({ [quorumStateCopyName]: encodeQuorumStateCopy(undecided, zeroUuid) }), undefined);
+});
+
+test('the warning names the missing flush checkpoint, and does not blame an intact quorum-state', async () => {
+  const files = {
+    [`${metadataLogDirectory}/quorum-state`]: encodeQuorumState(undecided, 1, []),
+    [quorumStateCopyName]: encodeQuorumStateCopy(undecided, clusterId),
+  };
+  const [disk, logger] = [new SimulatedDisk({ files }), new MemoryLogger()];
+  await recoverMetadata({ disk, checksum, logger, nodeId: 1, clusterId, isController: true, isAlone: false });
+  assert.match(JSON.stringify(logger), /metadata-flush-checkpoint is missing or corrupt, so the metadata log may have/);
 });

@@ -146,7 +146,7 @@ if (bundler !== null) {
     plugins: [builtinsWithoutRequire],
   });
   const scripts = globSync('**/*.{js,cjs}', { cwd: partial }).map((path) => join(partial, path));
-  await Promise.all(scripts.map((path) => shortenLocalNames(path, bundler)));
+  await Promise.all(scripts.map((path) => shortenLocalNames(path)));
   const ofConsole = await buildConsole(join(partial, 'console'));
   writeFileSync(join(partial, 'licences.txt'), licenceTexts([...inputs, ...ofConsole]));
   for (const [name, exported] of Object.entries(packageEntries)) {

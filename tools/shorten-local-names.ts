@@ -25,9 +25,7 @@ export async function shortenLocalNames(path: string): Promise<void> {
     mangle: { toplevel: true, keepNames: true },
   });
   if (errors.length > 0) throw new Error(`${path} cannot be minified: ${errors[0]!.message}`);
-  const wrapped = await wrapLines(path, code.replaceAll(privateMark, '#'));
-  // A source that has such characters itself may have them in a raw template, where an escape would change the text.
-  writeFileSync(path, /\P{ASCII}/u.test(source) ? wrapped : escapeNonAscii(wrapped));
+  writeFileSync(path, escapeNonAscii(await wrapLines(path, code.replaceAll(privateMark, '#'))));
 }
 
 /** The minifier resolves escapes. One character beyond Latin-1 makes every thread keep the source at twice its size. */
@@ -46,7 +44,10 @@ async function wrapLines(path: string, code: string): Promise<string> {
   const isBreakable = new Uint8Array(code.length + 1);
   const pending: object[] = [program];
   for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
-    const { type, start } = node as { type?: string; start?: number };
+    const { type, start, end } = node as { type?: string; start?: number; end?: number };
+    // An escape would change the raw text that the tag receives.
+    if (type === 'TaggedTemplateExpression' && /\P{ASCII}/u.test(code.slice(start, end)))
+      throw new Error(`${path} has a tagged template with characters beyond ASCII: ${code.slice(start, end)}`);
     if (start !== undefined && type !== 'TemplateElement' && /[,;{]/.test(code.charAt(start - 1)))
       isBreakable[start] = 1;
     for (const child of Object.values(node)) if (typeof child === 'object' && child !== null) pending.push(child);

@@ -45,4 +45,6 @@ test('a bundle in ASCII stays in ASCII', async (t) => {
   await shortenLocalNames(path);
   assert.doesNotMatch(readFileSync(path, 'utf8'), /\P{ASCII}/u);
   assert.equal((await import(path)).text, '€\\é😀');
+  writeFileSync(path, 'export const text = String.raw`€`;');
+  await assert.rejects(shortenLocalNames(path), /tagged template with characters beyond ASCII/);
 });

@@ -4,12 +4,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { runningMarkerName } from '#engine/coordinator/running-marker.ts';
-import { cleanShutdownFileName, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
+import { cleanShutdownFileName } from '#engine/log/files/checkpoints.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { pipeliningProducer } from '../support/clients/loads.ts';
 import { readPartition } from '../support/clients/read-partition.ts';
 import { TestConnection } from '../support/clients/test-connection.ts';
 import { startMillrace } from '../support/nodes/millrace.ts';
+import { parseOffsetCheckpoint } from '../support/samples/offset-checkpoint.ts';
 
 const topic = 'load';
 const partitions = 3;

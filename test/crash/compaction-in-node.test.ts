@@ -4,13 +4,14 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
+import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { type KeyedRecord, readKeyed } from '../support/clients/read-partition.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { eventually } from '../support/nodes/until.ts';
+import { parseOffsetCheckpoint } from '../support/samples/offset-checkpoint.ts';
 import { compacted, quickCleaner } from '../support/samples/quick-compaction.ts';
 import { scaled } from '../support/samples/seeds.ts';
 

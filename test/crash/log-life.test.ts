@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
+import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { NodeClient } from '../support/clients/calls.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { eventually } from '../support/nodes/until.ts';
+import { parseOffsetCheckpoint } from '../support/samples/offset-checkpoint.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
 
 const large = { count: 1, valueBytes: 400_000 };

@@ -66,20 +66,12 @@ function formatLines(entries: readonly CheckpointedOffset[]): Uint8Array {
   return bytes.subarray(0, at);
 }
 
-/**
- * Calls `visit` for each line. Returns false if the file is malformed, in which case the visited lines must be ignored.
- * Memory use does not depend on the declared line count.
- */
-export function parseOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): boolean {
-  const lines = readOffsetCheckpoint(bytes, visit);
-  let step = lines.next();
-  while (step.done !== true) step = lines.next();
-  return step.value;
-}
-
 export type VisitOffset = (topic: string, partition: number, offset: number) => void;
 
-/** Like `parseOffsetCheckpoint`, but yields after each line, for large files. */
+/**
+ * Calls `visit` for each line, and yields after each, for large files. Returns false if the file is malformed, in which
+ * case the visited lines must be ignored. Memory use does not depend on the declared line count.
+ */
 export function* readOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): Generator<void, boolean> {
   const reader = new LineReader(bytes);
   if (reader.next() !== '0') return false;

@@ -1,12 +1,13 @@
 /** The files of a crash state. Atomically replaced files must have either their old or their new contents. */
 import assert from 'node:assert/strict';
 import { parseEpochs } from '#engine/log/epochs/epoch-checkpoint.ts';
-import { checkpointFileNames, parseCleanShutdown, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
+import { checkpointFileNames, parseCleanShutdown } from '#engine/log/files/checkpoints.ts';
 import { partitionDirectoryName } from '#engine/log/files/file-names.ts';
 import { parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
 import { parseJournalId } from '#engine/log/journal/journal-id.ts';
 import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
 import { decodeQuorumState } from '#engine/quorum/quorum-state-file.ts';
+import { parseOffsetCheckpoint } from '../../support/samples/offset-checkpoint.ts';
 import { ProducerModel } from '../../support/worlds/producer-model.ts';
 
 type Files = Readonly<Record<string, Uint8Array>>;

@@ -4,7 +4,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { checkpointFileNames, parseOffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
+import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import {
@@ -28,6 +28,7 @@ import { NodeClient } from '../../support/clients/calls.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { eventually } from '../../support/nodes/until.ts';
+import { parseOffsetCheckpoint } from '../../support/samples/offset-checkpoint.ts';
 import { oldRecords } from '../../support/samples/old-batches.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { cleanTestLog, jobsOver } from '../../support/worlds/cleaning-jobs.ts';

@@ -10,14 +10,13 @@ import {
   checkpointFileNames,
   cleanShutdownFileName,
   parseCleanShutdown,
-  parseOffsetCheckpoint,
 } from '#engine/log/files/checkpoints.ts';
 import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { startApacheKafka } from '../../support/apache/apache-broker.ts';
 import { requireApacheKafka, runTool } from '../../support/apache/apache-kafka.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
-import { formatOffsetCheckpoint } from '../../support/samples/offset-checkpoint.ts';
+import { formatOffsetCheckpoint, parseOffsetCheckpoint } from '../../support/samples/offset-checkpoint.ts';
 import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../support/worlds/log-fixture.ts';
 import { realDisk } from '../../support/worlds/real-disk.ts';
 

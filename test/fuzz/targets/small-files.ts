@@ -6,12 +6,7 @@ import { topicsOfVariables } from '#cli/millrace/container/topic-list.ts';
 import type { NewTopic } from '#client/admin.ts';
 import { neverCompacted, withoutHistoryFrom } from '#engine/base/compaction-state.ts';
 import { formatEpochs, parseEpochs } from '#engine/log/epochs/epoch-checkpoint.ts';
-import {
-  type CheckpointedOffset,
-  formatCleanShutdown,
-  parseCleanShutdown,
-  parseOffsetCheckpoint,
-} from '#engine/log/files/checkpoints.ts';
+import { type CheckpointedOffset, formatCleanShutdown, parseCleanShutdown } from '#engine/log/files/checkpoints.ts';
 import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '#engine/log/producers/producer-snapshot.ts';
 import { ProducerTable } from '#engine/log/producers/producer-table.ts';
@@ -26,7 +21,7 @@ import { decodeCommitCheckpoint, encodeCommitCheckpoint, noCommit } from '#engin
 import { decodeMetaProperties, encodeMetaProperties, MetaPropertiesError } from '#engine/quorum/meta-properties.ts';
 import { decodeQuorumState, encodeQuorumState, QuorumStateError } from '#engine/quorum/quorum-state-file.ts';
 import { checksum } from '#native/checksum.ts';
-import { formatOffsetCheckpoint } from '../../support/samples/offset-checkpoint.ts';
+import { formatOffsetCheckpoint, parseOffsetCheckpoint } from '../../support/samples/offset-checkpoint.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { serverProperties } from '../../support/worlds/controller-fixture.ts';
 import { damage, damageText } from '../support/damage.ts';

@@ -1,8 +1,9 @@
-import { type CheckpointedOffset, OffsetCheckpoint } from '#engine/log/files/checkpoints.ts';
+import { readOffsetCheckpoint, type VisitOffset } from '#engine/log/files/checkpoints.ts';
 
-/** Formats a whole checkpoint file in one step. */
-export function formatOffsetCheckpoint(entries: readonly CheckpointedOffset[]): Uint8Array {
-  const checkpoint = new OffsetCheckpoint();
-  checkpoint.add(entries);
-  return checkpoint.toBytes();
+/** Reads a whole offset checkpoint at once. Returns false if it is malformed. */
+export function parseOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): boolean {
+  const lines = readOffsetCheckpoint(bytes, visit);
+  let step = lines.next();
+  while (step.done !== true) step = lines.next();
+  return step.value;
 }

@@ -6,7 +6,6 @@ import {
   formatCleanShutdown,
   OffsetCheckpoint,
   parseCleanShutdown,
-  parseOffsetCheckpoint,
 } from '#engine/log/files/checkpoints.ts';
 import {
   deletedDirectoryName,
@@ -16,7 +15,7 @@ import {
 } from '#engine/log/files/file-names.ts';
 import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
 import { encodeText, parseInteger } from '#engine/log/files/text-lines.ts';
-import { formatOffsetCheckpoint } from '../../../../support/samples/offset-checkpoint.ts';
+import { formatOffsetCheckpoint, parseOffsetCheckpoint } from '../../../../support/samples/offset-checkpoint.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 
 function parsed(bytes: Uint8Array): CheckpointedOffset[] | null {

@@ -6,6 +6,7 @@
 import { flushCheckpointFileName } from '#engine/quorum/flush-checkpoint.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { pick, pickWeighted, type SeededRandom } from '../../support/samples/seeded-random.ts';
+import { parentOf } from '../../support/worlds/simulated-files.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
@@ -130,10 +131,12 @@ export class LossSimulation {
     const { committed } = this.#world.checkers;
     const hadAll = ({ observed }: SimulatedNode): boolean => committed.areAllIn(observed!.shadow);
     const hasUnprovenLoss = (node: SimulatedNode): boolean => {
-      const { records, firstCorruptOffset } = scanSegments(node.disk.contents(metadataLogDirectory));
+      const files = node.disk.contents();
+      const own = Object.entries(files).filter(([path]) => parentOf(path) === metadataLogDirectory);
+      const { records, firstCorruptOffset } = scanSegments(Object.fromEntries(own));
       const end = Math.min(firstCorruptOffset, Math.max(-1, ...records.values()) + 1);
       if (end >= committed.end || !hadAll(node) || !this.#damaged.hasMetadata(node)) return false;
-      const checkpoint = Buffer.from(node.disk.contents()[flushCheckpointFileName] ?? []).toString('latin1', 0, 20);
+      const checkpoint = Buffer.from(files[flushCheckpointFileName] ?? []).toString('latin1', 0, 20);
       return (
         (isAnyAbsent && this.#damaged.has(node, flushCheckpointFileName)) || Number.parseInt(checkpoint, 10) <= end
       );

@@ -58,17 +58,17 @@ function decideOwnStop(
     ...decide([node, ...others].flatMap(permissionRecords), { mayStop: true, reason }),
     ...(node.incarnationId === null && { stopRequest: requestOf(node, 'allowed') }),
   });
-  if (node.isStopping) return allow('the controller has allowed it already');
-  const risks = cluster.risksOf(node);
   const others = cluster.remaining().filter((other) => other.id !== id);
-  const obstacle = risks.find(({ isLasting }) => !isLasting)?.text ?? recentReturn(context, others, pauseMs);
-  if (obstacle === undefined) return allow(reasonDespite(risks));
   // A new controller knows a broker that is starting only once that has fetched from it.
   const knowsAll = context.nowMs - context.sessions.stopRequests.activeSinceMs > controllerLimits.liveVoterMs;
   // All get their permission now, because there may be no controller left to ask afterwards.
   if (knowsAll && others.every(({ request }) => request?.is === 'waiting')) {
     return allow('all remaining nodes were asked to stop', others);
   }
+  if (node.isStopping) return allow('the controller has allowed it already');
+  const risks = cluster.risksOf(node);
+  const obstacle = risks.find(({ isLasting }) => !isLasting)?.text ?? recentReturn(context, others, pauseMs);
+  if (obstacle === undefined) return allow(reasonDespite(risks));
   return { ...respond({ mayStop: false, reason: obstacle }), stopRequest: requestOf(node, 'waiting') };
 }
 

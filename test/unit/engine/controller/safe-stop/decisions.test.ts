@@ -72,6 +72,12 @@ test('the permission of a command that has failed does not delay the next comman
   assert.equal(world.settle(3).mayStop, false);
 });
 
+test('a sole controller that stops last releases the brokers that wait, although it need not wait itself', () => {
+  const world = new StopWorld([...voters(2), ...brokers(3)]);
+  assert.deepEqual([world.settle(3, 60_000).mayStop, world.settle(2).mayStop], [false, true]);
+  assert.equal(world.cluster.image.committed.brokers.get(3)!.mayStop, true);
+});
+
 test('a command may ask about a node that does not exist, which writes nothing', () => {
   const world = new StopWorld(combined(2, 3, 4));
   const endOffset = world.cluster.log.endOffset();

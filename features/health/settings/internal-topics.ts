@@ -32,7 +32,9 @@ export function fixedAtCreation(broker: BrokerSettings, topic: CreatedTopic, ser
     const isDefault = setting.configSource === configSource.default;
     // A cluster that grows drops the line that lowered a min ISR. Other defaults say nothing of what the operator wants.
     const isRaised = suffix === 'min.isr' && wanted > actual && wanted < topic.replicationFactor;
-    if (wanted === actual || (isDefault && !isRaised)) return;
+    // More replicas than the file asks for are the result of a deliberate reassignment, which another warning advises.
+    const isMet = suffix === 'replication.factor' ? wanted <= actual : wanted === actual;
+    if (isMet || (isDefault && !isRaised)) return;
     const [advice, ...commands] = remedy(wanted);
     const source = isDefault ? 'the default ' : '';
     const what = `${source}${setting.name}=${wanted} does not apply, because ${topic.name} already exists with ${has}`;

@@ -116,7 +116,8 @@ test("an internal topic's settings are reported if they were changed after its c
   );
   assert.deepEqual(found({}, 1), []);
   assert.deepEqual(found({}, 3), ['the default transaction.state.log.min.isr=2']);
-  assert.deepEqual(found({ 'transaction.state.log.min.isr': '1' }, 3), []);
+  const lowered = { 'transaction.state.log.min.isr': '1', 'transaction.state.log.replication.factor': '1' };
+  assert.deepEqual(found(lowered, 3), []);
 });
 
 test('controller.quorum.voters is reported if a dynamic quorum has other voters', () => {

@@ -1,5 +1,5 @@
 import type { Checksum } from '../../base/codec.ts';
-import { type Disk, DiskError, type DiskFile } from '../../base/disk.ts';
+import { type Disk, DiskError, type DiskFile, type Done } from '../../base/disk.ts';
 import { promised } from '../../base/promised.ts';
 import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import { isLegacyBatch, storedCrc, storedSum, uncheckedBytes } from '../../protocol/records/old-batches.ts';
@@ -12,14 +12,25 @@ export const blockBytes = 4096;
 /** Returns exactly `lengthBytes`, valid until the next call. Bytes that are missing or unreadable are zeros. */
 export type ReadSegment = (positionBytes: number, lengthBytes: number) => Promise<Uint8Array>;
 
+/** Reads twice, or a brief failure of the disk would pass for a bad sector, and an only copy of records for lost. */
+export function readBlock(disk: Disk, file: DiskFile, positionBytes: number, into: Uint8Array, done: Done<number>) {
+  disk.read(file, positionBytes, into, false, (error, read) =>
+    error !== null && isBadSector(error) ? disk.read(file, positionBytes, into, false, done) : done(error, read),
+  );
+}
+
 /** Adds the numbers of unreadable blocks to `badBlocks`. */
 export function readFromDisk(disk: Disk, file: DiskFile, badBlocks?: Set<number>): ReadSegment {
   const fill = async (bytes: Uint8Array, positionBytes: number): Promise<void> => {
+    const firstBytes = blockBytes - (positionBytes % blockBytes);
+    const read = (done: Done<number>) =>
+      bytes.length <= firstBytes
+        ? readBlock(disk, file, positionBytes, bytes, done)
+        : disk.read(file, positionBytes, bytes, false, done);
     try {
-      await nullIfMissing(promised<number>((done) => disk.read(file, positionBytes, bytes, false, done)));
+      await nullIfMissing(promised(read));
     } catch (error) {
       if (!isBadSector(error)) throw error;
-      const firstBytes = blockBytes - (positionBytes % blockBytes);
       if (bytes.length <= firstBytes) badBlocks?.add(Math.floor(positionBytes / blockBytes));
       if (bytes.length <= firstBytes) return void bytes.fill(0);
       for (let at = 0, end = firstBytes; at < bytes.length; at = end, end += blockBytes)

@@ -1,7 +1,7 @@
 import type { Disk, DiskError, DiskFile, Done } from '../../base/disk.ts';
 import { repeat } from '../../base/repeat.ts';
 import { isBadSector } from '../common/log-error.ts';
-import { blockBytes } from './segment-window.ts';
+import { blockBytes, readBlock } from './segment-window.ts';
 
 /** More failures than this suggest a failing device, whose bytes may be readable later. */
 const maxUnreadableBlocks = 256;
@@ -31,7 +31,7 @@ export class TolerantReader implements Pick<Disk, 'read'> {
     repeat((again) => {
       const block = into.subarray(at, at + blockBytes - ((positionBytes + at) % blockBytes));
       if (block.length === 0) return done(null, at);
-      return this.disk.read(file, positionBytes + at, block, false, (error, read) => {
+      return readBlock(this.disk, file, positionBytes + at, block, (error, read) => {
         if (this.tolerates(error)) {
           this.unreadableCount++;
           block.fill(0);

@@ -87,6 +87,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withLosses: true }, [1_154_583], 'a broken last batch is a loss if the flush checkpoint is gone too'],
   [{ withLosses: true }, [1_160_697], 'a controller that has lost its flush checkpoint in a crash waits for a leader'],
   [{ withLosses: true }, [1_159_650], 'the model allows that a loss above the flush checkpoint leaves no evidence'],
+  [{ withLosses: true }, [1_166_731], 'two brief read errors in a row do not cut a log'],
   [{ withLosses: true }, [1_154_371], 'a returning replica fetches new records below its own log start offset'],
   [{ withOperators: true }, [73], 'the model sees that a log of an earlier epoch lacks the records of a snapshot'],
   [{ withLosses: true }, [1_156_949], 'an unreadable block that held only zeros is repaired'],

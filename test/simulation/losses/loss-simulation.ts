@@ -69,7 +69,7 @@ export class LossSimulation {
     await workload.createTopics();
     await workload.work(15 + this.#random.below(25));
     for (let left = this.#random.oneIn(3) ? 2 : 1; left > 0; left--) {
-      await this.#episode();
+      await this.#episode(left === 1);
       await this.#recover();
     }
     await workload.until('all controllers catch up', () => cluster.isWhole);
@@ -78,7 +78,7 @@ export class LossSimulation {
     this.#world.checkers.tell((checker) => checker.finished?.(images));
   }
 
-  async #episode(): Promise<void> {
+  async #episode(isLast: boolean): Promise<void> {
     const random = this.#random;
     const workload = this.#workload;
     const { nodes } = this.#cluster;
@@ -101,7 +101,7 @@ export class LossSimulation {
     await this.#end(ending);
     let absentMs = absent === undefined ? 0 : random.below(2 * recoveryTimeoutMs);
     // The others may have begun to wait while they started, one after the other.
-    const proofs = this.#damage(victims, absentMs > (2 * recoveryTimeoutMs) / 3);
+    const proofs = this.#damage(victims, absentMs > (2 * recoveryTimeoutMs) / 3, !isStopping && !isLast);
     if (!isStopping) return;
     const lagging = this.#laggingBehindUnprovenLoss(victims, absent !== undefined);
     if (lagging !== undefined) {
@@ -213,7 +213,8 @@ export class LossSimulation {
     }
   }
 
-  #damage(victims: readonly SimulatedNode[], mayTimeOut: boolean): Proofs {
+  /** `isFoundLater`: the victims keep running, and read their metadata logs only after the next episode. */
+  #damage(victims: readonly SimulatedNode[], mayTimeOut: boolean, isFoundLater: boolean): Proofs {
     const random = this.#random;
     const { nodes } = this.#cluster;
     const proofs = new Map(
@@ -223,7 +224,8 @@ export class LossSimulation {
     const directories = [...logs, ...logs, ''];
     // Two victims are mostly hit in the same log.
     const common = pick(random, directories);
-    const hasAllMetadata = this.#world.checkers.committed.areAllIn(this.#spared.observed!.shadow);
+    // By then, the spared node may have stopped before the others.
+    const hasAllMetadata = !isFoundLater && this.#world.checkers.committed.areAllIn(this.#spared.observed!.shadow);
     for (const node of victims) {
       for (const directory of [common, ...(random.oneIn(2) ? [pick(random, directories)] : [])]) {
         // The latest metadata may be on the two victims only.

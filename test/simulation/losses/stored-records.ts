@@ -7,6 +7,7 @@ import {
 } from '#engine/protocol/records/batch-view.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { checksum } from '#native/checksum.ts';
+import { parentOf } from '../../support/worlds/simulated-files.ts';
 
 /** A record's offset by its name, which consists of that offset and its unique key. */
 export type RecordSet = Map<string, number>;
@@ -37,9 +38,15 @@ export function addRecordsOfBatch(bytes: Uint8Array, at: number, into: RecordSet
 export function scanSegments(files: Files, startOffset = 0): { records: RecordSet; firstCorruptOffset: number } {
   const records: RecordSet = new Map();
   let firstCorruptOffset = Number.POSITIVE_INFINITY;
-  // The cleaner's output becomes a part of the log once all of its files are named `.swap`.
-  const isSwapping = !Object.keys(files).some((path) => path.endsWith('.cleaned'));
+  // The cleaner's output becomes a part of the log once all of its files are named `.swap`. A stray log may keep
+  // the output of an interrupted cleaning for ever.
+  const cleaning = new Set(
+    Object.keys(files)
+      .filter((path) => path.endsWith('.cleaned'))
+      .map(parentOf),
+  );
   for (const [path, bytes] of Object.entries(files)) {
+    const isSwapping = !cleaning.has(parentOf(path));
     if (!path.endsWith('.log') && !(isSwapping && path.endsWith('.log.swap'))) continue;
     let offset = Number.parseInt(path.slice(path.indexOf('/') + 1), 10);
     for (let at = 0; at < bytes.length; ) {

@@ -88,6 +88,8 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withLosses: true }, [1_160_697], 'a controller that has lost its flush checkpoint in a crash waits for a leader'],
   [{ withLosses: true }, [1_159_650], 'the model allows that a loss above the flush checkpoint leaves no evidence'],
   [{ withLosses: true }, [1_166_731], 'two brief read errors in a row do not cut a log'],
+  [{ withLosses: true }, [1_168_315], 'the model leaves one good copy of metadata that is committed after the damage'],
+  [{ withOperators: true }, [980_743], 'the model does not confuse the cleaning of a log with that of its stray log'],
   [{ withLosses: true }, [1_154_371], 'a returning replica fetches new records below its own log start offset'],
   [{ withOperators: true }, [73], 'the model sees that a log of an earlier epoch lacks the records of a snapshot'],
   [{ withLosses: true }, [1_156_949], 'an unreadable block that held only zeros is repaired'],

@@ -117,3 +117,14 @@ test('the indexes of a missing segment put the end of the log in doubt only if n
   assert.equal((await endsOf(without(files, pathOf(8)), replicated)).end, 8);
   assert.notEqual((await endsOf(without(files, pathOf(8)), replicated)).expected, undefined);
 });
+
+test('two brief read errors in a row do not cut a log, but a bad sector does', async () => {
+  const endsAfter = async (errorCount: number) => {
+    let left = errorCount;
+    const fault: SimulatedDiskOptions['fault'] = ({ kind, path }) =>
+      kind === 'read' && path === pathOf(4) && left-- > 0 ? { code: 'EIO' } : null;
+    return endsOf(await storedLog(), crashed, { fault });
+  };
+  assert.deepEqual(await endsAfter(2), { end: 10, expected: undefined });
+  assert.deepEqual(await endsAfter(Number.POSITIVE_INFINITY), { end: 4, expected: 8 });
+});

@@ -191,3 +191,11 @@ test('a batch is corrupt if only its last byte, which is zero, lies in an unread
   const { corrupt } = await verifyOnDisk(new BadBlockDisk({ files }), checksum, request);
   assert.deepEqual(corrupt, [{ fromBytes: 0, toBytes: batch.length, firstOffset: 0, nextOffset: 1 }]);
 });
+
+test('two brief read errors in a row are no bad sector', async () => {
+  const { files, segment } = await sealedLog([testBatch({ valueBytes: blockBytes, partitionLeaderEpoch: 0 })]);
+  let left = 2;
+  const fault: SimulatedDiskOptions['fault'] = ({ kind }) => (kind === 'read' && left-- > 0 ? { code: 'EIO' } : null);
+  assert.ok(isHealthy(await verify(files, segment, { fault })));
+  assert.ok(left < 0);
+});

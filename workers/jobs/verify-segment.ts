@@ -42,7 +42,7 @@ class SegmentFile {
     spareBuffers.push(this.buffer);
   }
 
-  private fill(blocks: Uint8Array, positionBytes: number): void {
+  private fill(blocks: Uint8Array, positionBytes: number, isRetry = false): void {
     try {
       if (this.descriptor < 0) this.descriptor = openSync(this.path, constants.O_RDONLY | this.directFlag);
       const count = readSync(this.descriptor, blocks, 0, blocks.length, positionBytes);
@@ -59,6 +59,9 @@ class SegmentFile {
       } else if (code === 'EIO' && blocks.length > blockBytes) {
         for (let at = 0; at < blocks.length; at += blockBytes)
           this.fill(blocks.subarray(at, at + blockBytes), positionBytes + at);
+      } else if (code === 'EIO' && !isRetry) {
+        // A brief failure of the disk must not pass for a bad sector.
+        this.fill(blocks, positionBytes, true);
       } else if (code === 'EIO' || code === 'ENOENT') {
         if (code === 'EIO') this.badBlocks.add(positionBytes / blockBytes);
         blocks.fill(0);

@@ -17,6 +17,8 @@ import { isSnapshotDamage, SnapshotStore } from './raft-snapshots.ts';
 import { metadataLogDirectory } from './raft-startup.ts';
 
 const noRecords: OffsetAndEpoch = { offset: 0, epoch: 0 };
+/** A read must fail this often, or a brief failure of the disk would set intact metadata aside. */
+const maxAttempts = 3;
 
 /** The place at which the log stops being usable. */
 export interface LogCut {
@@ -41,6 +43,7 @@ export class MetadataSurvey {
   /** The last voters record that is intact. */
   voters: readonly Voter[] | null = null;
   #logEnd = noRecords;
+  #hasUnreadableSnapshot = false;
   readonly #disk: Disk;
   readonly #checksum: Checksum;
 
@@ -51,6 +54,13 @@ export class MetadataSurvey {
 
   /** Without `trustsLog`, no segment counts as usable. Throws DiskError. */
   static async of(disk: Disk, checksum: Checksum, trustsLog: boolean): Promise<MetadataSurvey> {
+    for (let attempt = 1; ; attempt++) {
+      const survey = await MetadataSurvey.#attempt(disk, checksum, trustsLog);
+      if (attempt === maxAttempts || !(survey.hasReadError || survey.#hasUnreadableSnapshot)) return survey;
+    }
+  }
+
+  static async #attempt(disk: Disk, checksum: Checksum, trustsLog: boolean): Promise<MetadataSurvey> {
     const survey = new MetadataSurvey(disk, checksum);
     const list = promised<readonly DirectoryEntry[]>((done) => disk.list(metadataLogDirectory, done));
     const entries = await nullIfMissing(list);
@@ -79,6 +89,7 @@ export class MetadataSurvey {
       });
       return hasFooter;
     } catch (error) {
+      this.#hasUnreadableSnapshot ||= isBadSector(error);
       if (isSnapshotDamage(error)) return false;
       throw error;
     }

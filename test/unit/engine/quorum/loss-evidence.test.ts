@@ -13,13 +13,14 @@ import {
   readQuorumState,
 } from '#engine/quorum/quorum-state-file.ts';
 import { controlBatch } from '#engine/quorum/raft-records.ts';
+import { snapshotFileName } from '#engine/quorum/raft-snapshots.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { recoverMetadata } from '#engine/quorum/recover-metadata.ts';
 import { emptyDisk } from '#engine/raft/loss-states.ts';
 import type { ElectionState } from '#engine/raft/types.ts';
 import { checksum } from '#native/checksum.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
-import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
+import { SimulatedDisk, type SimulatedDiskOptions } from '../../../support/worlds/simulated-disk.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
 const clusterId = 'TestClusterIdOfQuorumA';
@@ -133,4 +134,26 @@ test('the warning names the missing flush checkpoint, and does not blame an inta
   const [disk, logger] = [new SimulatedDisk({ files }), new MemoryLogger()];
   await recoverMetadata({ disk, checksum, logger, nodeId: 1, clusterId, isController: true, isAlone: false });
   assert.match(JSON.stringify(logger), /metadata-flush-checkpoint is missing or corrupt, so the metadata log may have/);
+});
+
+test('two brief read errors in a row neither cut the metadata log nor discard a snapshot', async () => {
+  const batchOf = (record: Parameters<typeof controlBatch>[2][number], baseOffset = 0) =>
+    controlBatch(checksum, { baseOffset, epoch: 1, timestampMs: 0 }, [record]);
+  const files = {
+    [`${metadataLogDirectory}/quorum-state`]: encodeQuorumState(undecided, 1, []),
+    [`${metadataLogDirectory}/${'0'.repeat(20)}.log`]: batchOf({ kind: 'kraft-version', version: 1 }),
+    [`${metadataLogDirectory}/${snapshotFileName({ offset: 1, epoch: 1 })}`]: Uint8Array.of(
+      ...batchOf({ kind: 'snapshot-header', lastContainedLogTimestampMs: 0 }),
+      ...batchOf({ kind: 'snapshot-footer' }, 1),
+    ),
+  };
+  for (let first = 0, readCount = 1; first < readCount; first++) {
+    readCount = 0;
+    const fault: SimulatedDiskOptions['fault'] = ({ kind }) =>
+      kind === 'read' && [first, first + 1].includes(readCount++) ? { code: 'EIO' } : null;
+    const [disk, logger] = [new SimulatedDisk({ files, fault }), new MemoryLogger()];
+    await recoverMetadata({ disk, checksum, logger, nodeId: 1, clusterId, isController: true, isAlone: false });
+    assert.deepEqual(Object.keys(disk.contents()).sort(), Object.keys(files).sort(), `from read ${first} on`);
+    assert.equal((await readQuorumState(disk, metadataLogDirectory))?.loss, undefined);
+  }
 });

@@ -52,7 +52,9 @@ export async function findEvidence(
   const flushed = await readFlushCheckpoint(disk);
   const isClean = await hasFile(disk, cleanShutdownFileName);
   const own = copy?.clusterId === clusterId ? copy.state : undefined;
-  const files = { survey, flushed, hasLostCheckpoint: flushed === null && own !== undefined && !isClean };
+  // Formatting writes this state before there is any checkpoint. It already assumes that everything was lost.
+  const isNew = own?.loss?.cause.kind === 'empty-disk' && own.loss.state.name === 'vote-unknown';
+  const files = { survey, flushed, hasLostCheckpoint: flushed === null && own !== undefined && !isNew && !isClean };
   const found = { ...files, election: stored, isElectionFromCopy: false, traces: 'none' } as const;
   const isEmptied = stored === 'missing' && laterEnd(survey.end, survey.lastBatch).offset === 0;
   // Whatever remains is from another cluster.

@@ -136,6 +136,18 @@ test('the warning names the missing flush checkpoint, and does not blame an inta
   assert.match(JSON.stringify(logger), /metadata-flush-checkpoint is missing or corrupt, so the metadata log may have/);
 });
 
+test('a newly formatted voter has never had a flush checkpoint, and does not warn that it is missing', async () => {
+  const formatted = { epoch: 0, leaderId: -1, voted: null, loss: emptyDisk };
+  const files = {
+    [`${metadataLogDirectory}/quorum-state`]: encodeQuorumState(formatted, 1, []),
+    [quorumStateCopyName]: encodeQuorumStateCopy(formatted, clusterId),
+  };
+  const [disk, logger] = [new SimulatedDisk({ files }), new MemoryLogger()];
+  await recoverMetadata({ disk, checksum, logger, nodeId: 1, clusterId, isController: true, isAlone: false });
+  assert.equal(JSON.stringify(logger), JSON.stringify(new MemoryLogger()));
+  assert.deepEqual((await readQuorumState(disk, metadataLogDirectory))?.loss, emptyDisk);
+});
+
 test('two brief read errors in a row neither cut the metadata log nor discard a snapshot', async () => {
   const batchOf = (record: Parameters<typeof controlBatch>[2][number], baseOffset = 0) =>
     controlBatch(checksum, { baseOffset, epoch: 1, timestampMs: 0 }, [record]);

@@ -15,9 +15,9 @@ export function hasHelm(): boolean {
 }
 
 /** Returns the output of a command such as `lint`, which gets the chart and the values. Throws Helm's message. */
-export function helm(command: readonly string[], values: object = {}): string {
+export function helm(command: readonly string[], values: object = {}, chart = chartFolder): string {
   const options = { cwd: repositoryRoot, input: JSON.stringify(values), encoding: 'utf8' } as const;
-  const { status, stdout, stderr, error } = spawnSync(program, [...command, chartFolder, '--values=-'], options);
+  const { status, stdout, stderr, error } = spawnSync(program, [...command, chart, '--values=-'], options);
   if (status !== 0) throw error ?? new Error(`${stdout}${stderr}`);
   return stdout;
 }

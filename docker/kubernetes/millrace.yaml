@@ -3,22 +3,22 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: "millrace"
-  labels: {app.kubernetes.io/name: "millrace"}
+  labels: {"app.kubernetes.io/name":"millrace"}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app.kubernetes.io/name: "millrace"}
+    matchLabels: {"app.kubernetes.io/name":"millrace"}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: millrace-nodes
-  labels: {app.kubernetes.io/name: "millrace"}
+  name: "millrace-nodes"
+  labels: {"app.kubernetes.io/name":"millrace"}
 spec:
   clusterIP: None
-  # Nodes must find each other before they are ready.
+  # Nodes must find each other before they are ready, and while they wait until they may stop.
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: "millrace"}
+  selector: {"app.kubernetes.io/name":"millrace"}
   ports:
     - {name: kafka, port: 9092, targetPort: kafka}
     - {name: controller, port: 9093, targetPort: controller}
@@ -29,21 +29,21 @@ apiVersion: v1
 kind: Service
 metadata:
   name: "millrace"
-  labels: {app.kubernetes.io/name: "millrace"}
+  labels: {"app.kubernetes.io/name":"millrace"}
 spec:
   selector: {app.kubernetes.io/name: "millrace"}
   ports:
     - {name: kafka, port: 9092, targetPort: kafka}
     - {name: http, port: 8081, targetPort: http}
 ---
-# Kafka clients begin here. A broker serves them before it is ready, while its replicas catch up.
+# Kafka clients begin here. Only readiness keeps them from the pod of a dead machine.
 apiVersion: v1
 kind: Service
 metadata:
-  name: millrace-bootstrap
-  labels: {app.kubernetes.io/name: "millrace"}
+  name: "millrace-bootstrap"
+  labels: {"app.kubernetes.io/name":"millrace"}
 spec:
-  publishNotReadyAddresses: true
+  publishNotReadyAddresses: false
   selector: {app.kubernetes.io/name: "millrace"}
   ports:
     - {name: kafka, port: 9092, targetPort: kafka}
@@ -52,7 +52,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: "millrace"
-  labels: {app.kubernetes.io/name: "millrace"}
+  labels: {"app.kubernetes.io/name":"millrace"}
 spec:
   serviceName: millrace-nodes
   replicas: 3
@@ -60,36 +60,35 @@ spec:
   podManagementPolicy: Parallel
   minReadySeconds: 30
   selector:
-    matchLabels: {app.kubernetes.io/name: "millrace"}
+    matchLabels: {"app.kubernetes.io/name":"millrace"}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: "millrace"}
+      labels: {"app.kubernetes.io/name":"millrace"}
     spec:
       automountServiceAccountToken: false
       # A service named kafka would add variables that look like configuration keys.
       enableServiceLinks: false
-      # At SIGTERM a node hands its leaderships over and flushes its logs.
+      # At SIGTERM a node waits until the cluster can do without it, hands its leaderships over, and flushes its logs.
       terminationGracePeriodSeconds: 300
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {app.kubernetes.io/name: "millrace"}
+          labelSelector: {"matchLabels":{"app.kubernetes.io/name":"millrace"}}
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
           # Otherwise a tainted machine counts as one with 0 pods, and no other machine may get a second pod.
           nodeTaintsPolicy: Honor
-          labelSelector:
-            matchLabels: {app.kubernetes.io/name: "millrace"}
+          labelSelector: {"matchLabels":{"app.kubernetes.io/name":"millrace"}}
       containers:
         - name: millrace
           image: "millrace"
@@ -101,11 +100,21 @@ spec:
                 export KAFKA_PROCESS_ROLES=broker,controller KAFKA_LISTENERS="$KAFKA_LISTENERS,CONTROLLER://:9093"
               fi
               if [ -n "$ZONE" ]; then export KAFKA_BROKER_RACK="$ZONE"; fi
+              if [ -e "/mnt/maintenance/$KAFKA_NODE_ID" ]; then
+                # The first process of a container ignores a signal for which it has no handler.
+                trap 'exit 0' TERM
+                # The remedies need the properties file. If it cannot be written, the pod must still stay up.
+                /etc/kafka/docker/configure
+                echo "Node $KAFKA_NODE_ID is in maintenance. It starts once its ID is removed from the value maintenance."
+                while [ -e "/mnt/maintenance/$KAFKA_NODE_ID" ]; do sleep 1; done
+              fi
               exec /etc/kafka/docker/run
           env:
             - name: CLUSTER_ID
               valueFrom:
                 configMapKeyRef: {name: millrace-cluster, key: id}
+            # An empty volume may replace a lost one, so its voter must not help to start a new cluster.
+            - {name: MILLRACE_AWAIT_ALL_VOTERS, value: "true"}
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
@@ -135,10 +144,17 @@ spec:
             - name: KAFKA_NUM_IO_THREADS
               valueFrom:
                 resourceFieldRef: {resource: requests.cpu}
+            - name: KAFKA_MILLRACE_MACHINE
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
             - name: KAFKA_DEFAULT_REPLICATION_FACTOR
               value: "3"
             - name: KAFKA_MILLRACE_HTTP_ALLOWED_HOSTS
               value: "millrace,millrace.$(NAMESPACE),millrace.$(NAMESPACE).svc,millrace.$(NAMESPACE).svc.cluster.local"
+            - name: KAFKA_MILLRACE_SAFE_SHUTDOWN_PAUSE_MS
+              value: "30000"
+            - name: KAFKA_MILLRACE_SAFE_SHUTDOWN_TIMEOUT_MS
+              value: "240000"
             - name: KAFKA_MIN_INSYNC_REPLICAS
               value: "2"
           ports:
@@ -146,6 +162,25 @@ spec:
             - {name: http, containerPort: 8081}
             - {name: controller, containerPort: 9093}
             - {name: metrics, containerPort: 9644}
+          lifecycle:
+            # A node that is still being loaded would miss SIGTERM, and be killed at the end of the grace period.
+            preStop:
+              exec:
+                command:
+                  - /bin/sh
+                  - -c
+                  - for _ in `seq 20`; do [ -e "/mnt/maintenance/$KAFKA_NODE_ID" ] || nc -z 127.0.0.1 9644 && break; sleep 1; done
+          # An update ends with the first pod. While that is one of 0.8.0, the next pod will not pause, so this one does.
+          startupProbe:
+            exec:
+              command:
+                - /bin/sh
+                - -c
+                - |
+                  if wget -qO- -T 3 "http://millrace-0.$DOMAIN:9644/healthz" | grep -qv '"safeShutdown"'; then sleep 30; fi
+            periodSeconds: 1
+            timeoutSeconds: 90
+            failureThreshold: 60
           # There is no liveness probe: a node that cannot continue ends itself, and a restart does not bring a quorum back.
           readinessProbe:
             # With `ready`, a node that has started also waits for its replicas. Images up to 0.7.0 ignore the query.
@@ -160,15 +195,23 @@ spec:
               memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/kafka/data}
             - {name: config, mountPath: /opt/kafka/config}
+            - {name: maintenance, mountPath: /mnt/maintenance, readOnly: true}
       volumes:
         - {name: config, emptyDir: {}}
+        - name: maintenance
+          configMap: {name: millrace-maintenance, optional: true}
   volumeClaimTemplates:
-    - metadata: {name: data}
+    # Kubernetes adds the first two fields, and without them Argo CD would see a difference for ever.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
         resources:

@@ -1,6 +1,6 @@
 /** Runs the image's scripts under a temporary root, without a container. shipped/image.ts runs the image itself. */
 import assert from 'node:assert/strict';
-import { chmodSync, cpSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { runProgram } from '#tools/release/run-program.ts';
@@ -142,4 +142,37 @@ test("the leader of the quorum reports its own vote to Strimzi's dashboard", asy
   const node = new StartedProgram(t, join(image, 'etc/kafka/docker/run'), [], { env });
   await node.prints(/Kafka Server started/);
   await until(async () => (await scrape(port)).value('kafka_server_raftmetrics_current_vote') === 7, 'it has voted');
+});
+
+test('with MILLRACE_AWAIT_ALL_VOTERS, two empty voters wait for the third, and get its topics', async (t) => {
+  const ports = await freePorts(6);
+  const [ids, data] = [[0, 1, 2], makeTempDir()];
+  const startVoter = (id: number, more: Readonly<Record<string, string>> = {}) => {
+    const { image, env } = makeImage();
+    const variables = {
+      KAFKA_NODE_ID: String(id),
+      KAFKA_PROCESS_ROLES: 'broker,controller',
+      KAFKA_LISTENERS: `PLAINTEXT://127.0.0.1:${ports[id]},CONTROLLER://127.0.0.1:${ports[3 + id]}`,
+      KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
+      KAFKA_CONTROLLER_QUORUM_VOTERS: ids.map((each) => `${each}@127.0.0.1:${ports[3 + each]}`).join(),
+      KAFKA_LOG_DIRS: join(data, String(id)),
+      KAFKA_MILLRACE_HTTP_LISTENERS: '',
+      KAFKA_MILLRACE_METRICS_LISTENER: '',
+      KAFKA_NUM_IO_THREADS: '1',
+    };
+    return new StartedProgram(t, join(image, 'etc/kafka/docker/run'), [], { env: { ...env, ...variables, ...more } });
+  };
+  const haveStarted = (nodes: readonly StartedProgram[]) =>
+    Promise.all(nodes.map((node) => node.prints(/Kafka Server started/)));
+  // Without the variable, a majority starts a cluster.
+  const first = [startVoter(1, { KAFKA_CREATE_TOPICS: 'orders:1:1' }), startVoter(2)];
+  await haveStarted(first);
+  await Promise.all(first.map((node) => node.stop('SIGKILL')));
+  rmSync(join(data, '1'), { recursive: true });
+
+  const awaitsAll = { MILLRACE_AWAIT_ALL_VOTERS: 'true' };
+  const empty = [0, 1].map((id) => startVoter(id, awaitsAll));
+  for (const node of empty) await node.prints(/has no metadata yet.*for node 2\b/);
+  await haveStarted([...empty, startVoter(2, awaitsAll)]);
+  assert.deepEqual(await listTopics(ports[0]), ['orders']);
 });

@@ -1,15 +1,17 @@
 /** Formats a container's directories at its first start. */
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { isLoopback } from '#engine/base/host-address.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { decodeProperties, parseProperties } from '#engine/metadata/config/properties.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
 import { metaPropertiesFileName } from '#engine/quorum/meta-properties.ts';
+import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import type { PrintLine } from '#features/common/print-line.ts';
 import { format } from '#features/common/storage/format.ts';
-import { planFormat } from '#features/common/storage/format-plan.ts';
+import { type FormatPlan, planFormat } from '#features/common/storage/format-plan.ts';
+import { withUnknownHistory } from '#features/common/storage/unknown-history.ts';
 import { parseStorageArguments } from '../../kit/storage-arguments.ts';
 import { initialUsers } from './bitnami-sasl.ts';
 import { type Container, type Environment, isForBitnami } from './container.ts';
@@ -17,10 +19,12 @@ import { type Container, type Environment, isForBitnami } from './container.ts';
 /** The apache/kafka image's default, so that nodes without the variable form one cluster. */
 const defaultClusterId = '5L6g3nShT-eMCtK--X86sw';
 
+const isOn = (value = ''): boolean => /^(true|yes|1)$/i.test(value);
+
 /** Throws CommandError. */
 export async function formatStorage(config: BrokerConfig, file: string, container: Container, say: PrintLine) {
   const { environment } = container;
-  if (/^(true|yes|1)$/i.test(environment.KAFKA_SKIP_KRAFT_STORAGE_INIT ?? '')) return;
+  if (isOn(environment.KAFKA_SKIP_KRAFT_STORAGE_INIT)) return;
   const meta = join(config.metadataLogDir, metaPropertiesFileName);
   const isFormatted = existsSync(meta);
   const stored = isFormatted ? /^cluster\.id=(\S+)/m.exec(readFileSync(meta, 'utf8'))?.[1] : undefined;
@@ -37,7 +41,17 @@ export async function formatStorage(config: BrokerConfig, file: string, containe
   const users = initialUsers(properties, environment).filter(
     ({ name }) => !plan.users.some((own) => own.name === name),
   );
-  await format(config, { ...plan, users: [...plan.users, ...users] }, true, say);
+  const run = () => format(config, { ...plan, users: [...plan.users, ...users] }, true, say);
+  // A directory that has lost only its meta.properties still has its vote, which must not be overwritten.
+  const isEmpty = !isFormatted && !existsSync(join(config.metadataLogDir, metadataLogDirectory));
+  const awaitsVoters = isEmpty && isOn(environment.MILLRACE_AWAIT_ALL_VOTERS) && isOneOfSeveralVoters(config, plan);
+  await (awaitsVoters ? withUnknownHistory(resolve(config.metadataLogDir), plan, run) : run());
+}
+
+function isOneOfSeveralVoters({ isController, nodeId, voters }: BrokerConfig, { quorum }: FormatPlan): boolean {
+  const ids =
+    quorum.kind === 'initial-controllers' ? quorum.voters.map(({ id }) => id) : voters.map((each) => each.nodeId);
+  return isController && ids.length > 1 && ids.includes(nodeId);
 }
 
 /** Undefined if no variable names the cluster. As in bitnami/kafka, its variables yield to the stored ID. */

@@ -14,7 +14,10 @@ export interface Alert {
 /** Restricts an alert to Millrace nodes, because Apache Kafka exports many of the same metrics. */
 const onlyMillraceNodes = (expression: string): string => `${expression} and on (job, instance) millrace_build_info`;
 
-/** The rules assume that a job is a cluster and an instance is a node. */
+/**
+ * The rules assume that a job is a cluster and an instance is a node. Aggregations keep `namespace`, by which the
+ * Prometheus Operator routes an alert to its team.
+ */
 export const alerts: readonly Alert[] = [
   {
     name: 'MillraceNodeDown',
@@ -27,7 +30,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceNoActiveController',
     severity: 'critical',
-    expression: `sum by (job) (${onlyMillraceNodes('kafka_controller_kafkacontroller_activecontrollercount')}) == 0`,
+    expression: `sum by (namespace, job) (${onlyMillraceNodes('kafka_controller_kafkacontroller_activecontrollercount')}) == 0`,
     forMinutes: 1,
     summary: '{{ $labels.job }} has no active controller, so no partition can get a new leader.',
     action: 'Start the controllers that are down, or fix the network between them. The quorum needs a majority.',
@@ -35,16 +38,26 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceVoterMissing',
     severity: 'warning',
-    expression: 'max by (job) (millrace_unresponsive_voters or millrace_controller_without_vote) > 0',
+    expression: 'max by (namespace, job) (millrace_unresponsive_voters or millrace_controller_without_vote) > 0',
     forMinutes: 5,
     summary:
       'A controller of {{ $labels.job }} is unresponsive or not a voter, so the quorum tolerates fewer failures.',
     action: 'Run `millrace status`, which shows the controller and the fix.',
   },
   {
+    name: 'MillraceVotersShareMachine',
+    severity: 'warning',
+    expression:
+      'millrace_voter_machine_info and on (job, machine) count by (namespace, job, machine) (millrace_voter_machine_info) > 1',
+    forMinutes: 10,
+    summary:
+      'The voter {{ $labels.instance }} shares the machine {{ $labels.machine }} with another, so one failure stops both.',
+    action: 'Move one of them to another machine. In Kubernetes, set separateMachines=true.',
+  },
+  {
     name: 'MillraceOfflinePartitions',
     severity: 'critical',
-    expression: `max by (job) (${onlyMillraceNodes('kafka_controller_kafkacontroller_offlinepartitionscount')}) > 0`,
+    expression: `max by (namespace, job) (${onlyMillraceNodes('kafka_controller_kafkacontroller_offlinepartitionscount')}) > 0`,
     forMinutes: 1,
     summary: '{{ $value }} partitions of {{ $labels.job }} have no leader, and clients cannot use them.',
     action:
@@ -71,7 +84,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceUncleanElection',
     severity: 'critical',
-    expression: `max by (job) (${onlyMillraceNodes('increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m])')}) > 0`,
+    expression: `max by (namespace, job) (${onlyMillraceNodes('increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m])')}) > 0`,
     forMinutes: 0,
     summary: '{{ $labels.job }} had an unclean leader election, so acknowledged records may be lost.',
     action:
@@ -113,7 +126,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceConsumerGroupBehind',
     severity: 'warning',
-    expression: 'max by (job, consumergroup) (kafka_consumergroup_max_lag_seconds) > 300',
+    expression: 'max by (namespace, job, consumergroup) (kafka_consumergroup_max_lag_seconds) > 300',
     forMinutes: 5,
     summary: 'Group {{ $labels.consumergroup }} has a consumer lag of {{ $value | humanizeDuration }}.',
     action:
@@ -122,7 +135,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceShareGroupBehind',
     severity: 'warning',
-    expression: 'max by (job, sharegroup) (kafka_sharegroup_max_lag_seconds) > 300',
+    expression: 'max by (namespace, job, sharegroup) (kafka_sharegroup_max_lag_seconds) > 300',
     forMinutes: 5,
     summary:
       'The share group {{ $labels.sharegroup }} has an unfinished record that is {{ $value | humanizeDuration }} old.',
@@ -192,7 +205,7 @@ export const alerts: readonly Alert[] = [
   {
     name: 'MillraceMirrorLagging',
     severity: 'warning',
-    expression: 'max by (job, mirror) (millrace_mirror_lag_seconds) > 60',
+    expression: 'max by (namespace, job, mirror) (millrace_mirror_lag_seconds) > 60',
     forMinutes: 5,
     summary:
       'The mirror {{ $labels.mirror }} is {{ $value }} seconds behind its source. A failover would lose that much.',
@@ -202,7 +215,7 @@ export const alerts: readonly Alert[] = [
     name: 'MillraceMirrorFailed',
     severity: 'critical',
     expression:
-      'max by (job, mirror) (millrace_mirror_partitions{state="FAILED"} or millrace_mirror_sync_failing or millrace_mirror_incomplete_partitions) > 0',
+      'max by (namespace, job, mirror) (millrace_mirror_partitions{state="FAILED"} or millrace_mirror_sync_failing or millrace_mirror_incomplete_partitions) > 0',
     forMinutes: 5,
     summary: 'The mirror {{ $labels.mirror }} has stopped copying some records, offsets, ACLs or schemas.',
     action: 'Run `millrace mirror status` to see the cause, and the command that recovers.',
@@ -291,7 +304,7 @@ export const alerts: readonly Alert[] = [
     name: 'MillraceHealthCheckFailing',
     severity: 'warning',
     // The gateway serves this metric. The alerts above cover what it counts as `cluster`.
-    expression: 'max by (job, check) (millrace_health_problems{check!="cluster", level!="unknown"}) > 0',
+    expression: 'max by (namespace, job, check) (millrace_health_problems{check!="cluster", level!="unknown"}) > 0',
     forMinutes: 5,
     summary: 'The health check {{ $labels.check }} of {{ $labels.job }} has found a problem.',
     action: "Run `millrace status`, or open the console's overview, to see the cause and the fix.",
@@ -301,7 +314,7 @@ export const alerts: readonly Alert[] = [
     severity: 'critical',
     // The lookback keeps the alert firing after the command has died and stopped reporting.
     expression:
-      'time() - max by (place, topics) (max_over_time(millrace_backup_last_success_timestamp_seconds[7d])) > max by (place, topics) (last_over_time(millrace_backup_late_after_seconds[7d]))',
+      'time() - max by (namespace, place, topics) (max_over_time(millrace_backup_last_success_timestamp_seconds[7d])) > max by (namespace, place, topics) (last_over_time(millrace_backup_late_after_seconds[7d]))',
     forMinutes: 5,
     summary: 'The latest backup in {{ $labels.place }} is {{ $value | humanizeDuration }} old.',
     action: 'Check that `millrace backup create` is running, and look for errors in its output.',

@@ -2,26 +2,15 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Uuid } from '#engine/base/brands.ts';
-import { DiskError } from '#engine/base/disk.ts';
-import { completed } from '#engine/base/promised.ts';
 import { dataIn } from '#engine/coordinator/first-start.ts';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { isUuid } from '#engine/protocol/uuid.ts';
-import {
-  encodeQuorumState,
-  encodeQuorumStateCopy,
-  quorumStateCopyName,
-  quorumStateFileName,
-} from '#engine/quorum/quorum-state-file.ts';
-import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
-import { emptyDisk } from '#engine/raft/loss-states.ts';
-import type { ElectionState } from '#engine/raft/types.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { readPropertiesAsWritten } from '#features/common/properties-file.ts';
 import { format, type RunAs } from '#features/common/storage/format.ts';
 import { formatDefaults } from '#features/common/storage/format-node.ts';
 import { planFormat } from '#features/common/storage/format-plan.ts';
-import { makeDirectory, openDirectory } from '#features/common/storage/log-directories.ts';
+import { withUnknownHistory } from '#features/common/storage/unknown-history.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { formatKeys, nodeFiles } from '../init/names.ts';
 import { withFileErrors } from '../secret-files.ts';
@@ -34,12 +23,6 @@ export interface InitialFormat {
   readonly voterCount: number;
   readonly scram: readonly string[];
 }
-
-/**
- * Nothing on a new machine shows whether its node has voted before. A controller with this state neither leads nor
- * votes until it has found a leader, or until all other voters have reported their logs.
- */
-const unknownHistory: ElectionState = { epoch: 0, leaderId: -1, voted: null, loss: emptyDisk };
 
 /** Throws CommandError. */
 export function readInitialFormat(directory: string): InitialFormat {
@@ -90,32 +73,6 @@ export async function formatFirst(
   const plan = planFormat(config, { ...formatDefaults, ...initial, noInitialControllers: initial.voterCount === 0 });
   const metadataPath = resolve(config.metadataLogDir);
   const mayHaveVoted = initial.voterCount > 1 && empty.includes(metadataPath);
-  await format(
-    config,
-    plan,
-    true,
-    () => {},
-    (work) =>
-      runAs(async () => {
-        // The copy has the same effect, and protects a node whose format is interrupted after meta.properties.
-        if (mayHaveVoted)
-          await write(metadataPath, quorumStateCopyName, encodeQuorumStateCopy(unknownHistory, initial.clusterId));
-        await work();
-        if (mayHaveVoted)
-          await write(
-            metadataPath,
-            `${metadataLogDirectory}/${quorumStateFileName}`,
-            encodeQuorumState(unknownHistory, 1, []),
-          );
-      }),
-  );
-}
-
-async function write(directory: string, name: string, bytes: Uint8Array): Promise<void> {
-  makeDirectory(directory);
-  try {
-    await completed((done) => openDirectory(directory).replaceFile(name, bytes, done));
-  } catch (error) {
-    throw error instanceof DiskError ? new CommandError(`Cannot write to ${directory}: ${error.message}`) : error;
-  }
+  const run: RunAs = (work) => runAs(mayHaveVoted ? () => withUnknownHistory(metadataPath, plan, work) : work);
+  await format(config, plan, true, () => {}, run);
 }

@@ -3,6 +3,12 @@
 # Your copy of the image, such as registry.example.com/millrace:TAG, and Secrets for pulling it, as in a pod.
 image: millrace
 imagePullSecrets: []
+imagePullPolicy: ""
+
+# The resources have the name of the release. With nameOverride, or as a dependency, that is RELEASE-NAME, and
+# fullnameOverride replaces it all. The name cannot change after the installation.
+nameOverride: ""
+fullnameOverride: ""
 
 # From `kafka-storage random-uuid`. If it is empty, the first installation chooses one.
 clusterId: ""
@@ -34,9 +40,18 @@ controllers:
 properties: {}
 # Further variables of all nodes, as in a container's `env`. Use them for properties whose values are in Secrets.
 env: []
+envFrom: []
 
-# How long a restarted pod must be ready before a rolling update stops the next one.
+# How long a restarted node must be back before the next one stops, so that its old address has left the caches.
 minReadySeconds: 30
+# A node that is asked to stop waits until that is safe, for at most this long less a minute.
+terminationGracePeriodSeconds: 300
+
+# If true, no two brokers and no two dedicated controllers share a machine. A pod without a free machine stays pending.
+separateMachines: false
+
+# The IDs of nodes whose pods, from their next start, run without the node, so that you can work on its files.
+maintenance: []
 
 # Either value turns on TLS for all listeners.
 tls:
@@ -60,9 +75,52 @@ external:
   port: 9094
   firstNodePort: 30090
   annotations: {}
+  # As in a Service.
+  loadBalancerSourceRanges: []
+  loadBalancerClass: ""
+  externalTrafficPolicy: ""
+
+# The two Services for clients in Kubernetes.
+service:
+  annotations: {}
+  # If true, the bootstrap Service also has the brokers that are not ready, and those of dead machines.
+  publishNotReadyAddresses: false
 
 # A ServiceMonitor and a PrometheusRule with Millrace's alerts, for the Prometheus Operator.
 monitoring:
   enabled: false
   # The labels by which your Prometheus selects both, such as {release: kube-prometheus-stack}.
   labels: {}
+
+# For all resources. The labels are also those of the pods.
+commonLabels: {}
+commonAnnotations: {}
+
+# The pods' account, which needs no rights. serviceAccountName is short for serviceAccount.name.
+serviceAccountName: ""
+serviceAccount: {create: false, name: "", annotations: {}}
+automountServiceAccountToken: false
+
+# These add to the settings for the `restricted` standard. null removes an ID, and on OpenShift the chart omits these three.
+podSecurityContext: {runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000}
+# Also known as securityContext.
+containerSecurityContext: {}
+
+# The rest is as in a pod. Under `brokers` or `controllers`, each replaces the value here for those pods.
+podLabels: {}
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+# These replace the chart's spread across zones and machines. One without a labelSelector selects the pods of its role.
+topologySpreadConstraints: []
+priorityClassName: ""
+schedulerName: ""
+runtimeClassName: ""
+dnsConfig: {}
+hostAliases: []
+extraVolumes: []
+extraVolumeMounts: []
+initContainers: []
+# Also known as sidecars.
+extraContainers: []

@@ -30,6 +30,8 @@ interface Pod {
   /** The StatefulSet as it was when the pod started. */
   readonly set: StatefulSet;
   readonly sandbox: Sandbox;
+  /** The result of the latest readiness probe. */
+  isReady: boolean;
 }
 
 /** A Service with this annotation gets a name outside the cluster, as from ExternalDNS. */
@@ -92,7 +94,7 @@ export class Pods {
       hostname: name,
       network: [...network, ...unreachable.map((each) => `ip route add unreachable ${this.pods.get(each)!.address}`)],
     });
-    this.pods.set(ordinal, { name, address, set, sandbox });
+    this.pods.set(ordinal, { name, address, set, sandbox, isReady: false });
     this.writeHosts();
   }
 
@@ -111,10 +113,16 @@ export class Pods {
 
   /** Runs the readiness probe against the pod's address. `path` replaces the probe's own. */
   async isReady(ordinal: number, path?: string): Promise<boolean> {
-    const { address, sandbox, set } = this.pods.get(ordinal)!;
+    const pod = this.pods.get(ordinal)!;
+    const { address, sandbox, set } = pod;
     const { httpGet } = set.spec.template.spec.containers[0].readinessProbe;
     const url = `http://${address}:${portOf(set, httpGet.port)}${path ?? httpGet.path}`;
-    return (await sandbox.exec(['wget', '-qO-', url])).code === 0;
+    const isReady = (await sandbox.exec(['wget', '-qO-', url])).code === 0;
+    if (path === undefined && isReady !== pod.isReady) {
+      pod.isReady = isReady;
+      this.writeHosts();
+    }
+    return isReady;
   }
 
   ready(ordinal: number, path?: string): Promise<void> {
@@ -135,11 +143,11 @@ export class Pods {
     return { address, network };
   }
 
-  /** Only the Services that do not depend on readiness are emulated. */
   private writeHosts(): void {
     const [inside, outside]: string[][] = [[], []];
     for (const { metadata, spec } of ofKind<Service>(this.objects, 'Service')) {
-      for (const { name, address, set } of spec.publishNotReadyAddresses ? this.pods.values() : []) {
+      for (const { name, address, set, isReady } of this.pods.values()) {
+        if (!isReady && !spec.publishNotReadyAddresses) continue;
         const labels: Record<string, string> = { 'statefulset.kubernetes.io/pod-name': name };
         Object.assign(labels, set.spec.template.metadata.labels);
         if (!Object.entries(spec.selector).every(([key, value]) => labels[key] === value)) continue;

@@ -22,6 +22,8 @@ function release(count: number, properties: object = {}): KubernetesObject[] {
   const objects = renderChart({
     clusterId: 'q1Sh-9_ISia_zwGINzRvyQ',
     brokers: { count },
+    // The addresses in /etc/hosts are never stale, so the nodes need no pause between their stops.
+    minReadySeconds: 0,
     controllers: { dedicated: true, count: 1 },
     tls: { issuerRef: { name: 'authority' } },
     sasl: { secretName: 'users' },

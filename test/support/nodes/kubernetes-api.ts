@@ -16,8 +16,13 @@ const resources = (groupVersion: string, ...kinds: string[]) => ({
   resources: kinds.map((kind) => ({ kind, name: `${kind.toLowerCase()}s`, namespaced: true, verbs: ['get'] })),
 });
 
-/** Returns a function that renders the chart for a namespace that has only this ConfigMap. */
-export async function installerOver(t: TestContext, configMap: KubernetesObject) {
+/** Returns a function that renders a chart for a namespace that has only this ConfigMap. */
+export async function installerOver(
+  t: TestContext,
+  configMap: KubernetesObject,
+  release = 'millrace',
+  chart = chartFolder,
+) {
   const groups = ['apps', 'policy'].map((name) => ({
     name,
     versions: [{ groupVersion: `${name}/v1`, version: 'v1' }],
@@ -39,7 +44,7 @@ export async function installerOver(t: TestContext, configMap: KubernetesObject)
   t.after(() => server.close());
   await once(server, 'listening');
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const command = ['template', 'millrace', chartFolder, `--namespace=${namespace}`, `--kube-apiserver=${address}`];
+  const command = ['template', release, chart, `--namespace=${namespace}`, `--kube-apiserver=${address}`];
   const flags = ['--dry-run=server', '--disable-openapi-validation', '--take-ownership'];
   const env = { PATH: process.env.PATH, HOME: tempDirFor(t) };
   return async (...more: string[]) =>

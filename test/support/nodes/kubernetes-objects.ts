@@ -103,8 +103,8 @@ export function only<T extends KubernetesObject>(objects: readonly KubernetesObj
 
 export const requireHelm = (t: Skippable): boolean => hasHelm() || skipForWant(t, 'helm');
 
-export function renderChart(values: object, release = 'millrace'): KubernetesObject[] {
-  return objectsIn(helm(['template', release, `--namespace=${namespace}`, '--kube-version=1.28.0'], values));
+export function renderChart(values: object, release = 'millrace', ...flags: string[]): KubernetesObject[] {
+  return objectsIn(helm(['template', release, `--namespace=${namespace}`, '--kube-version=1.28.0', ...flags], values));
 }
 
 /** Expands $(NAME) and $$ as Kubernetes does, but fails for an unknown name. */
@@ -121,6 +121,7 @@ export function variablesOf(objects: readonly KubernetesObject[], set: StatefulS
   const known: Texts = {
     'metadata.name': `${set.metadata.name}-${ordinal}`,
     'metadata.namespace': namespace,
+    'spec.nodeName': `machine-${ordinal}`,
     "metadata.labels['apps.kubernetes.io/pod-index']": String(ordinal),
     "metadata.labels['topology.kubernetes.io/zone']": zone,
     'requests.cpu': String(Math.ceil(Number.parseFloat(cpu) / (cpu.endsWith('m') ? 1000 : 1))),

@@ -11,7 +11,7 @@ groups:
           summary: "{{ $labels.instance }} is not responding to scrapes."
           description: "Check its log and restart it. If its disks are lost, replace the node."
       - alert: MillraceNoActiveController
-        expr: "sum by (job) (kafka_controller_kafkacontroller_activecontrollercount and on (job, instance) millrace_build_info) == 0"
+        expr: "sum by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount and on (job, instance) millrace_build_info) == 0"
         for: 1m
         labels:
           severity: critical
@@ -19,15 +19,23 @@ groups:
           summary: "{{ $labels.job }} has no active controller, so no partition can get a new leader."
           description: "Start the controllers that are down, or fix the network between them. The quorum needs a majority."
       - alert: MillraceVoterMissing
-        expr: "max by (job) (millrace_unresponsive_voters or millrace_controller_without_vote) > 0"
+        expr: "max by (namespace, job) (millrace_unresponsive_voters or millrace_controller_without_vote) > 0"
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "A controller of {{ $labels.job }} is unresponsive or not a voter, so the quorum tolerates fewer failures."
           description: "Run `millrace status`, which shows the controller and the fix."
+      - alert: MillraceVotersShareMachine
+        expr: "millrace_voter_machine_info and on (job, machine) count by (namespace, job, machine) (millrace_voter_machine_info) > 1"
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The voter {{ $labels.instance }} shares the machine {{ $labels.machine }} with another, so one failure stops both."
+          description: "Move one of them to another machine. In Kubernetes, set separateMachines=true."
       - alert: MillraceOfflinePartitions
-        expr: "max by (job) (kafka_controller_kafkacontroller_offlinepartitionscount and on (job, instance) millrace_build_info) > 0"
+        expr: "max by (namespace, job) (kafka_controller_kafkacontroller_offlinepartitionscount and on (job, instance) millrace_build_info) > 0"
         for: 1m
         labels:
           severity: critical
@@ -51,7 +59,7 @@ groups:
           summary: "{{ $value }} partitions on {{ $labels.instance }} are under-replicated."
           description: "Find the missing or slow broker with `kafka-topics.sh --describe --under-replicated-partitions`, and do not stop any other node."
       - alert: MillraceUncleanElection
-        expr: "max by (job) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) and on (job, instance) millrace_build_info) > 0"
+        expr: "max by (namespace, job) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) and on (job, instance) millrace_build_info) > 0"
         labels:
           severity: critical
         annotations:
@@ -87,7 +95,7 @@ groups:
           summary: "Shard {{ $labels.shard }} of {{ $labels.instance }} crashed and was restarted."
           description: "Report a bug, and attach the output of `millrace debug bundle --log SERVER_LOG`."
       - alert: MillraceConsumerGroupBehind
-        expr: "max by (job, consumergroup) (kafka_consumergroup_max_lag_seconds) > 300"
+        expr: "max by (namespace, job, consumergroup) (kafka_consumergroup_max_lag_seconds) > 300"
         for: 5m
         labels:
           severity: warning
@@ -95,7 +103,7 @@ groups:
           summary: "Group {{ $labels.consumergroup }} has a consumer lag of {{ $value | humanizeDuration }}."
           description: "Check with `millrace group describe` that its consumers are running and committing. Add consumers if they are overloaded, or delete the group if it is unused."
       - alert: MillraceShareGroupBehind
-        expr: "max by (job, sharegroup) (kafka_sharegroup_max_lag_seconds) > 300"
+        expr: "max by (namespace, job, sharegroup) (kafka_sharegroup_max_lag_seconds) > 300"
         for: 5m
         labels:
           severity: warning
@@ -158,7 +166,7 @@ groups:
           summary: "{{ $value }} offsets of {{ $labels.topic }} cannot be read, because __remote_log_metadata has lost their segments."
           description: "Run `millrace remote rebuild` to recover the metadata from the bucket."
       - alert: MillraceMirrorLagging
-        expr: "max by (job, mirror) (millrace_mirror_lag_seconds) > 60"
+        expr: "max by (namespace, job, mirror) (millrace_mirror_lag_seconds) > 60"
         for: 5m
         labels:
           severity: warning
@@ -166,7 +174,7 @@ groups:
           summary: "The mirror {{ $labels.mirror }} is {{ $value }} seconds behind its source. A failover would lose that much."
           description: "Run `millrace mirror status` to see whether the source is reachable, and check the throttle."
       - alert: MillraceMirrorFailed
-        expr: "max by (job, mirror) (millrace_mirror_partitions{state=\"FAILED\"} or millrace_mirror_sync_failing or millrace_mirror_incomplete_partitions) > 0"
+        expr: "max by (namespace, job, mirror) (millrace_mirror_partitions{state=\"FAILED\"} or millrace_mirror_sync_failing or millrace_mirror_incomplete_partitions) > 0"
         for: 5m
         labels:
           severity: critical
@@ -240,7 +248,7 @@ groups:
           summary: "The schema registry on {{ $labels.instance }} reports that _schemas can expire or has lost records."
           description: "Run `millrace status` or check the log of this node for the cause and the fix. Do not restart the node first."
       - alert: MillraceHealthCheckFailing
-        expr: "max by (job, check) (millrace_health_problems{check!=\"cluster\", level!=\"unknown\"}) > 0"
+        expr: "max by (namespace, job, check) (millrace_health_problems{check!=\"cluster\", level!=\"unknown\"}) > 0"
         for: 5m
         labels:
           severity: warning
@@ -248,7 +256,7 @@ groups:
           summary: "The health check {{ $labels.check }} of {{ $labels.job }} has found a problem."
           description: "Run `millrace status`, or open the console's overview, to see the cause and the fix."
       - alert: MillraceBackupLate
-        expr: "time() - max by (place, topics) (max_over_time(millrace_backup_last_success_timestamp_seconds[7d])) > max by (place, topics) (last_over_time(millrace_backup_late_after_seconds[7d]))"
+        expr: "time() - max by (namespace, place, topics) (max_over_time(millrace_backup_last_success_timestamp_seconds[7d])) > max by (namespace, place, topics) (last_over_time(millrace_backup_late_after_seconds[7d]))"
         for: 5m
         labels:
           severity: critical

@@ -5,7 +5,7 @@
 
 {{/* Empty without TLS. */}}
 {{- define "millrace.tlsSecret" -}}
-{{ .Values.tls.secretName | default (ternary "" (print .Release.Name "-tls") (empty .Values.tls.issuerRef)) }}
+{{ .Values.tls.secretName | default (ternary "" (print (include "millrace.name" .) "-tls") (empty .Values.tls.issuerRef)) }}
 {{- end }}
 
 {{/* The listener for clients in Kubernetes and for other brokers. All brokers must agree on its name during an update. */}}
@@ -15,7 +15,7 @@
 
 {{/* The IDs of dedicated controllers start at 1000, above those of all brokers. */}}
 {{- define "millrace.voters" -}}
-{{- $name := .Release.Name }}
+{{- $name := include "millrace.name" . }}
 {{- range $index := until (int .Values.controllers.count) }}
   {{- if $index }},{{ end }}
   {{- if $.Values.controllers.dedicated }}
@@ -55,6 +55,11 @@ KAFKA_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
 {{- range (first .).Values.env }}{{ if eq .name $variable }}true{{ end }}{{ end }}
 {{- end }}
 
+{{/* Not empty if `properties` or `env` sets a property. Takes (list $ KEY). */}}
+{{- define "millrace.isGiven" -}}
+{{ if hasKey (first .).Values.properties (last .) }}true{{ else }}{{ include "millrace.isInEnv" . }}{{ end }}
+{{- end }}
+
 {{/* The variables for the chart's default properties and the user's, which override them. */}}
 {{- define "millrace.properties" -}}
 {{- $replicas := min 3 .Values.brokers.count }}
@@ -67,7 +72,12 @@ KAFKA_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
   {{- end }}
 {{- end }}
 {{- $hosts := "%[1]s,%[1]s.$(NAMESPACE),%[1]s.$(NAMESPACE).svc,%[1]s.$(NAMESPACE).svc.cluster.local" }}
-{{- $_ := set $all "millrace.http.allowed.hosts" (printf $hosts .Release.Name) }}
+{{- $_ := set $all "millrace.http.allowed.hosts" (printf $hosts (include "millrace.name" .)) }}
+{{- /* The ordinary shutdown follows the wait, and gets a minute of the grace period, or half of a short one. */}}
+{{- $grace := include "millrace.gracePeriodSeconds" . }}
+{{- $_ := set $all "millrace.safe.shutdown.timeout.ms" (max (mul (sub $grace 60) 1000) (mul $grace 500)) }}
+{{- /* Kubernetes applies minReadySeconds only to updates, and before 1.34 not at all. */}}
+{{- $_ := set $all "millrace.safe.shutdown.pause.ms" (mul .Values.minReadySeconds 1000) }}
 {{- if include "millrace.tlsSecret" . }}
   {{- $_ := set $all "ssl.keystore.type" "PEM" }}
   {{- $_ := set $all "ssl.keystore.location" "/opt/kafka/config/keystore.pem" }}

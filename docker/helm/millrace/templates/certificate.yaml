@@ -1,8 +1,8 @@
 {{- if .Values.tls.issuerRef }}
-{{- $name := .Release.Name }}
+{{- $name := include "millrace.name" . }}
 {{- $domain := print .Release.Namespace ".svc" }}
 {{- $hosts := list }}
-{{- range list $name (print $name "-bootstrap") }}
+{{- range list $name (print $name "-bootstrap") (print $name "-nodes") }}
   {{- $hosts = concat $hosts (list . (print . "." $.Release.Namespace) (print . "." $domain) (print . "." $domain ".cluster.local")) }}
 {{- end }}
 {{- $hosts = append $hosts (printf "*.%s-nodes.%s" $name $domain) }}
@@ -21,12 +21,13 @@
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  name: {{ quote $name }}
-  labels: {app.kubernetes.io/name: {{ quote $name }}}
+  {{- include "millrace.metadata" (dict "root" . "name" $name) | nindent 2 }}
 spec:
   secretName: {{ include "millrace.tlsSecret" . | quote }}
   issuerRef: {{ toJson .Values.tls.issuerRef }}
   commonName: {{ quote $name }}
+  # The default is 30 days, which is when MillraceCertificateExpiring begins to fire.
+  renewBefore: 1080h0m0s
   usages: [digital signature, key encipherment, server auth, client auth]
   dnsNames:
     {{- uniq $hosts | toYaml | nindent 4 }}

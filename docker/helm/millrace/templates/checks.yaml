@@ -1,7 +1,7 @@
 {{- /* The checks that values.schema.json cannot make, or could not explain. */}}
-{{- $name := .Release.Name }}
+{{- $name := include "millrace.name" . }}
 {{- if not (regexMatch "^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$" $name) }}
-  {{- fail "The release's name becomes a host name: start it with a letter, and use at most 40 letters, digits and dashes." }}
+  {{- fail (printf "The name %s becomes a host name: start it with a letter, and use at most 40 letters, digits and dashes. Rename the release, or set fullnameOverride." $name) }}
 {{- end }}
 {{- with .Values }}
   {{- if and (not .controllers.dedicated) (lt (int .brokers.count) (int .controllers.count)) }}
@@ -13,18 +13,35 @@
   {{- if and (eq .external.type "LoadBalancer") (not (contains "{id}" .external.host)) }}
     {{- fail "Each broker has its own load balancer, so external.host needs {id}, as in kafka-{id}.example.com." }}
   {{- end }}
+  {{- if and (ne .external.type "LoadBalancer") (or .external.loadBalancerSourceRanges .external.loadBalancerClass) }}
+    {{- fail "external.loadBalancerSourceRanges and external.loadBalancerClass need external.type=LoadBalancer." }}
+  {{- end }}
+  {{- range list .commonLabels .podLabels .brokers.podLabels .controllers.podLabels }}
+    {{- if hasKey (. | default dict) "app.kubernetes.io/name" }}
+      {{- fail "The label app.kubernetes.io/name selects the pods, and cannot change. Remove it from commonLabels and podLabels." }}
+    {{- end }}
+  {{- end }}
+  {{- $ids := until (int .brokers.count) }}
+  {{- if .controllers.dedicated }}{{ $ids = concat $ids (untilStep 1000 (add 1000 .controllers.count | int) 1) }}{{ end }}
+  {{- range .maintenance }}
+    {{- if not (has (int .) $ids) }}{{ fail (printf "maintenance names node %d, which the cluster does not have." (int .)) }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- $isRenamed := and (ne $name .Release.Name) (not (include "millrace.storedVoters" (list . $name))) }}
+{{- if and $isRenamed (not (contains "/charts/" .Template.BasePath)) (include "millrace.storedVoters" (list . .Release.Name)) }}
+  {{- fail (printf "This cluster is called %[1]s, and as %[2]s it would start on empty volumes. Remove nameOverride and fullnameOverride. For a new cluster, uninstall this one, and delete its volumes and the ConfigMap %[1]s-cluster." .Release.Name $name) }}
 {{- end }}
 {{- $own := list "node.id" "broker.id" "process.roles" "log.dir" "log.dirs" "metadata.log.dir" "millrace.metrics.listener" }}
 {{- $own = concat $own (list "listeners" "advertised.listeners" "listener.security.protocol.map") }}
 {{- $own = concat $own (list "inter.broker.listener.name" "security.inter.broker.protocol" "controller.listener.names") }}
 {{- range concat $own (list "controller.quorum.voters" "controller.quorum.bootstrap.servers") }}
-  {{- if or (hasKey $.Values.properties .) (include "millrace.isInEnv" (list $ .)) }}
+  {{- if include "millrace.isGiven" (list $ .) }}
     {{- fail (printf "The chart determines %s. Remove it from properties and env." .) }}
   {{- end }}
 {{- end }}
 {{- /* Other voters would form a second quorum, which knows none of the topics. */}}
 {{- /* The ConfigMap outlasts an uninstallation, as the volumes do. A cluster from the manifest has only its StatefulSet. */}}
-{{- $voters := dig "metadata" "annotations" "millrace/voters" "" (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster")) }}
+{{- $voters := include "millrace.storedVoters" (list . $name) }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
   {{- range (first .spec.template.spec.containers).env }}
     {{- if eq .name "KAFKA_CONTROLLER_QUORUM_VOTERS" }}{{ $voters = .value }}{{ end }}

@@ -1,4 +1,4 @@
-{{- $name := print .Release.Name "-cluster" }}
+{{- $name := print (include "millrace.name" .) "-cluster" }}
 {{- $stored := dig "data" "id" "" (lookup "v1" "ConfigMap" .Release.Namespace $name) }}
 {{- if and $stored .Values.clusterId (ne $stored .Values.clusterId) }}
   {{- fail (printf "clusterId cannot change. The ConfigMap %s has the ID %s." $name $stored) }}
@@ -7,11 +7,8 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $name }}
-  labels: {app.kubernetes.io/name: {{ quote .Release.Name }}}
-  annotations:
-    helm.sh/resource-policy: keep
-    millrace/voters: {{ include "millrace.voters" . | quote }}
+  {{- $annotations := dict "helm.sh/resource-policy" "keep" "millrace/voters" (include "millrace.voters" .) }}
+  {{- include "millrace.metadata" (dict "root" . "name" $name "annotations" $annotations) | nindent 2 }}
 immutable: true
 data:
   {{- /* The last character of a UUID in base64 holds only two bits. */}}

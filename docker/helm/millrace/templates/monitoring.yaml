@@ -1,11 +1,10 @@
 {{- if .Values.monitoring.enabled }}
-{{- $name := .Release.Name }}
-{{- $labels := merge (dict "app.kubernetes.io/name" $name) .Values.monitoring.labels | toJson }}
+{{- $name := include "millrace.name" . }}
+{{- $metadata := include "millrace.metadata" (dict "root" . "name" $name "labels" .Values.monitoring.labels) }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ quote $name }}
-  labels: {{ $labels }}
+  {{- $metadata | nindent 2 }}
 spec:
   selector:
     matchExpressions:
@@ -21,8 +20,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ quote $name }}
-  labels: {{ $labels }}
+  {{- $metadata | nindent 2 }}
 spec:
   {{- .Files.Get "files/alerts.yaml" | trim | nindent 2 }}
 {{- end }}

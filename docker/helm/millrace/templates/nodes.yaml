@@ -1,4 +1,4 @@
-{{- $release := .Release.Name }}
+{{- $cluster := include "millrace.name" . }}
 {{- $protocol := include "millrace.protocol" . }}
 {{- $listener := include "millrace.listener" . }}
 {{- $tlsSecret := include "millrace.tlsSecret" . }}
@@ -7,23 +7,23 @@
 {{- range $role := ternary (list "broker") (list "broker" "controller") $isCombined }}
 {{- $isBroker := eq $role "broker" }}
 {{- $nodes := ternary $.Values.brokers $.Values.controllers $isBroker }}
-{{- $name := ternary $release (print $release "-controller") $isBroker }}
-{{- $service := ternary (print $release "-nodes") $name $isBroker }}
-{{- /* A StatefulSet's selector cannot change, so this stays the only label. */}}
-{{- $labels := printf "{app.kubernetes.io/name: %q}" $name }}
+{{- $name := ternary $cluster (print $cluster "-controller") $isBroker }}
+{{- $service := ternary (print $cluster "-nodes") $name $isBroker }}
+{{- /* A StatefulSet's selector cannot change, so it keeps this one label. */}}
+{{- $selector := dict "app.kubernetes.io/name" $name }}
+{{- $pod := include "millrace.podValues" (list $ $nodes) | fromJson }}
 {{- $isExternal := and $isBroker $external.type }}
 {{- $hasCommandConfig := and $isBroker (ne $protocol "PLAINTEXT") }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $service }}
-  labels: {{ $labels }}
+  {{- include "millrace.metadata" (dict "root" $ "name" $service "app" $name) | nindent 2 }}
 spec:
   clusterIP: None
-  # Nodes must find each other before they are ready.
+  # Nodes must find each other before they are ready, and while they wait until they may stop.
   publishNotReadyAddresses: true
-  selector: {{ $labels }}
+  selector: {{ toJson $selector }}
   ports:
     {{- if $isBroker }}
     - {name: kafka, port: 9092, targetPort: kafka}
@@ -34,18 +34,16 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ quote $name }}
-  labels: {{ $labels }}
+  {{- include "millrace.metadata" (dict "root" $ "name" $name "app" $name) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ toJson $selector }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ quote $name }}
-  labels: {{ $labels }}
+  {{- include "millrace.metadata" (dict "root" $ "name" $name "app" $name) | nindent 2 }}
 spec:
   serviceName: {{ $service }}
   replicas: {{ $nodes.count }}
@@ -56,48 +54,36 @@ spec:
   podManagementPolicy: Parallel
   minReadySeconds: {{ $.Values.minReadySeconds }}
   selector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ toJson $selector }}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ merge dict $selector ($pod.podLabels | default dict) ($pod.commonLabels | default dict) | toJson }}
+      {{- with $pod.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ $pod.automountServiceAccountToken | default false }}
       # A service named kafka would add variables that look like configuration keys.
       enableServiceLinks: false
-      # At SIGTERM a node hands its leaderships over and flushes its logs.
-      terminationGracePeriodSeconds: 300
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets: {{ toJson . }}
+      # At SIGTERM a node waits until the cluster can do without it, hands its leaderships over, and flushes its logs.
+      terminationGracePeriodSeconds: {{ include "millrace.gracePeriodSeconds" $ }}
+      {{- with include "millrace.serviceAccount" $ }}
+      serviceAccountName: {{ quote . }}
       {{- end }}
-      {{- with $nodes.nodeSelector }}
-      nodeSelector: {{ toJson . }}
+      {{- range $key := list "imagePullSecrets" "dnsConfig" "hostAliases" "initContainers" }}
+      {{- with get $pod $key }}
+      {{ $key }}: {{ toJson . }}
       {{- end }}
-      {{- with $nodes.tolerations }}
-      tolerations: {{ toJson . }}
       {{- end }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{ $labels }}
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          # Otherwise a tainted machine counts as one with 0 pods, and no other machine may get a second pod.
-          nodeTaintsPolicy: Honor
-          labelSelector:
-            matchLabels: {{ $labels }}
+        {{- include "millrace.podSecurityContext" $ | nindent 8 }}
+      {{- include "millrace.placement" (list $pod $selector) | trim | nindent 6 }}
       containers:
         - name: millrace
           image: {{ quote $.Values.image }}
+          {{- with $pod.imagePullPolicy }}
+          imagePullPolicy: {{ . }}
+          {{- end }}
           command:
             - /bin/sh
             - -c
@@ -107,7 +93,7 @@ spec:
                 export KAFKA_PROCESS_ROLES=broker,controller KAFKA_LISTENERS="$KAFKA_LISTENERS,CONTROLLER://:9093"
               fi
               {{- end }}
-              {{- if not (or (hasKey $.Values.properties "broker.rack") (include "millrace.isInEnv" (list $ "broker.rack"))) }}
+              {{- if not (include "millrace.isGiven" (list $ "broker.rack")) }}
               if [ -n "$ZONE" ]; then export KAFKA_BROKER_RACK="$ZONE"; fi
               {{- end }}
               {{- if $isExternal }}
@@ -125,11 +111,17 @@ spec:
               {{- if $hasCommandConfig }}
               printf '%s\n' '{{ include "millrace.adminProperties" $ | indent 14 | trim }}' >/opt/kafka/config/admin.properties
               {{- end }}
+              {{- $.Files.Get "files/maintenance.sh" | trim | nindent 14 }}
               exec /etc/kafka/docker/run
+          {{- with $pod.envFrom }}
+          envFrom: {{ toJson . }}
+          {{- end }}
           env:
             - name: CLUSTER_ID
               valueFrom:
-                configMapKeyRef: {name: {{ $release }}-cluster, key: id}
+                configMapKeyRef: {name: {{ $cluster }}-cluster, key: id}
+            # An empty volume may replace a lost one, so its voter must not help to start a new cluster.
+            - {name: MILLRACE_AWAIT_ALL_VOTERS, value: "true"}
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
@@ -165,11 +157,16 @@ spec:
             # A folder of its own keeps the volume's lost+found out of the log directory.
             - {name: KAFKA_LOG_DIRS, value: /var/lib/kafka/data/logs}
             - {name: KAFKA_MILLRACE_METRICS_LISTENER, value: "http://0.0.0.0:9644"}
-            {{- if not (or (hasKey $.Values.properties "num.io.threads") (include "millrace.isInEnv" (list $ "num.io.threads"))) }}
+            {{- if not (include "millrace.isGiven" (list $ "num.io.threads")) }}
             # Without this key a node has a thread for each core of the machine, however few the pod requests.
             - name: KAFKA_NUM_IO_THREADS
               valueFrom:
                 resourceFieldRef: {resource: requests.cpu}
+            {{- end }}
+            {{- if not (include "millrace.isGiven" (list $ "millrace.machine")) }}
+            - name: KAFKA_MILLRACE_MACHINE
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
             {{- end }}
             {{- include "millrace.properties" $ | trim | nindent 12 }}
             {{- with $.Values.env }}
@@ -185,6 +182,27 @@ spec:
             {{- end }}
             - {name: controller, containerPort: 9093}
             - {name: metrics, containerPort: 9644}
+          lifecycle:
+            # A node that is still being loaded would miss SIGTERM, and be killed at the end of the grace period.
+            preStop:
+              exec:
+                command:
+                  - /bin/sh
+                  - -c
+                  - for _ in `seq 20`; do [ -e "/mnt/maintenance/$KAFKA_NODE_ID" ] || nc -z 127.0.0.1 9644 && break; sleep 1; done
+          {{- with int $.Values.minReadySeconds }}
+          # An update ends with the first pod. While that is one of 0.8.0, the next pod will not pause, so this one does.
+          startupProbe:
+            exec:
+              command:
+                - /bin/sh
+                - -c
+                - |
+                  if wget -qO- -T 3 "http://{{ $name }}-{{ ternary 0 1000 $isBroker }}.$DOMAIN:9644/healthz" | grep -qv '"safeShutdown"'; then sleep {{ . }}; fi
+            periodSeconds: 1
+            timeoutSeconds: {{ add . 60 }}
+            failureThreshold: 60
+          {{- end }}
           # There is no liveness probe: a node that cannot continue ends itself, and a restart does not bring a quorum back.
           readinessProbe:
             # With `ready`, a node that has started also waits for its replicas. Images up to 0.7.0 ignore the query.
@@ -194,20 +212,27 @@ spec:
           resources:
             {{- toYaml $nodes.resources | nindent 12 }}
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            {{- include "millrace.containerSecurityContext" $ | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/kafka/data}
             - {name: config, mountPath: /opt/kafka/config}
+            - {name: maintenance, mountPath: /mnt/maintenance, readOnly: true}
             {{- if $tlsSecret }}
             - {name: tls, mountPath: /mnt/tls, readOnly: true}
             {{- end }}
             {{- if $.Values.sasl.secretName }}
             - {name: users, mountPath: /mnt/users, readOnly: true}
             {{- end }}
+            {{- range $pod.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+        {{- range concat ($pod.extraContainers | default list) ($pod.sidecars | default list) }}
+        - {{ toJson . }}
+        {{- end }}
       volumes:
         - {name: config, emptyDir: {}}
+        - name: maintenance
+          configMap: {name: {{ $cluster }}-maintenance, optional: true}
         {{- with $tlsSecret }}
         - name: tls
           secret:
@@ -218,8 +243,14 @@ spec:
         - name: users
           secret: {secretName: {{ quote . }}}
         {{- end }}
+        {{- range $pod.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
   volumeClaimTemplates:
-    - metadata: {name: data}
+    # Kubernetes adds the first two fields, and without them Argo CD would see a difference for ever.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
         {{- with $nodes.storage.class }}

@@ -1,25 +1,24 @@
-{{- $name := quote .Release.Name }}
+{{- $name := include "millrace.name" . }}
+{{- $service := .Values.service | default dict }}
 # This Service has the ready brokers. The console, the schema registry and the REST proxy are on port 8081.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  labels: {app.kubernetes.io/name: {{ $name }}}
+  {{- include "millrace.metadata" (dict "root" . "name" $name "annotations" $service.annotations) | nindent 2 }}
 spec:
-  selector: {app.kubernetes.io/name: {{ $name }}}
+  selector: {app.kubernetes.io/name: {{ quote $name }}}
   ports:
     - {name: kafka, port: 9092, targetPort: kafka}
     - {name: http, port: 8081, targetPort: http}
 ---
-# Kafka clients begin here. A broker serves them before it is ready, while its replicas catch up.
+# Kafka clients begin here. Only readiness keeps them from the pod of a dead machine.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-bootstrap
-  labels: {app.kubernetes.io/name: {{ $name }}}
+  {{- include "millrace.metadata" (dict "root" . "name" (print $name "-bootstrap") "annotations" $service.annotations) | nindent 2 }}
 spec:
-  publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: {{ $name }}}
+  publishNotReadyAddresses: {{ $service.publishNotReadyAddresses | default false }}
+  selector: {app.kubernetes.io/name: {{ quote $name }}}
   ports:
     - {name: kafka, port: 9092, targetPort: kafka}
 {{- $external := .Values.external }}
@@ -28,14 +27,18 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $.Release.Name }}-{{ $id }}-external
-  labels: {app.kubernetes.io/name: {{ $name }}}
-  annotations: {{ toJson $external.annotations | replace "{id}" (toString $id) }}
+  {{- $annotations := toJson $external.annotations | replace "{id}" (toString $id) | fromJson }}
+  {{- include "millrace.metadata" (dict "root" $ "name" (printf "%s-%d-external" $name $id) "annotations" $annotations) | nindent 2 }}
 spec:
   type: {{ $external.type }}
+  {{- range $key := list "loadBalancerSourceRanges" "loadBalancerClass" "externalTrafficPolicy" }}
+  {{- with get $external $key }}
+  {{ $key }}: {{ toJson . }}
+  {{- end }}
+  {{- end }}
   # A broker may lead partitions before it is ready.
   publishNotReadyAddresses: true
-  selector: {statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ $id }}}
+  selector: {statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $id }}}
   ports:
     - name: external
       port: {{ $external.port }}

@@ -132,6 +132,7 @@ async function diskFillsUp(t: TestContext): Promise<[Phase, Phase]> {
 
 /** These alerts are tested in the other files of this folder. */
 const testedElsewhere = [
+  'MillraceVotersShareMachine',
   'MillraceDeadLettersDropped',
   'MillraceCertificateExpiring',
   'MillraceRevocationListExpiring',

@@ -1,8 +1,9 @@
-/** Tests the alerts for certificates and stalled replicas. */
+/** Tests the alerts for certificates, stalled replicas, losses and shared machines. */
+import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { rulesFile } from '#cli/millrace/dashboards/alerts.ts';
+import { alerts, rulesFile } from '#cli/millrace/dashboards/alerts.ts';
 import { findProgram } from '../../../support/nodes/find-program.ts';
 import { Scrape } from '../../../support/nodes/read-metrics.ts';
 import { skipForWant } from '../../../support/nodes/skip.ts';
@@ -46,4 +47,33 @@ test('the alerts for lost metadata, abandoned records and waiting partitions fir
     labels,
   }));
   await replay(rules, phases, expected, rulesFile());
+});
+
+test('an alert names the voters that share a machine, in their namespace', async (t) => {
+  if (findProgram('promtool') === null) return void skipForWant(t, 'promtool');
+  const rules = join(tempDirFor(t), 'rules.yml');
+  writeFileSync(rules, rulesFile());
+  const metric = 'millrace_voter_machine_info';
+  const on = (machine: string, job = 'shop') =>
+    new Scrape(`# TYPE ${metric} gauge\n${metric}{namespace="team",job="${job}",machine="${machine}"} 1\n`);
+  const phases = ['abc', 'aba', 'abc'].map(([first, second, third]) => ({
+    1: on(first),
+    2: on(second),
+    3: on(third),
+    4: on('b', 'another cluster'),
+  }));
+  const expected = [[], [1, 3], []].map((ids, at) => ({
+    expression: 'group(ALERTS{alertstate="firing",alertname="MillraceVotersShareMachine"}) by (namespace, instance)',
+    minute: (at + 1) * phaseMinutes - 1,
+    labels: ids.map((id) => `{namespace="team",instance="${id}"}`),
+  }));
+  await replay(rules, phases, expected, rulesFile());
+});
+
+test('every aggregation of an alert keeps the label namespace, by which the alert is routed', () => {
+  const aggregations = alerts.flatMap(
+    ({ expression }) => expression.match(/\b(sum|max|min|avg|count|group)\b[^)]*/g) ?? [],
+  );
+  assert.ok(aggregations.length > 10);
+  for (const text of aggregations) assert.match(text, /^\w+ by \(namespace,/);
 });

@@ -47,16 +47,52 @@ test('the manifest changes nothing that must stay when it is applied over that o
   const objects = objectsIn(readSource(manifestFile));
   for (const released of releasedObjects) {
     const current = only(objects, released.kind, released.metadata.name);
-    const withoutPods = ({ spec }: KubernetesObject) => ({ ...spec, template: undefined });
+    const withoutPods = ({ spec }: KubernetesObject) => ({
+      ...spec,
+      template: undefined,
+      // Kubernetes has filled in the kind of the released claim template.
+      volumeClaimTemplates: (spec as Partial<StatefulSet['spec']>).volumeClaimTemplates?.map((claim) => ({
+        apiVersion: 'v1',
+        kind: 'PersistentVolumeClaim',
+        ...claim,
+      })),
+    });
     assert.deepEqual(withoutPods(current), withoutPods(released));
   }
   assert.deepEqual(ofKind(objects, 'ConfigMap'), []);
-  for (const ordinal of [0, 3])
-    assert.deepEqual(propertiesOf([...objects, idMap], ordinal), propertiesOf([...releasedObjects, idMap], ordinal));
+  for (const ordinal of [0, 3]) {
+    const expected = new Map(propertiesOf([...releasedObjects, idMap], ordinal))
+      .set('millrace.machine', `machine-${ordinal}`)
+      .set('millrace.safe.shutdown.timeout.ms', '240000')
+      .set('millrace.safe.shutdown.pause.ms', '30000');
+    assert.deepEqual(propertiesOf([...objects, idMap], ordinal), expected);
+  }
   // An image of 0.7.0 serves only this path, with any query.
   const [{ readinessProbe }] = only<StatefulSet>(objects, 'StatefulSet').spec.template.spec.containers;
   assert.equal(readinessProbe.httpGet.path, '/healthz?ready');
-  assert.ok(only<Service>(objects, 'Service', 'millrace-bootstrap').spec.publishNotReadyAddresses);
+});
+
+test('the bootstrap Service omits the pods of dead machines, unless it is told to keep unready ones', (t) => {
+  if (!requireHelm(t)) return;
+  const publishes = (values: object) =>
+    only<Service>(renderChart(values), 'Service', 'millrace-bootstrap').spec.publishNotReadyAddresses;
+  assert.equal(publishes({}), false);
+  assert.equal(publishes({ service: { publishNotReadyAddresses: true } }), true);
+});
+
+test('the wait for a safe stop leaves a part of the grace period for the shutdown', (t) => {
+  if (!requireHelm(t)) return;
+  const waits = [30, 3600].map((terminationGracePeriodSeconds) =>
+    propertiesOf(renderChart({ terminationGracePeriodSeconds }), 0).get('millrace.safe.shutdown.timeout.ms'),
+  );
+  assert.deepEqual(waits, ['15000', '3540000']);
+});
+
+test('maintenance changes no pod, so it restarts none', (t) => {
+  if (!requireHelm(t)) return;
+  const [before, after] = [[], [1, 1002]].map((maintenance) => renderChart({ ...everything, maintenance }));
+  assert.deepEqual(ofKind(after, 'StatefulSet'), ofKind(before, 'StatefulSet'));
+  assert.deepEqual(only(after, 'ConfigMap', 'millrace-maintenance').data, { 1: '', 1002: '' });
 });
 
 test('the manifest is current, and the chart passes helm lint', (t) => {
@@ -104,6 +140,7 @@ test('a new installation over kept volumes cannot change the voters', async (t) 
   const install = await installerOver(t, kept);
   assert.equal(only(objectsIn(await install()), 'ConfigMap').data!.id, kept.data!.id);
   await assert.rejects(install('--set=controllers.dedicated=true'), /cannot change. The cluster's voters are 0@/);
+  await assert.rejects(install('--set=fullnameOverride=kafka'), /as kafka it would start on empty volumes/);
 });
 
 test('a single node has one replica of everything, and a node port for its ID', (t) => {
@@ -172,6 +209,9 @@ test('values that cannot work are refused with the reason', (t) => {
     [{ brokers: { count: 1 } }, /For a single node, set both to 1/],
     [{ external: { type: 'NodePort' } }, /need both external.type and external.host/],
     [{ external: { type: 'LoadBalancer', host: 'kafka.example.com' } }, /external.host needs \{id\}/],
+    [{ maintenance: [3] }, /maintenance names node 3/],
+    [{ podLabels: { 'app.kubernetes.io/name': 'a' } }, /selects the pods/],
+    [{ external: { loadBalancerSourceRanges: ['192.0.2.0/24'] } }, /need external.type=LoadBalancer/],
     [{ properties: { 'node.id': 1 } }, /The chart determines node.id/],
     [{ env: [{ name: 'KAFKA_LOG_DIRS', value: '/tmp' }] }, /The chart determines log.dirs/],
     [{ properties: { 'log.retention.ms': 2 ** 60 } }, /log.retention.ms/],

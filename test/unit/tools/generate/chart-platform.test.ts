@@ -1,0 +1,176 @@
+/** What platform teams do with the chart: their usual values, a parent chart, OpenShift and cert-manager. */
+import assert from 'node:assert/strict';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { parse } from 'yaml';
+import { expiryWarningDays } from '#engine/base/certificate-expiry.ts';
+import { chartFolder, helm } from '#tools/helm.ts';
+import { repositoryRoot } from '#tools/source-files.ts';
+import { installerOver } from '../../../support/nodes/kubernetes-api.ts';
+import {
+  type KubernetesObject,
+  namespace,
+  objectsIn,
+  ofKind,
+  only,
+  renderChart,
+  requireHelm,
+  type StatefulSet,
+} from '../../../support/nodes/kubernetes-objects.ts';
+import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
+
+const clusterId = 'q1Sh-9_ISia_zwGINzRvyQ';
+const everyKind = {
+  controllers: { dedicated: true },
+  tls: { issuerRef: { name: 'authority' } },
+  external: { type: 'LoadBalancer', host: 'kafka-{id}.example.com' },
+  monitoring: { enabled: true },
+  serviceAccount: { create: true },
+  maintenance: [0],
+};
+
+const podOf = (objects: readonly KubernetesObject[], name = 'millrace') =>
+  only<StatefulSet>(objects, 'StatefulSet', name).spec.template;
+
+function copyOfChart(folder: string): string {
+  cpSync(join(repositoryRoot, chartFolder), folder, { recursive: true });
+  return folder;
+}
+
+function parentChart(t: TestContext): string {
+  const folder = tempDirFor(t);
+  const dependencies = [{ name: 'millrace', version: '*', condition: 'millrace.enabled' }];
+  const chart = { apiVersion: 'v2', name: 'shop', version: '1.0.0', dependencies };
+  writeFileSync(join(folder, 'Chart.yaml'), JSON.stringify(chart));
+  copyOfChart(join(folder, 'charts/millrace'));
+  return folder;
+}
+
+test('the usual values reach the pods, and those of a role replace them', (t) => {
+  if (!requireHelm(t)) return;
+  const fields = {
+    serviceAccountName: 'kafka',
+    priorityClassName: 'high',
+    nodeSelector: { pool: 'data' },
+    tolerations: [{ key: 'data', operator: 'Exists' }],
+    affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [] } },
+    initContainers: [{ name: 'first', image: 'a' }],
+  };
+  const [volume, mount] = [
+    { name: 'keys', emptyDir: {} },
+    { name: 'keys', mountPath: '/keys' },
+  ];
+  const objects = renderChart({
+    ...fields,
+    podLabels: { team: 'a' },
+    podAnnotations: { note: 'b' },
+    extraVolumes: [volume],
+    extraVolumeMounts: [mount],
+    extraContainers: [{ name: 'beside', image: 'a' }],
+    controllers: { dedicated: true, priorityClassName: 'higher' },
+  });
+  const { metadata, spec } = podOf(objects);
+  assert.partialDeepStrictEqual(spec, { ...fields, volumes: [volume] });
+  assert.partialDeepStrictEqual(spec.containers, [{ volumeMounts: [mount] }, { name: 'beside' }]);
+  const selector = { 'app.kubernetes.io/name': 'millrace' };
+  assert.deepEqual(metadata, { labels: { ...selector, team: 'a' }, annotations: { note: 'b' } });
+  assert.deepEqual(only<StatefulSet>(objects, 'StatefulSet', 'millrace').spec.selector.matchLabels, selector);
+  assert.partialDeepStrictEqual(podOf(objects, 'millrace-controller').spec, { ...fields, priorityClassName: 'higher' });
+});
+
+test('every resource has the common labels and annotations, and nothing keeps a name that was overridden', (t) => {
+  if (!requireHelm(t)) return;
+  const common = { commonLabels: { team: 'a' }, commonAnnotations: { note: 'b' } };
+  const external = { ...everyKind.external, loadBalancerSourceRanges: ['192.0.2.0/24'] };
+  const objects = renderChart({ ...everyKind, ...common, external, fullnameOverride: 'events' }, 'overridden');
+  assert.equal(new Set(objects.map(({ kind }) => kind)).size, 8);
+  for (const { metadata } of objects) {
+    assert.partialDeepStrictEqual(metadata, { labels: common.commonLabels, annotations: common.commonAnnotations });
+    assert.match(metadata.name, /^events/);
+  }
+  assert.doesNotMatch(JSON.stringify(objects), /overridden/);
+  assert.partialDeepStrictEqual(podOf(objects, 'events').spec, { serviceAccountName: 'events' });
+  const { spec } = only(objects, 'Service', 'events-2-external');
+  assert.partialDeepStrictEqual(spec, { loadBalancerSourceRanges: ['192.0.2.0/24'] });
+});
+
+test("separateMachines adds to the user's affinity, and without it there is none", (t) => {
+  if (!requireHelm(t)) return;
+  const apart = (...terms: object[]) => ({
+    podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms },
+  });
+  const own = { topologyKey: 'rack', labelSelector: {} };
+  const objects = renderChart({ separateMachines: true, affinity: apart(own), controllers: { dedicated: true } });
+  for (const name of ['millrace', 'millrace-controller']) {
+    const labelSelector = { matchLabels: { 'app.kubernetes.io/name': name } };
+    const { affinity } = podOf(objects, name).spec as { affinity?: object };
+    assert.deepEqual(affinity, apart(own, { topologyKey: 'kubernetes.io/hostname', labelSelector }));
+  }
+  assert.ok(!('affinity' in podOf(renderChart({})).spec));
+});
+
+test('pods have no fixed IDs on OpenShift or if those are null, and stay restricted', (t) => {
+  if (!requireHelm(t)) return;
+  const contextOf = (podSecurityContext: object, ...flags: string[]) =>
+    podOf(renderChart({ podSecurityContext }, 'millrace', ...flags)).spec.securityContext;
+  const rest = {
+    runAsNonRoot: true,
+    fsGroupChangePolicy: 'OnRootMismatch',
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+  const openShift = '--api-versions=security.openshift.io/v1';
+  assert.deepEqual(contextOf({}, openShift), rest);
+  assert.deepEqual(contextOf({ fsGroup: 5 }, openShift), { ...rest, fsGroup: 5 });
+  assert.deepEqual(contextOf({ runAsUser: null, runAsGroup: null, fsGroup: null }), rest);
+});
+
+test('cert-manager renews the certificate before the alert about its expiry fires', (t) => {
+  if (!requireHelm(t)) return;
+  const { renewBefore } = only(renderChart(everyKind), 'Certificate').spec as { renewBefore: string };
+  assert.ok(Number(/^(\d+)h/.exec(renewBefore)![1]) > (expiryWarningDays + 7) * 24, renewBefore);
+});
+
+test('the values that 0.8.0 had give the same resources, as with helm upgrade --reuse-values', (t) => {
+  if (!requireHelm(t)) return;
+  const chart = copyOfChart(tempDirFor(t));
+  const read = (name: string) => parse(readFileSync(join(chart, name), 'utf8'));
+  const [{ required }, all] = [read('values.schema.json'), read('values.yaml')];
+  const released = 'image imagePullSecrets clusterId brokers controllers properties env minReadySeconds tls sasl';
+  assert.deepEqual(required, [...released.split(' '), 'external', 'monitoring']);
+  const values = Object.fromEntries(required.map((key: string) => [key, all[key]]));
+  writeFileSync(join(chart, 'values.yaml'), JSON.stringify(values));
+  const command = ['template', 'millrace', `--namespace=${namespace}`, '--kube-version=1.28.0'];
+  assert.deepEqual(objectsIn(helm(command, { clusterId }, chart)), renderChart({ clusterId }));
+});
+
+test("as a dependency, the chart has a condition, and leaves the release's name to its parent", (t) => {
+  if (!requireHelm(t)) return;
+  const parent = parentChart(t);
+  const render = (millrace: object) =>
+    objectsIn(helm(['template', 'shop', '--kube-version=1.28.0'], { millrace }, parent));
+  assert.deepEqual(render({ enabled: false }), []);
+  for (const values of [{}, { ...everyKind, enabled: true, clusterId }]) {
+    const objects = render(values);
+    assert.ok(objects.length > 0);
+    for (const { metadata } of objects) assert.match(metadata.name, /^shop-millrace/);
+  }
+  // These are the values of a release of 0.8.0 under Argo CD.
+  only(render({ clusterId }), 'StatefulSet', 'shop');
+});
+
+test('an installed dependency keeps its name', async (t) => {
+  if (!requireHelm(t)) return;
+  const parent = parentChart(t);
+  for (const [name, flag] of [
+    ['shop', '--set=millrace.enabled=true'],
+    ['shop-millrace', `--set=millrace.clusterId=${clusterId}`],
+  ]) {
+    const install = await installerOver(t, only(renderChart({ clusterId }, name), 'ConfigMap'), 'shop', parent);
+    const sets = ofKind(objectsIn(await install(flag)), 'StatefulSet');
+    assert.deepEqual(
+      sets.map(({ metadata }) => metadata.name),
+      [name],
+    );
+  }
+});

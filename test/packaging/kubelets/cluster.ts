@@ -44,7 +44,10 @@ export async function startKubernetes(t: TestContext, imageArchives: readonly st
   const env = { KUBECONFIG: join(root, 'control/kubeconfig'), HOME: root };
   const control = new Host(join(root, 'control'), env);
   const machines = machineNumbers.map((number) => new Host(join(root, `machine-${number}`), env));
-  t.after(() => Promise.all([control, ...machines].map((host) => host.stop())));
+  const stop = () => Promise.all([control, ...machines].map((host) => host.stop()));
+  t.after(stop);
+  // The hosts are in process groups of their own, so they would outlive Ctrl-C.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop().finally(() => process.exit(1)));
   await startControlPlane(control, env.KUBECONFIG);
   await Promise.all(
     machines.map(async (machine, index) => {

@@ -42,9 +42,8 @@ mount -o remount,bind,ro /proc/sys
 ip link set lo up
 echo 1 >/proc/sys/net/ipv4/ip_forward`;
 
-// Each program is killed by a listener of `exit`, which a signal would skip.
+// Each program has a listener of `exit`.
 process.setMaxListeners(100);
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
 
 export class Host {
   readonly name: string;

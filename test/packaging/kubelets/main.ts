@@ -37,7 +37,7 @@ async function rollBackAnUpdate(release: Release): Promise<void> {
 /** The second drain begins as soon as the disruption budget allows it. */
 async function drainTwoMachines(release: Release): Promise<void> {
   for (const { spec } of (await release.pods()).slice(0, 2)) {
-    await release.kubectl('drain', spec.nodeName!, timeout);
+    await release.kubectl('drain', spec.nodeName!, '--delete-emptydir-data', timeout);
     await release.kubectl('uncordon', spec.nodeName!);
   }
   await release.settle();
@@ -69,6 +69,7 @@ async function uninstall(release: Release): Promise<void> {
   for (const log of logs) {
     await log.ended;
     assert.match(log.printed, /"msg":"stopped"/);
+    assert.doesNotMatch(log.printed, /timeout\.ms has passed/);
   }
   await release.stopLoad();
 }

@@ -147,14 +147,16 @@ test("the leader of the quorum reports its own vote to Strimzi's dashboard", asy
 test('with MILLRACE_AWAIT_ALL_VOTERS, two empty voters wait for the third, and get its topics', async (t) => {
   const ports = await freePorts(6);
   const [ids, data] = [[0, 1, 2], makeTempDir()];
+  const images = ids.map(makeImage);
   const startVoter = (id: number, more: Readonly<Record<string, string>> = {}) => {
-    const { image, env } = makeImage();
+    const { image, env } = images[id];
     const variables = {
       KAFKA_NODE_ID: String(id),
       KAFKA_PROCESS_ROLES: 'broker,controller',
       KAFKA_LISTENERS: `PLAINTEXT://127.0.0.1:${ports[id]},CONTROLLER://127.0.0.1:${ports[3 + id]}`,
       KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
       KAFKA_CONTROLLER_QUORUM_VOTERS: ids.map((each) => `${each}@127.0.0.1:${ports[3 + each]}`).join(),
+      KAFKA_CONTROLLER_QUORUM_FETCH_TIMEOUT_MS: '1000',
       KAFKA_LOG_DIRS: join(data, String(id)),
       KAFKA_MILLRACE_HTTP_LISTENERS: '',
       KAFKA_MILLRACE_METRICS_LISTENER: '',

@@ -39,7 +39,9 @@ controllers:
 # Properties of all nodes, such as `log.retention.hours: 72`.
 properties: {}
 # Further variables of all nodes, as in a container's `env`. Use them for properties whose values are in Secrets.
+# extraEnv is added to env.
 env: []
+extraEnv: []
 envFrom: []
 
 # How long a restarted node must be back before the next one stops, so that its old address has left the caches.

@@ -52,7 +52,8 @@ KAFKA_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
 {{/* Not empty if `env` sets a property. Server-side apply refuses a variable that occurs twice. Takes (list $ KEY). */}}
 {{- define "millrace.isInEnv" -}}
 {{- $variable := include "millrace.variable" (last .) }}
-{{- range (first .).Values.env }}{{ if eq .name $variable }}true{{ end }}{{ end }}
+{{- $values := (first .).Values }}
+{{- range concat $values.env ($values.extraEnv | default list) }}{{ if eq .name $variable }}true{{ end }}{{ end }}
 {{- end }}
 
 {{/* Not empty if `properties` or `env` sets a property. Takes (list $ KEY). */}}

@@ -169,7 +169,7 @@ spec:
                 fieldRef: {fieldPath: spec.nodeName}
             {{- end }}
             {{- include "millrace.properties" $ | trim | nindent 12 }}
-            {{- with $.Values.env }}
+            {{- with concat $.Values.env ($.Values.extraEnv | default list) }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
           ports:
@@ -198,7 +198,7 @@ spec:
                 - /bin/sh
                 - -c
                 - |
-                  if wget -qO- -T 3 "http://{{ $name }}-{{ ternary 0 1000 $isBroker }}.$DOMAIN:9644/healthz" | grep -qv '"safeShutdown"'; then sleep {{ . }}; fi
+                  if wget -qO- -T 3 -Y off "http://{{ $name }}-{{ ternary 0 1000 $isBroker }}.$DOMAIN:9644/healthz" | grep -qv '"safeShutdown"'; then sleep {{ . }}; fi
             periodSeconds: 1
             timeoutSeconds: {{ add . 60 }}
             failureThreshold: 60

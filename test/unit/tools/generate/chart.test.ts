@@ -126,7 +126,7 @@ test("a variable in env replaces the chart's, because server-side apply refuses 
     name: `KAFKA_${name}`,
     value: '3',
   }));
-  const objects = renderChart({ env });
+  const objects = renderChart({ env: env.slice(1), extraEnv: env.slice(0, 1) });
   const [container] = only<StatefulSet>(objects, 'StatefulSet').spec.template.spec.containers;
   const names = container.env.map(({ name }) => name);
   assert.deepEqual(names, [...new Set(names)]);

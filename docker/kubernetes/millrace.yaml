@@ -177,7 +177,7 @@ spec:
                 - /bin/sh
                 - -c
                 - |
-                  if wget -qO- -T 3 -Y off "http://millrace-0.$DOMAIN:9644/healthz" | grep -qv '"safeShutdown"'; then sleep 30; fi
+                  if timeout 3 wget -qO- -Y off "http://millrace-0.$DOMAIN:9644/healthz" | grep -qv '"safeShutdown"'; then sleep 30; fi
             periodSeconds: 1
             timeoutSeconds: 90
             failureThreshold: 60

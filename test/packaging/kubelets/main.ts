@@ -10,7 +10,8 @@ import { buildImages, currentImage, releasedImage } from './images.ts';
 import { Release, timeout } from './release.ts';
 
 const latestRelease = 'bef9a4cc';
-const values = { image: currentImage, separateMachines: true };
+const minReadySeconds = 30;
+const values = { image: currentImage, separateMachines: true, minReadySeconds };
 const withRetention = (hours: number) => ({ ...values, properties: { 'log.retention.hours': hours } });
 
 async function assertRetention(release: Release, hours: number): Promise<void> {
@@ -22,6 +23,10 @@ async function update(release: Release): Promise<void> {
   await release.apply(chartFolder, withRetention(72));
   await release.settle();
   await assertRetention(release, 72);
+  // The pods are replaced from the last to the first. A slow machine only makes the pauses longer.
+  const createdAtMs = (await release.pods()).map(({ metadata }) => Date.parse(metadata.creationTimestamp));
+  for (const id of [0, 1])
+    assert.ok(createdAtMs[id] - createdAtMs[id + 1] >= minReadySeconds * 1000, `pod ${id} has waited for its turn`);
 }
 
 /** Kubernetes then deletes the last pod again, although the second one is down. */

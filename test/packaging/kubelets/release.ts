@@ -10,7 +10,7 @@ import type { Host } from './host.ts';
 import type { LoadReport } from './load.ts';
 
 interface Pod {
-  readonly metadata: { readonly name: string; readonly uid: string; readonly deletionTimestamp?: string };
+  readonly metadata: { readonly uid: string; readonly creationTimestamp: string; readonly deletionTimestamp?: string };
   readonly spec: { readonly nodeName?: string };
 }
 

@@ -198,7 +198,7 @@ spec:
                 - /bin/sh
                 - -c
                 - |
-                  if wget -qO- -T 3 -Y off "http://{{ $name }}-{{ ternary 0 1000 $isBroker }}.$DOMAIN:9644/healthz" | grep -qv '"safeShutdown"'; then sleep {{ . }}; fi
+                  if timeout 3 wget -qO- -Y off "http://{{ $name }}-{{ ternary 0 1000 $isBroker }}.$DOMAIN:9644/healthz" | grep -qv '"safeShutdown"'; then sleep {{ . }}; fi
             periodSeconds: 1
             timeoutSeconds: {{ add . 60 }}
             failureThreshold: 60

@@ -27,6 +27,7 @@ const word = {
   /** How many more checks of the monitor an operation that has found no space keeps the directory full. */
   noSpaceChecks: 9,
   isClosing: 10,
+  hasLackedDescriptors: 11,
 } as const;
 /** The header has its own cache line, and so do each thread's cells. */
 const strideWords = 16;
@@ -88,6 +89,11 @@ export class DirectoryHealth {
     for (let thread = 0; thread < this.threadCount; thread++)
       if (thread !== shard) pages += Atomics.load(this.cellsOf(thread), owedPagesCell);
     return pages * pageBytes;
+  }
+
+  /** Returns true only for the first caller on any thread, which tells the operator. */
+  noteNoDescriptors(): boolean {
+    return Atomics.exchange(this.words, word.hasLackedDescriptors, 1) === 0;
   }
 
   get condition(): number {

@@ -7,7 +7,8 @@ import type { FileRange } from './transport.ts';
  *
  * Every operation calls `done` exactly once, on this thread: synchronously if the directory responds at memory speed,
  * otherwise asynchronously. Callers must handle both. Disk failures are passed to `done` as a DiskError and never
- * thrown. Nothing is retried, except that a node's own disks wait for free space instead of failing with ENOSPC.
+ * thrown. Nothing is retried, except that a real disk waits for a file descriptor instead of failing with EMFILE, and
+ * that a node's own disks wait for free space instead of failing with ENOSPC.
  */
 export interface Disk {
   /** The absolute path, which identifies the directory in messages. */

@@ -18,6 +18,8 @@ export const diskLimits = {
    * EOTHER.
    */
   operationsQueued: 1 << 20,
+  /** How often one of the operations that wait for a file descriptor is repeated. */
+  descriptorRetryMs: 50,
   /** Files up to this size are read together with their directory, until this many bytes are collected. */
   preloadedFileBytes: 32 * 1024,
   preloadedBytes: 128 * 1024,

@@ -32,8 +32,8 @@ export function parseOpenFileLimit(limits: string): number | null {
 
 /**
  * A hard cap on broker connections, regardless of `max.connections` (unlimited by default): two thirds of the open file
- * limit after a reserve. Otherwise a connection flood would leave no descriptors for log files, and a file that cannot
- * be opened takes its directory offline.
+ * limit after a reserve. Otherwise a connection flood would leave no descriptors for log files, and every write that
+ * must open one would wait.
  */
 export function connectionCeiling(limit: number): number {
   return Math.max(fewest, Math.floor(((limit - reserved) * 2) / 3));

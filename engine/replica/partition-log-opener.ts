@@ -1,4 +1,4 @@
-import { type Disk, DiskError } from '../base/disk.ts';
+import type { Disk, DiskError } from '../base/disk.ts';
 import { isDurable } from '../base/log-config.ts';
 import { inOrder } from '../log/common/continuation.ts';
 import { type Finished, type LogDone, LogError } from '../log/common/log-error.ts';
@@ -115,14 +115,10 @@ export class PartitionLogOpener {
     else done();
   }
 
-  /**
-   * Gives up leadership if the log cannot be opened although its directory works. A lack of file descriptors is
-   * retriable: the next request opens the log.
-   */
+  /** Gives up leadership if the log cannot be opened although its directory works. */
   failed(directory: LogDirectory, partition: Partition, error: Error): void {
     if (error instanceof LogError && error.reason === 'damaged') partition.markDamaged();
-    const passes = error instanceof DiskError && error.code === 'EMFILE';
-    if (!passes && directory.disk.isOnline()) partition.reportLost();
+    if (directory.disk.isOnline()) partition.reportLost();
   }
 
   private findDelays(disk: Disk, partition: Partition, log: PartitionLog, done: () => void): void {

@@ -52,11 +52,6 @@ export function errnoOf(error: unknown): string {
   return typeof error.code === 'string' ? error.code : '';
 }
 
-/** Whether the process or the system has no file descriptor left. */
-export function isOutOfDescriptors(error: unknown): boolean {
-  return codeOf[errnoOf(error)] === 'EMFILE';
-}
-
 /** The error that Node would throw for the negative number that a system call returned. */
 export function systemError(errno: number, operation: string): Error {
   const code = getSystemErrorName(errno);

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import type { DescriptorCache } from './descriptor-cache.ts';
-import { errnoOf, isOutOfDescriptors } from './errors.ts';
+import { errnoOf } from './errors.ts';
 import type { RealFile } from './real-file.ts';
 import type { RenameGate } from './rename-gate.ts';
 
@@ -36,7 +36,7 @@ export class FileOpener {
     file.openWaiters = [];
     this.#gate.enterOpen(file, (leave) => {
       const flags = create ? fs.constants.O_RDWR | fs.constants.O_CREAT : fs.constants.O_RDWR;
-      this.#openOrEvict(`${this.#root}/${file.path}`, flags, true, (error, fd) => {
+      this.#openPath(`${this.#root}/${file.path}`, flags, (error, fd) => {
         leave();
         const waiters = file.openWaiters ?? [];
         file.openWaiters = null;
@@ -61,17 +61,12 @@ export class FileOpener {
     }
   }
 
-  #openOrEvict(path: string, flags: number, again: boolean, done: (error: Error | null, fd: number) => void): void {
+  #openPath(path: string, flags: number, done: (error: Error | null, fd: number) => void): void {
     const noAccessTime = this.#noAccessTime;
     fs.open(path, flags | noAccessTime, permissions, (error, fd) => {
-      if (noAccessTime !== 0 && errnoOf(error) === 'EPERM') {
-        this.#noAccessTime = 0;
-        this.#openOrEvict(path, flags, again, done);
-        return;
-      }
-      if (isOutOfDescriptors(error) && again && this.#descriptors.evictOne())
-        this.#openOrEvict(path, flags, false, done);
-      else done(error, fd);
+      if (noAccessTime === 0 || errnoOf(error) !== 'EPERM') return done(error, fd);
+      this.#noAccessTime = 0;
+      return this.#openPath(path, flags, done);
     });
   }
 }

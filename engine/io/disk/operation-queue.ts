@@ -7,10 +7,22 @@ export type QueuedOperation = (finished: () => void) => void;
 
 /**
  * Lanes are served round-robin, so that no kind of operation starves another. For example, writes must not wait while
- * the directories of thousands of partitions are created or renamed (`name`). No request waits for the last two, and
- * so never queues behind them.
+ * the directories of thousands of partitions are created or renamed (`name`). No request waits for
+ * `backgroundSync` and `removal`, and so never queues behind them.
+ *
+ * Only `close` precedes all others. A descriptor that waited behind thousands of flushes would stay open meanwhile, and
+ * each of those flushes would open another one.
  */
-export const lane = { change: 0, journal: 1, read: 2, sync: 3, name: 4, backgroundSync: 5, removal: 6 } as const;
+export const lane = {
+  change: 0,
+  journal: 1,
+  read: 2,
+  sync: 3,
+  name: 4,
+  backgroundSync: 5,
+  removal: 6,
+  close: 7,
+} as const;
 export type OperationLane = (typeof lane)[keyof typeof lane];
 
 interface Share {
@@ -55,6 +67,10 @@ export class OperationQueue {
     return this.#lanes.reduce((sum, { length }) => sum + length, 0);
   }
 
+  get hasQueuedCloses(): boolean {
+    return this.#lanes[lane.close].length > 0;
+  }
+
   /** Returns false, without accepting the operation, if the queue is full. */
   submit(which: OperationLane, run: QueuedOperation): boolean {
     if (this.#inFlight < this.#maxInFlight && this.queued === 0 && this.#hasCapacity(which)) {
@@ -97,6 +113,7 @@ export class OperationQueue {
   }
 
   #choose(): OperationLane | null {
+    if (this.#lanes[lane.close].length > 0) return lane.close;
     const count = this.#lanes.length;
     for (let turn = 0; turn < count; turn++) {
       const which = ((this.#nextLane + turn) % count) as OperationLane;

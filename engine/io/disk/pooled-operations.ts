@@ -1,9 +1,10 @@
 import { DiskError, type Done } from '../../base/disk.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
+import type { DescriptorWait } from './descriptor-wait.ts';
 import type { DirectoryState } from './directory-state.ts';
 import { toDiskError } from './errors.ts';
 import type { FileOpener } from './file-opener.ts';
-import { lane, type OperationLane, type OperationQueue } from './operation-queue.ts';
+import { lane, type OperationLane, type OperationQueue, type QueuedOperation } from './operation-queue.ts';
 import type { RealFile } from './real-file.ts';
 
 const nothing: never = undefined as never;
@@ -14,8 +15,16 @@ export class PooledOperations {
   readonly #queue: OperationQueue;
   readonly #opener: FileOpener;
   readonly #descriptors: DescriptorCache;
+  readonly #wait: DescriptorWait;
 
-  constructor(state: DirectoryState, queue: OperationQueue, opener: FileOpener, descriptors: DescriptorCache) {
+  constructor(
+    state: DirectoryState,
+    queue: OperationQueue,
+    opener: FileOpener,
+    descriptors: DescriptorCache,
+    wait: DescriptorWait,
+  ) {
+    this.#wait = wait;
     this.#state = state;
     this.#queue = queue;
     this.#opener = opener;
@@ -49,7 +58,10 @@ export class PooledOperations {
     while (!file.changing && file.waiting.length > 0) file.waiting.shift()!();
   }
 
-  /** Runs an operation through the queue. `done` is called exactly once, and never synchronously. */
+  /**
+   * Runs an operation through the queue. `done` is called exactly once, and never synchronously. `run` is repeated for as
+   * long as it finds no descriptor.
+   */
   pool<T>(
     which: OperationLane,
     file: RealFile | null,
@@ -64,11 +76,21 @@ export class PooledOperations {
       if (file === null) done(this.verdict(operation, path, error), value);
       else this.settle(file, operation, error, value, done);
     };
-    const taken = this.#queue.submit(which, (finished) => {
+    let hasWaited = false;
+    const ended: Done<T> = (error, value) => {
+      if (error?.code === 'EMFILE') {
+        hasWaited = true;
+        this.#wait.add(error, submit);
+        return;
+      }
+      if (hasWaited) this.#wait.succeeded();
+      settle(error, value);
+    };
+    const start: QueuedOperation = (finished) => {
       if (!this.#state.isOnline()) {
         queueMicrotask(() => {
           finished();
-          settle(null, absent);
+          ended(null, absent);
         });
         return;
       }
@@ -76,11 +98,14 @@ export class PooledOperations {
       run((error, value) => {
         if (file !== null) file.inFlight--;
         finished();
-        settle(error, value);
+        ended(error, value);
       });
-    });
-    if (!taken)
+    };
+    const submit = (): void => {
+      if (this.#queue.submit(which, start)) return;
       queueMicrotask(() => settle(new DiskError('EOTHER', operation, path, 'too many operations are queued'), absent));
+    };
+    submit();
   }
 
   settle<T>(file: RealFile, operation: string, error: DiskError | null, value: T, done: Done<T>): void {

@@ -1,5 +1,4 @@
 import fs from 'node:fs';
-import { isPortable } from '#native/portable.ts';
 import { assert } from '../../base/assert.ts';
 import type { ByteRanges } from '../../base/byte-ranges.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -17,15 +16,10 @@ import type { Logger } from '../../base/logger.ts';
 import { OperationWatch } from '../../base/operation-watch.ts';
 import { removeEach } from '../../base/remove-each.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
+import { DescriptorWait } from './descriptor-wait.ts';
 import { DirectTransfers } from './direct-transfers.ts';
 import type { DirectoryState } from './directory-state.ts';
-import {
-  durableOperations as durable,
-  removeFiles,
-  SyncFailure,
-  syncRename,
-  writeFiles,
-} from './durable-operations.ts';
+import { durableOperations as durable, removeFiles, SyncFailure, writeFiles } from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
 import { FileNames } from './file-names.ts';
 import { FileOpener } from './file-opener.ts';
@@ -35,6 +29,7 @@ import { PathOrder } from './path-order.ts';
 import { PinnedRegion } from './pinned-region.ts';
 import { PooledOperations } from './pooled-operations.ts';
 import { type DescriptorOwner, markWritten, RealFile, shortWriteError } from './real-file.ts';
+import { repeatableRename } from './rename.ts';
 import { RenameGate } from './rename-gate.ts';
 import { SpaceWait, type WriteFrom } from './space-wait.ts';
 import type { SpeedPolicy } from './speed-policy.ts';
@@ -102,7 +97,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     this.#policy = options.policy;
     this.health = options.state.health;
     this.#sparesReserve = options.sparesReserve ?? false;
-    const { root, clock, logger, state } = options;
+    const { root, clock, logger, state, descriptors } = options;
     if (state.health !== undefined && !this.#sparesReserve) {
       this.#spaceWait = new SpaceWait({ root, clock, logger, health: state.health, isOnline: () => state.isOnline() });
     }
@@ -112,8 +107,9 @@ export class RealDisk implements Disk, DescriptorOwner {
       options.operationsQueued ?? diskLimits.operationsQueued,
       watch,
     );
-    const opener = new FileOpener(options.root, this.#gate, options.descriptors);
-    this.#operations = new PooledOperations(options.state, this.#queue, opener, options.descriptors);
+    const opener = new FileOpener(root, this.#gate, descriptors);
+    const wait = new DescriptorWait({ root, clock, logger, descriptors, health: state.health });
+    this.#operations = new PooledOperations(state, this.#queue, opener, descriptors, wait);
     this.#direct = new DirectTransfers({
       root: this.root,
       clock: this.#clock,
@@ -186,7 +182,8 @@ export class RealDisk implements Disk, DescriptorOwner {
     }
     const isWritable = !real.changing && this.#state.isOnline();
     // The first write creates the file, which waits for the file system's journal.
-    if (isWritable && real.fd < 0 && positionBytes > 0) this.#direct.tryOpen(real, this.#clock.monotonicMs());
+    const mayOpen = isWritable && real.fd < 0 && positionBytes > 0;
+    if (mayOpen && !this.#queue.hasQueuedCloses) this.#direct.tryOpen(real, this.#clock.monotonicMs());
     const nowMs = this.#clock.monotonicMs();
     real.recordWrite(positionBytes, nowMs);
     this.#policy?.writing(bytes, nowMs);
@@ -293,7 +290,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   openSynchronous(path: string): RealSynchronousFile {
-    return new RealSynchronousFile(this.root, names.checked(path), this.#descriptors, (operation, done, run) =>
+    return new RealSynchronousFile(this.root, names.checked(path), (operation, done, run) =>
       this.#poolByName(lane.journal, operation, path, nothing, done, run),
     );
   }
@@ -390,39 +387,13 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   rename(from: string, to: string, done: Done<void>): void {
-    const source = names.checked(from);
-    const target = names.checked(to);
-    this.#poolByName<void>(lane.name, 'rename', from, nothing, done, (finish) =>
-      this.#gate.enterRename(source, target, (leave) => {
-        // Release the gate before the sync, which may be slow and would block the log's new segments.
-        this.#move(source, target)
-          .finally(leave)
-          .then(() => syncRename(this.#absolute(source), this.#absolute(target)))
-          .then(
-            () => finish(null, nothing),
-            (error: unknown) => finish(this.#nameError(error, 'rename', from), nothing),
-          );
-      }),
-    );
-  }
-
-  async #move(source: string, target: string): Promise<void> {
-    if (isPortable) await this.#closeIdle([source, target]);
-    await fs.promises.rename(this.#absolute(source), this.#absolute(target));
-    this.#files.moved(source, target);
-  }
-
-  /**
-   * Windows cannot rename onto an open file, or rename a directory with open files. Closed files are reopened on use.
-   */
-  async #closeIdle(paths: readonly string[]): Promise<void> {
-    const open = paths.flatMap((path) => this.#files.at(path)).filter(({ fd, inFlight }) => fd >= 0 && inFlight === 0);
-    await Promise.all(
-      open.map((file) => {
-        this.#descriptors.remove(file);
-        return new Promise<void>((closed) => this.#closeDescriptor(file, () => closed()));
-      }),
-    );
+    const closeIdle = (file: RealFile): Promise<void> => {
+      this.#descriptors.remove(file);
+      return new Promise((closed) => this.#closeDescriptor(file, () => closed()));
+    };
+    const parts = { root: this.root, gate: this.#gate, files: this.#files, closeIdle };
+    const run = repeatableRename(parts, names.checked(from), names.checked(to));
+    this.#byName(lane.name, 'rename', from, nothing, done, run);
   }
 
   #asRealFile(file: DiskFile): RealFile {
@@ -476,7 +447,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   #closeDescriptor(
     file: RealFile,
     done: (error: DiskError | null) => void,
-    how: OperationLane | 'direct' = lane.sync,
+    how: OperationLane | 'direct' = lane.close,
   ): void {
     assert(file.inFlight === 0, `descriptor of ${file.path} is in use`);
     const fd = file.fd;
@@ -493,6 +464,6 @@ export class RealDisk implements Disk, DescriptorOwner {
         closed(error);
       });
     // A descriptor is closed even if the queue is full or the directory is offline.
-    if (!this.#queue.submit(how === 'direct' ? lane.sync : how, run)) run(() => {});
+    if (!this.#queue.submit(how === 'direct' ? lane.close : how, run)) run(() => {});
   }
 }

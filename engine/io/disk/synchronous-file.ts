@@ -2,8 +2,7 @@ import fs from 'node:fs';
 import { addressOf } from '#native/descriptors.ts';
 import { DiskError, type Done, type SynchronousFile } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
-import type { DescriptorCache } from './descriptor-cache.ts';
-import { errnoOf, isOutOfDescriptors, toDiskError } from './errors.ts';
+import { errnoOf, toDiskError } from './errors.ts';
 
 const { O_CREAT, O_WRONLY, O_DIRECT, O_DSYNC } = fs.constants;
 const { blockBytes } = journalLimits;
@@ -19,15 +18,13 @@ export type RunPooled = (operation: string, done: Done<void>, run: (finish: Done
 export class RealSynchronousFile implements SynchronousFile {
   readonly #root: string;
   readonly #path: string;
-  readonly #descriptors: DescriptorCache;
   readonly #pooled: RunPooled;
   #isDirect = O_DIRECT !== undefined && addressOf !== null;
   #fd = -1;
 
-  constructor(root: string, path: string, descriptors: DescriptorCache, pooled: RunPooled) {
+  constructor(root: string, path: string, pooled: RunPooled) {
     this.#root = root;
     this.#path = path;
-    this.#descriptors = descriptors;
     this.#pooled = pooled;
   }
 
@@ -77,8 +74,7 @@ export class RealSynchronousFile implements SynchronousFile {
     const flags = O_CREAT | O_WRONLY | (O_DSYNC ?? 0) | (this.#isDirect ? O_DIRECT : 0);
     fs.open(`${this.#root}/${this.#path}`, flags, 0o644, (error, fd) => {
       if (error === null) this.#fd = fd;
-      if (isOutOfDescriptors(error) && this.#descriptors.evictOne()) this.#open(done);
-      else done(error);
+      done(error);
     });
   }
 }

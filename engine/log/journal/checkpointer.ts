@@ -85,20 +85,9 @@ export function syncSegment(disk: Disk, path: string, isNew: boolean, done: Sync
       (error) => (error?.code === 'ENOENT' && directory !== '.' ? syncNames('.') : done(error)),
       true,
     );
-  syncFile(disk, path, (error) => {
+  // On a busy shard each operation takes a turn, so a separate open and close would not keep up with the journal.
+  disk.syncFile(path, (error) => {
     if (error === null ? isNew : error.code === 'ENOENT') syncNames(path.slice(0, path.indexOf('/')));
     else done(error);
   });
-}
-
-/** On a busy shard each operation takes a turn, and three of them would not keep up with the journal. */
-function syncFile(disk: Disk, path: string, done: Synced): void {
-  // Only a handle can take the descriptor of another file.
-  disk.syncFile(path, (error) => (error?.code === 'EMFILE' ? syncByHandle(disk, path, done) : done(error)));
-}
-
-function syncByHandle(disk: Disk, path: string, done: Synced): void {
-  const file = disk.file(path);
-  const synced: Synced = (error) => disk.close(file, (closeError) => done(error ?? closeError));
-  disk.sync(file, synced, true);
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ByteRanges } from '#engine/base/byte-ranges.ts';
-import { type Disk, DiskError } from '#engine/base/disk.ts';
 import { completed } from '#engine/base/promised.ts';
 import { FrameBuilder, FrameChecksum, findFrames } from '#engine/log/journal/frames.ts';
 import { decodeJournal, isJournalName } from '#engine/log/journal/journal-file.ts';
@@ -111,17 +110,6 @@ for (const failing of [/^millrace-journal/, /\.log$/]) {
     await completed((done) => journal.close(done));
   });
 }
-
-test('a checkpoint that finds no descriptor syncs the segment through a handle', async () => {
-  const { append, disk, counts } = await setUp(16);
-  const syncFile: Disk['syncFile'] = (path, done) => done(new DiskError('EMFILE', 'sync', path));
-  Object.assign(disk, { syncFile });
-  for (let frame = 0; frame < 20; frame++) {
-    assert.ok(append(0));
-    await turn();
-  }
-  assert.ok(disk.isOnline() && counts.checkpoints > 0);
-});
 
 test('closing completes the entries that were accepted', async () => {
   const { append, journal, results } = await setUp(16);

@@ -106,15 +106,18 @@ static int run_replace_file(struct task *task) {
   return outcome != 0 || !task->syncs_directory ? outcome : in_parent(task->path, sync_named);
 }
 
-/* The header before each file's name and contents in the input of writeFiles, in native byte order. */
+/* The header before each file's name and contents in the input of writeFiles and runBatch, in native byte order. */
 struct file_head {
   /* The write position, or -1 to replace the file. */
   double position;
   uint32_t name_length;
   uint32_t length;
   uint32_t is_durable;
-  uint32_t unused;
+  /* Only for runBatch. */
+  uint32_t kind;
 };
+
+enum { step_write, step_make_directory, step_sync_file, step_sync_directory };
 
 static int write_at(int fd, const char *bytes, size_t length, off_t position) {
   while (length > 0) {
@@ -161,6 +164,74 @@ static int run_write_files(struct task *task) {
   close(directory);
   return outcome;
 }
+
+#ifdef __linux__
+/* Does everything that may precede the flush. A file that replaces another one stays under its temporary name. */
+static int begin_step(int root, const struct file_head *head, const char *name, const char *temporary, const char *bytes) {
+  if (head->kind == step_make_directory) return mkdirat(root, name, 0777) < 0 ? errno : 0;
+  if (head->kind == step_sync_directory) return faccessat(root, name, F_OK, 0) < 0 ? errno : 0;
+  if (head->kind != step_write) return 0;
+  bool replaces = head->position < 0;
+  int fd = openat(root, replaces ? temporary : name, O_WRONLY | O_CREAT | O_CLOEXEC | (replaces ? O_TRUNC : 0), 0644);
+  if (fd < 0) return errno;
+  int outcome = write_at(fd, bytes, head->length, replaces ? 0 : (off_t)head->position);
+  return close(fd) < 0 && outcome == 0 ? errno : outcome;
+}
+
+/* syncfs misses an earlier failed write-back if another process has been told of it. The file itself still reports it. */
+static int check_written(int root, const char *name) {
+  int fd = openat(root, name, O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return errno;
+  int outcome = sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) < 0 ? -errno : 0;
+  close(fd);
+  return outcome;
+}
+
+/* Runs the part of every step that comes before the first flush, or the part after it. */
+static int run_steps(struct task *task, int root, bool is_flushed, bool *has_renamed) {
+  int outcome = 0;
+  for (size_t at = 0; outcome == 0 && at + sizeof(struct file_head) <= task->length;) {
+    struct file_head head;
+    char name[PATH_MAX - sizeof ".tmp"], temporary[PATH_MAX];
+    memcpy(&head, task->bytes + at, sizeof head);
+    at += sizeof head;
+    if (task->length - at < (size_t)head.name_length + head.length) return EINVAL;
+    if (head.name_length >= sizeof name) return ENAMETOOLONG;
+    memcpy(name, task->bytes + at, head.name_length);
+    name[head.name_length] = '\0';
+    snprintf(temporary, sizeof temporary, "%s.tmp", name);
+    at += head.name_length;
+    if (!is_flushed) outcome = begin_step(root, &head, name, temporary, task->bytes + at);
+    else if (head.kind == step_sync_file) outcome = check_written(root, name);
+    else if (head.kind == step_write && head.position < 0) {
+      outcome = renameat(root, temporary, root, name) < 0 ? errno : 0;
+      *has_renamed = true;
+    }
+    at += head.length;
+  }
+  return outcome;
+}
+
+/* ext4 without a journal writes its last metadata after syncfs has flushed the disk's cache. The fsync flushes it again. */
+static int sync_file_system(int root) { return syncfs(root) < 0 ? -errno : sync_descriptor(root); }
+
+static int run_batch(struct task *task) {
+  int root = open(task->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (root < 0) return errno;
+  bool has_renamed = false;
+  int outcome = run_steps(task, root, false, &has_renamed);
+  if (outcome == 0) outcome = sync_file_system(root);
+  if (outcome == 0) outcome = run_steps(task, root, true, &has_renamed);
+  if (outcome == 0 && has_renamed) outcome = sync_file_system(root);
+  close(root);
+  return outcome;
+}
+#else
+static int run_batch(struct task *task) {
+  (void)task;
+  return ENOSYS;
+}
+#endif
 
 /* The input has the names of files in the directory, each followed by a zero byte. */
 static int run_remove_files(struct task *task) {
@@ -308,6 +379,7 @@ static struct function functions[] = {
     {"removeFiles", run_remove_files, 1},
     {"replaceFile", run_replace_file, 1},
     {"writeFiles", run_write_files, 1},
+    {"runBatch", run_batch, 1},
 };
 
 NAPI_MODULE_INIT() {

@@ -22,31 +22,44 @@ export interface DurableNames {
   replaceFile(path: string, bytes: Uint8Array, syncsDirectory: boolean): Promise<number>;
   /** Writes the files of a `packFiles` result into the directory, and makes their names durable. */
   writeFiles(path: string, packed: Uint8Array): Promise<number>;
+  /**
+   * Runs the steps of a `packFiles` result, whose names are relative to `path`, and makes all of them durable by flushing
+   * the whole file system. It ends at the first failure.
+   */
+  runBatch(path: string, packed: Uint8Array): Promise<number>;
+}
+
+export const stepKind = { write: 0, makeDirectory: 1, syncFile: 2, syncDirectory: 3 } as const;
+
+/** By default, a step replaces its file. */
+export interface BatchStep {
+  readonly name: string;
+  /** Only `runBatch` knows other kinds than `write`. */
+  readonly kind?: (typeof stepKind)[keyof typeof stepKind];
+  /** -1 replaces the file. */
+  readonly positionBytes?: number;
+  readonly bytes?: Uint8Array;
+  readonly isDurable?: boolean;
 }
 
 const headBytes = 24;
+const noBytes = new Uint8Array(0);
 
-/** A `positionBytes` of -1 replaces the file. */
-export function packFiles(
-  files: readonly {
-    readonly name: string;
-    readonly positionBytes: number;
-    readonly bytes: Uint8Array;
-    readonly isDurable: boolean;
-  }[],
-): Uint8Array {
+export function packFiles(files: readonly BatchStep[]): Uint8Array {
   const names = files.map(({ name }) => Buffer.from(name));
   const packed = new Uint8Array(
-    files.reduce((sum, { bytes }, i) => sum + headBytes + names[i]!.length + bytes.length, 0),
+    files.reduce((sum, { bytes = noBytes }, i) => sum + headBytes + names[i]!.length + bytes.length, 0),
   );
   const view = new DataView(packed.buffer);
   let at = 0;
-  for (const [index, { positionBytes, bytes, isDurable }] of files.entries()) {
+  for (const [index, file] of files.entries()) {
+    const { kind = stepKind.write, positionBytes = -1, bytes = noBytes, isDurable } = file;
     const name = names[index]!;
     view.setFloat64(at, positionBytes, true);
     view.setUint32(at + 8, name.length, true);
     view.setUint32(at + 12, bytes.length, true);
     view.setUint32(at + 16, isDurable ? 1 : 0, true);
+    view.setUint32(at + 20, kind, true);
     packed.set(name, at + headBytes);
     packed.set(bytes, at + headBytes + name.length);
     at += headBytes + name.length + bytes.length;

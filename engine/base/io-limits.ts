@@ -20,6 +20,19 @@ export const diskLimits = {
   operationsQueued: 1 << 20,
   /** How often one of the operations that wait for a file descriptor is repeated. */
   descriptorRetryMs: 50,
+  /** When operations share their flushes: see SharedFlushes. */
+  sharedFlushes: {
+    /** As many as the pool runs at once. Further ones would wait anyway. */
+    aloneAtOnce: 9,
+    minBatch: 16,
+    /** A batch holds one thread of the pool, for some 100 ms. */
+    maxBatch: 512,
+    batchesAtOnce: 2,
+    /** One flush is taken to cost as much as writing this many bytes. */
+    bytesPerFlush: 256 * 1024,
+    /** The most that a batch may have to write for others, however many flushes it saves. */
+    maxDirtyBytes: 256 * mib,
+  },
   /** Files up to this size are read together with their directory, until this many bytes are collected. */
   preloadedFileBytes: 32 * 1024,
   preloadedBytes: 128 * 1024,

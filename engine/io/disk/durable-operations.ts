@@ -1,7 +1,7 @@
 import fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { getSystemErrorMessage, getSystemErrorName } from 'node:util';
-import { type DurableNames, durableNames, packFiles } from '#native/durable-names.ts';
+import { type BatchStep, type DurableNames, durableNames, packFiles } from '#native/durable-names.ts';
 import type { SmallWrite } from '../../base/disk.ts';
 import { remove, unlessAbsent } from './name-operations.ts';
 
@@ -113,6 +113,18 @@ export const writeFiles =
     ? null
     : async (path: string, writes: readonly SmallWrite[]): Promise<void> =>
         check(await durableNames!.writeFiles(path, packFiles(writes)), 'open', path);
+
+/**
+ * Runs steps that share their flushes; null if this system has no such operation. Resolves with false if a step has
+ * failed, and throws SyncFailure if a flush has.
+ */
+export const runBatch =
+  durableNames &&
+  (async (root: string, steps: readonly BatchStep[]): Promise<boolean> => {
+    const outcome = await durableNames!.runBatch(root, packFiles(steps));
+    if (outcome < 0) check(outcome, 'syncfs', root);
+    return outcome === 0;
+  });
 
 /** Throws the error for an outcome other than 0. */
 function check(outcome: number, operation: string, path: string): void {

@@ -1,4 +1,5 @@
 import fs from 'node:fs';
+import { stepKind } from '#native/durable-names.ts';
 import { assert } from '../../base/assert.ts';
 import type { ByteRanges } from '../../base/byte-ranges.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -10,6 +11,7 @@ import {
   type DiskFile,
   type Done,
   type FileRegion,
+  type SmallWrite,
 } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -19,12 +21,14 @@ import type { DescriptorCache } from './descriptor-cache.ts';
 import { DescriptorWait } from './descriptor-wait.ts';
 import { DirectTransfers } from './direct-transfers.ts';
 import type { DirectoryState } from './directory-state.ts';
-import { durableOperations as durable, removeFiles, SyncFailure, writeFiles } from './durable-operations.ts';
+import { durableOperations as durable, removeFiles, writeFiles } from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
 import { FileNames } from './file-names.ts';
 import { FileOpener } from './file-opener.ts';
+import { dirtyBytesOf } from './file-system-flush.ts';
 import * as names from './name-operations.ts';
 import { lane, type OperationLane, OperationQueue, type QueuedOperation } from './operation-queue.ts';
+import { PathOperations } from './path-operations.ts';
 import { PathOrder } from './path-order.ts';
 import { PinnedRegion } from './pinned-region.ts';
 import { PooledOperations } from './pooled-operations.ts';
@@ -55,6 +59,8 @@ export interface RealDiskOptions {
   readonly operationsQueued?: number;
   /** The thread also uses other directories, so a stall of this one must not block it. */
   readonly isOneOfMany?: boolean;
+  /** See `SharedFlushOptions`. By default, the kernel is asked. */
+  readonly dirtyBytes?: () => number;
 }
 
 const nothing: never = undefined as never;
@@ -78,6 +84,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   readonly #queue: OperationQueue;
   readonly #gate = new RenameGate();
   readonly #operations: PooledOperations;
+  readonly #paths: PathOperations;
   readonly #files = new FileNames();
   /** Serializes replacements of the same file, which would otherwise share a temporary name. */
   readonly #replacing = new PathOrder();
@@ -110,6 +117,13 @@ export class RealDisk implements Disk, DescriptorOwner {
     const opener = new FileOpener(root, this.#gate, descriptors);
     const wait = new DescriptorWait({ root, clock, logger, descriptors, health: state.health });
     this.#operations = new PooledOperations(state, this.#queue, opener, descriptors, wait);
+    this.#paths = new PathOperations({
+      root,
+      operations: this.#operations,
+      spaceWait: this.#spaceWait,
+      dirtyBytes: options.dirtyBytes ?? dirtyBytesOf(root),
+      fail: (reason) => this.fail(reason),
+    });
     this.#direct = new DirectTransfers({
       root: this.root,
       clock: this.#clock,
@@ -122,18 +136,15 @@ export class RealDisk implements Disk, DescriptorOwner {
       watch,
       retrying: (file, positionBytes, ranges, done) => this.#retrying(file, positionBytes, ranges, done),
     });
-    if (writeFiles !== null) {
-      this.writeFiles = (path, writes, done) =>
-        this.#byName<void>(lane.change, 'writeFiles', path, nothing, done, (absolute) => writeFiles!(absolute, writes));
-    }
+    if (writeFiles !== null) this.writeFiles = (path, writes, done) => this.#writeFiles(path, writes, done);
     const { readDirectory } = names;
     if (readDirectory !== null) {
       this.readDirectory = (path, done) => {
         // New partitions have no directory. While the disk responds at memory speed, a direct check takes only
         // microseconds.
-        const isAbsent = this.isOnline() && this.#direct.isKnownAbsent(this.#absolute(path));
+        const isAbsent = this.isOnline() && this.#direct.isKnownAbsent(this.#paths.absolute(path));
         if (isAbsent) done(new DiskError('ENOENT', 'readDirectory', path), []);
-        else this.#byName(lane.read, 'readDirectory', path, [], done, readDirectory!);
+        else this.#paths.run(lane.read, 'readDirectory', path, [], done, readDirectory!);
       };
     }
   }
@@ -262,36 +273,49 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   sync(file: DiskFile, done: Done<void>, inBackground = false): void {
     const real = this.#asRealFile(file);
-    const start = () =>
-      this.#operations.pool(syncLane(inBackground), real, 'sync', real.path, nothing, done, (finish) =>
-        this.#operations.open(real, 'sync', false, finish, () => {
-          const covered = real.writes;
-          fs.fdatasync(real.fd, (error) => {
-            if (error !== null) {
-              this.fail(`sync of ${real.path} failed: ${error.message}`);
-              finish(toDiskError(error, 'sync', real.path), nothing);
-              return;
-            }
-            if (real.writes === covered) {
-              real.dirty = false;
-              this.#descriptors.touch(real);
-            }
-            finish(null, nothing);
-          });
-        }),
-      );
+    const start = (): void => {
+      const covered = real.writes;
+      const synced: Done<void> = (error) => {
+        if (error === null && real.writes === covered) {
+          real.dirty = false;
+          this.#descriptors.touch(real);
+        }
+        this.#operations.settle(real, 'sync', error, nothing, done);
+      };
+      real.pending++;
+      this.#paths.share(syncLane(inBackground), {
+        steps: () => [{ kind: stepKind.syncFile, name: real.path }],
+        runAlone: (ended) =>
+          this.#syncAlone(real, inBackground, (error) => {
+            ended();
+            synced(error, nothing);
+          }),
+        shared: (error) => synced(error, nothing),
+      });
+    };
     // A sync must follow earlier writes, but need not wait for later ones.
     if (real.changing) this.#operations.hold(real, start);
     else start();
   }
 
+  #syncAlone(real: RealFile, inBackground: boolean, done: Done<void>): void {
+    this.#operations.pool(syncLane(inBackground), real, 'sync', real.path, nothing, done, (finish) =>
+      this.#operations.open(real, 'sync', false, finish, () =>
+        fs.fdatasync(real.fd, (error) => {
+          if (error !== null) this.fail(`sync of ${real.path} failed: ${error.message}`);
+          finish(error && toDiskError(error, 'sync', real.path), nothing);
+        }),
+      ),
+    );
+  }
+
   syncFile(path: string, done: Done<void>): void {
-    this.#byName(lane.backgroundSync, 'sync', path, nothing, done, (absolute) => durable.syncFile(absolute));
+    this.#paths.run(lane.backgroundSync, 'sync', path, nothing, done, (absolute) => durable.syncFile(absolute));
   }
 
   openSynchronous(path: string): RealSynchronousFile {
     return new RealSynchronousFile(this.root, names.checked(path), (operation, done, run) =>
-      this.#poolByName(lane.journal, operation, path, nothing, done, run),
+      this.#paths.pool(lane.journal, operation, path, nothing, done, run),
     );
   }
 
@@ -336,19 +360,19 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   size(path: string, done: Done<number>): void {
-    this.#byName(lane.read, 'size', path, -1, done, names.size);
+    this.#paths.run(lane.read, 'size', path, -1, done, names.size);
   }
 
   modifiedMs(path: string, done: Done<number>): void {
-    this.#byName(lane.read, 'modifiedMs', path, -1, done, names.modifiedMs);
+    this.#paths.run(lane.read, 'modifiedMs', path, -1, done, names.modifiedMs);
   }
 
   list(path: string, done: Done<readonly DirectoryEntry[]>): void {
-    this.#byName(lane.read, 'list', path, [], done, names.list);
+    this.#paths.run(lane.read, 'list', path, [], done, names.list);
   }
 
   readFile(path: string, maxBytes: number, done: Done<Uint8Array>): void {
-    this.#byName(lane.read, 'readFile', path, new Uint8Array(0), done, (absolute) =>
+    this.#paths.run(lane.read, 'readFile', path, new Uint8Array(0), done, (absolute) =>
       names.readFile(absolute, maxBytes),
     );
   }
@@ -360,30 +384,48 @@ export class RealDisk implements Disk, DescriptorOwner {
         ended();
         done(error, nothing);
       };
-      this.#byName(syncLane(inBackground), 'replaceFile', path, nothing, replaced, replace);
+      this.#paths.runFlushing(syncLane(inBackground), 'replaceFile', path, replaced, replace, () => [
+        { name: path, bytes },
+      ]);
     });
   }
 
+  #writeFiles(path: string, writes: readonly SmallWrite[], done: Done<void>): void {
+    const steps = () => writes.map((write) => ({ ...write, name: `${path}/${write.name}` }));
+    this.#paths.runFlushing(lane.change, 'writeFiles', path, done, (at) => writeFiles!(at, writes), steps);
+  }
+
   remove(path: string, done: Done<void>, inBackground = false): void {
-    this.#byName(inBackground ? lane.removal : lane.sync, 'remove', path, nothing, done, names.remove);
+    this.#paths.run(inBackground ? lane.removal : lane.sync, 'remove', path, nothing, done, names.remove);
   }
 
   removeFiles(directory: string, files: readonly string[], done: Done<void>, inBackground = false): void {
     const run = (absolute: string) => removeFiles!(absolute, files.map(names.checked));
     if (removeFiles === null || files.length === 0) removeEach(this, directory, files, done, inBackground);
-    else this.#byName(inBackground ? lane.removal : lane.sync, 'remove', directory, nothing, done, run);
+    else this.#paths.run(inBackground ? lane.removal : lane.sync, 'remove', directory, nothing, done, run);
   }
 
   makeDirectory(path: string, done: Done<void>): void {
-    this.#byName(lane.name, 'makeDirectory', path, nothing, done, (absolute) => durable.makeDirectory(absolute));
+    const steps = () => [{ kind: stepKind.makeDirectory, name: path }];
+    this.#paths.runFlushing(lane.name, 'makeDirectory', path, done, (at) => durable.makeDirectory(at), steps);
   }
 
   removeDirectory(path: string, done: Done<void>): void {
-    this.#byName(lane.removal, 'removeDirectory', path, nothing, done, (absolute) => durable.removeDirectory(absolute));
+    this.#paths.run(lane.removal, 'removeDirectory', path, nothing, done, (absolute) =>
+      durable.removeDirectory(absolute),
+    );
   }
 
   syncDirectory(path: string, done: Done<void>, inBackground = false): void {
-    this.#byName(syncLane(inBackground), 'syncDirectory', path, nothing, done, (at) => durable.syncDirectory(at));
+    const steps = () => [{ kind: stepKind.syncDirectory, name: path }];
+    this.#paths.runFlushing(
+      syncLane(inBackground),
+      'syncDirectory',
+      path,
+      done,
+      (at) => durable.syncDirectory(at),
+      steps,
+    );
   }
 
   rename(from: string, to: string, done: Done<void>): void {
@@ -393,7 +435,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     };
     const parts = { root: this.root, gate: this.#gate, files: this.#files, closeIdle };
     const run = repeatableRename(parts, names.checked(from), names.checked(to));
-    this.#byName(lane.name, 'rename', from, nothing, done, run);
+    this.#paths.run(lane.name, 'rename', from, nothing, done, run);
   }
 
   #asRealFile(file: DiskFile): RealFile {
@@ -402,46 +444,6 @@ export class RealDisk implements Disk, DescriptorOwner {
     assert(file instanceof RealFile && file.owner === this, `file ${file.path} of another disk`);
     assert(!file.closed, `file ${file.path} was closed`);
     return file;
-  }
-
-  #absolute(path: string): string {
-    return path === '' || path === '.' ? this.root : `${this.root}/${path}`;
-  }
-
-  #byName<T>(
-    which: OperationLane,
-    operation: string,
-    path: string,
-    absent: T,
-    done: Done<T>,
-    run: (absolute: string) => Promise<T>,
-  ): void {
-    const absolute = this.#absolute(names.checked(path));
-    this.#poolByName(which, operation, path, absent, done, (finish) => {
-      run(absolute).then(
-        (value) => finish(null, value),
-        (thrown: unknown) => finish(this.#nameError(thrown, operation, path), absent),
-      );
-    });
-  }
-
-  #poolByName<T>(
-    which: OperationLane,
-    name: string,
-    path: string,
-    absent: T,
-    done: Done<T>,
-    run: (finish: Done<T>) => void,
-  ) {
-    const start = (ended: Done<T>) => this.#operations.pool(which, null, name, path, absent, ended, run);
-    if (this.#spaceWait === undefined) start(done);
-    else this.#spaceWait.run(start, done);
-  }
-
-  #nameError(thrown: unknown, operation: string, path: string): DiskError {
-    if (!(thrown instanceof SyncFailure)) return toDiskError(thrown, operation, path);
-    this.fail(`${operation} of ${path}: ${thrown.message}`);
-    return toDiskError(thrown.cause, operation, path);
   }
 
   #closeDescriptor(

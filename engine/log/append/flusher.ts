@@ -181,6 +181,7 @@ function syncRecords(state: LogState, disk: Disk, segment: Segment, done: Finish
  * added to `sealed`.
  */
 function flushSegment(state: LogState, disk: Disk, segment: Segment, sealed: Segment[], done: Finished) {
+  if (segment === state.activeSegment && state.isAsClosed) return done(null);
   if (segment === state.activeSegment || segment.sizeBytes < segment.stagedBytes)
     return syncRecords(state, disk, segment, done);
   inOrder(

@@ -17,6 +17,8 @@ export class LeaderEpochs {
   #latestStartOffset = 0;
   /** Something changed since the file was last written. */
   isDirty = false;
+  /** How many entries the file has, if it has exactly the first ones; otherwise -1. */
+  #storedCount = -1;
 
   /** The newest epoch, or -1 if there is none. */
   get latestEpoch(): number {
@@ -38,7 +40,17 @@ export class LeaderEpochs {
     }
     this.#entries.length = keep;
     this.#entries.push({ epoch, startOffset });
-    this.#changed();
+    this.#changed(keep >= this.#storedCount);
+  }
+
+  /**
+   * Whether a log that ends at `endOffset` needs the file to be written. Loading drops an epoch without records, so an
+   * election alone changes nothing on disk.
+   */
+  needsWrite(endOffset: number): boolean {
+    return (
+      this.isDirty && (this.#storedCount <= 0 || (this.#entries[this.#storedCount]?.startOffset ?? -1) < endOffset)
+    );
   }
 
   /** `earlier` must end before the first entry, or within that entry's epoch. */
@@ -102,14 +114,16 @@ export class LeaderEpochs {
   replaceWith(entries: readonly EpochStart[], isDirty: boolean): void {
     this.#entries = [...entries];
     this.#changed();
-    this.isDirty = isDirty;
+    this.setDirty(isDirty);
   }
 
   setDirty(isDirty: boolean): void {
     this.isDirty = isDirty;
+    this.#storedCount = isDirty ? -1 : this.#entries.length;
   }
 
-  #changed(): void {
+  #changed(keepsStored = false): void {
+    if (!keepsStored) this.#storedCount = -1;
     const last = this.#entries.at(-1);
     this.#latestEpoch = last?.epoch ?? -1;
     this.#latestStartOffset = last?.startOffset ?? 0;

@@ -119,6 +119,7 @@ export class LogLoader {
         ifPresent(compactionFileName, (next) => loadCompactionCheckpoint(state, next)),
         (next) => removeStraySnapshots(state, this.#trustedOffset, next),
         (next) => restoreProducers(state, this.#trustedOffset, next),
+        (next) => this.#noteIfAsClosed(next),
         (next) => writeActiveIndexes(state, next),
       ],
       done,
@@ -128,6 +129,17 @@ export class LogLoader {
   /** Snapshots up to this offset describe records that are certainly unchanged. */
   get #trustedOffset(): number {
     return Math.min(this.#recoveredFrom, this.#state.offsets.logEndOffset);
+  }
+
+  /** Any file that loading has removed or rebuilt leaves something to flush. */
+  #noteIfAsClosed(done: Finished): void {
+    const state = this.#state;
+    const { leftovers, swaps, lateSwaps, orphans, snapshots } = this.#files;
+    const isTidy = [leftovers, swaps, lateSwaps, orphans].every(({ length }) => length === 0);
+    const isWhole = this.#recoveredFrom === Number.POSITIVE_INFINITY && !this.#epochsAreLost;
+    const hasSameSnapshots = state.snapshots.offsets.length === snapshots.length;
+    if (this.#options.cleanShutdown && isTidy && isWhole && hasSameSnapshots) state.foundAsClosed();
+    done(null);
   }
 
   #checkTopic(done: Finished): void {

@@ -90,6 +90,8 @@ class State {
   readonly loadedIndexes: LoadedIndexes;
   /** Recovery has removed a corrupt or incomplete batch from the end of the log. */
   hadBrokenEnd = false;
+  /** The segments are as a flush and a close have left them, so a log that is only read closes without another flush. */
+  isAsClosed = false;
   /** The wall-clock time of the last flush. */
   lastFlushMs: number;
   /** Bytes that this process has appended. */
@@ -214,6 +216,7 @@ class State {
   /** A closed log stays closed, also when the exclusive operation that has closed it ends. */
   enter(phase: LogPhase): void {
     if (!this.isClosed) this.phase = phase;
+    if (phase === 'changing') this.isAsClosed = false;
     this.check();
   }
 
@@ -245,7 +248,13 @@ class State {
     this.hadBrokenEnd = true;
   }
 
+  foundAsClosed(): void {
+    this.isAsClosed = true;
+    this.files.noteNames(false);
+  }
+
   count(appendedBytes: number, removalCount = 0): void {
+    this.isAsClosed = false;
     this.appendedBytes += appendedBytes;
     this.removalCount += removalCount;
   }

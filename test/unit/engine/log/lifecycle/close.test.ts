@@ -4,12 +4,14 @@ import { logLimits } from '#engine/base/limits.ts';
 import { completed, promised } from '#engine/base/promised.ts';
 import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { offsetFileName } from '#engine/log/files/file-names.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { decodeProducerSnapshot } from '#engine/log/producers/producer-snapshot.ts';
 import { checksum } from '#native/checksum.ts';
 import { checkPartitionFiles } from '../../../../support/nodes/check-partition-files.ts';
 import { appendTo, logFixture, openTestLog, testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { RecordingDisk } from '../../../../support/worlds/recording-disk.ts';
-import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
+import { type DiskOperation, SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
+import { openStored, storedLog } from '../stored-log.ts';
 
 test("each producer's last five batches are still deduplicated after a clean close", async () => {
   const disk = new SimulatedDisk();
@@ -99,4 +101,45 @@ test('the producer snapshot for a new segment is encoded incrementally, with the
   const snapshot = decodeProducerSnapshot(disk.contents()[path]!, checksum)!;
   assert.equal(snapshot.size, producers);
   assert.equal(snapshot.get(producers - 1)?.lastSequence, 0);
+});
+
+/** Opens a stored log, lets `use` work on it, and closes it. Returns the changes and flushes of its files. */
+async function writesOfVisit(use: (log: PartitionLog) => unknown, cleanShutdown = true) {
+  const writes: string[] = [];
+  const fault = ({ kind, path }: DiskOperation) => {
+    if (/write|sync|replace|truncate|rename/i.test(kind)) writes.push(`${kind} ${path}`);
+    return null;
+  };
+  const { log, disk } = await openStored(await storedLog(), { cleanShutdown }, { fault });
+  await use(log);
+  await completed((done) => log.flushForClose(done));
+  await completed((done) => log.close(done));
+  return { writes, files: disk.contents() };
+}
+
+test('a log that has only led in new epochs closes without a write or a flush', async () => {
+  const { writes } = await writesOfVisit((log) => [3, 4].map((epoch) => log.assignEpoch(epoch)));
+  assert.deepEqual(writes, []);
+});
+
+test('a log is flushed at its close after an append, a truncation or a recovery', async () => {
+  const visits = [
+    await writesOfVisit((log) => appendTo(log)),
+    await writesOfVisit((log) => completed((done) => log.truncateTo(9, done))),
+    await writesOfVisit(() => {}, false),
+  ];
+  for (const { writes } of visits)
+    assert.ok(
+      writes.some((each) => /^sync .*8\.log$/.test(each)),
+      writes.join(),
+    );
+});
+
+test('an epoch that was not stored at a flush is stored once it has a record', async () => {
+  const { files } = await writesOfVisit(async (log) => {
+    log.assignEpoch(3);
+    await completed((done) => log.flush(done));
+    await appendTo(log, { partitionLeaderEpoch: 3 });
+  });
+  assert.equal(Buffer.from(files['topic-0/leader-epoch-checkpoint']).toString(), '0\n2\n0 0\n3 10\n');
 });

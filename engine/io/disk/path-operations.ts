@@ -1,0 +1,95 @@
+import type { BatchStep } from '#native/durable-names.ts';
+import type { DiskError, Done } from '../../base/disk.ts';
+import { runBatch, SyncFailure } from './durable-operations.ts';
+import { toDiskError } from './errors.ts';
+import { checked } from './name-operations.ts';
+import { lane, type OperationLane } from './operation-queue.ts';
+import type { PooledOperations } from './pooled-operations.ts';
+import { type FlushingOperation, SharedFlushes } from './shared-flushes.ts';
+import type { SpaceWait } from './space-wait.ts';
+
+const nothing: never = undefined as never;
+
+export interface PathParts {
+  readonly root: string;
+  readonly operations: PooledOperations;
+  /** Absent if operations fail for lack of space. */
+  readonly spaceWait: SpaceWait | undefined;
+  dirtyBytes(): number;
+  /** Takes the directory offline. */
+  fail(reason: string): void;
+}
+
+/** The operations on one log directory that name their files, instead of using a descriptor from the cache. */
+export class PathOperations {
+  readonly #parts: PathParts;
+  readonly #shared: SharedFlushes | null;
+
+  constructor(parts: PathParts) {
+    this.#parts = parts;
+    const batch = (steps: readonly BatchStep[], done: Done<boolean>) =>
+      this.run(lane.name, 'flush', '.', false, done, (root) => runBatch!(root, steps));
+    this.#shared = runBatch && new SharedFlushes({ dirtyBytes: parts.dirtyBytes, runBatch: batch });
+  }
+
+  absolute(path: string): string {
+    const { root } = this.#parts;
+    return path === '' || path === '.' ? root : `${root}/${path}`;
+  }
+
+  run<T>(
+    which: OperationLane,
+    operation: string,
+    path: string,
+    absent: T,
+    done: Done<T>,
+    run: (absolute: string) => Promise<T>,
+  ): void {
+    const absolute = this.absolute(checked(path));
+    this.pool(which, operation, path, absent, done, (finish) => {
+      run(absolute).then(
+        (value) => finish(null, value),
+        (thrown: unknown) => finish(this.#errorOf(thrown, operation, path), absent),
+      );
+    });
+  }
+
+  pool<T>(which: OperationLane, name: string, path: string, absent: T, done: Done<T>, run: (finish: Done<T>) => void) {
+    const { operations, spaceWait } = this.#parts;
+    const start = (ended: Done<T>) => operations.pool(which, null, name, path, absent, ended, run);
+    if (spaceWait === undefined) start(done);
+    else spaceWait.run(start, done);
+  }
+
+  /** Like `run`, for an operation that may share its flushes with others by running `steps` instead. */
+  runFlushing(
+    which: OperationLane,
+    operation: string,
+    path: string,
+    done: Done<void>,
+    run: (absolute: string) => Promise<void>,
+    steps: () => readonly BatchStep[],
+  ): void {
+    checked(path);
+    const runAlone = (ended: () => void): void => {
+      const finished: Done<void> = (error) => {
+        ended();
+        done(error, nothing);
+      };
+      this.run(which, operation, path, nothing, finished, run);
+    };
+    this.share(which, { steps, runAlone, shared: (error) => done(error, nothing) });
+  }
+
+  /** Background flushes are not shared, because they are large, and a batch would make requests wait for them. */
+  share(which: OperationLane, operation: FlushingOperation): void {
+    if (this.#shared === null || which === lane.backgroundSync) operation.runAlone(() => {});
+    else this.#shared.run(operation);
+  }
+
+  #errorOf(thrown: unknown, operation: string, path: string): DiskError {
+    if (!(thrown instanceof SyncFailure)) return toDiskError(thrown, operation, path);
+    this.#parts.fail(`${operation} of ${path}: ${thrown.message}`);
+    return toDiskError(thrown.cause, operation, path);
+  }
+}

@@ -1,0 +1,97 @@
+import type { BatchStep } from '#native/durable-names.ts';
+import type { DiskError, Done } from '../../base/disk.ts';
+import { Fifo } from '../../base/fifo.ts';
+import { diskLimits } from '../../base/io-limits.ts';
+
+const { aloneAtOnce, minBatch, maxBatch, batchesAtOnce, bytesPerFlush, maxDirtyBytes } = diskLimits.sharedFlushes;
+
+/** An operation that ends with a flush, and has the same effect if it is repeated. */
+export interface FlushingOperation {
+  /** What it does as part of a batch. */
+  steps(): readonly BatchStep[];
+  /** Runs it with flushes of its own. It calls `ended` before it reports its result. */
+  runAlone(ended: () => void): void;
+  /** Reports its result as part of a batch. */
+  shared(error: DiskError | null): void;
+}
+
+export interface SharedFlushOptions {
+  /** How much a flush of the whole file system would have to write, at most. */
+  dirtyBytes(): number;
+  /** Reports false if a step has failed for another reason than a flush. */
+  runBatch(steps: readonly BatchStep[], done: Done<boolean>): void;
+}
+
+/**
+ * Lets the operations of one directory share their flushes when many wait, as while thousands of logs are created or
+ * closed. A batch takes one or two flushes of the whole file system, instead of up to four for each operation.
+ */
+export class SharedFlushes {
+  readonly #options: SharedFlushOptions;
+  readonly #waiting = new Fifo<FlushingOperation>();
+  #aloneCount = 0;
+  #batchCount = 0;
+  /** The operations that were denied a batch since the last one, because too much else would have been written. */
+  #deniedCount = 0;
+  #isScheduled = false;
+
+  constructor(options: SharedFlushOptions) {
+    this.#options = options;
+  }
+
+  run(operation: FlushingOperation): void {
+    if (this.#aloneCount < aloneAtOnce && this.#batchCount + this.#waiting.length === 0) this.#runAlone(operation);
+    else {
+      this.#waiting.push(operation);
+      this.#schedule();
+    }
+  }
+
+  /** The rest of the turn may add more operations. */
+  #schedule(): void {
+    if (this.#isScheduled || this.#waiting.length === 0) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      this.#advance();
+    });
+  }
+
+  #advance(): void {
+    const waiting = this.#waiting;
+    while (waiting.length >= minBatch && this.#batchCount < batchesAtOnce) {
+      this.#runBatch(Array.from({ length: Math.min(waiting.length, maxBatch) }, () => waiting.shift()!));
+    }
+    if (waiting.length >= minBatch) return;
+    while (waiting.length > 0 && this.#aloneCount < aloneAtOnce) this.#runAlone(waiting.shift()!);
+  }
+
+  #runAlone(operation: FlushingOperation): void {
+    this.#aloneCount += 1;
+    operation.runAlone(() => {
+      this.#aloneCount -= 1;
+      this.#schedule();
+    });
+  }
+
+  #runBatch(batch: readonly FlushingOperation[]): void {
+    // Otherwise a few new logs would wait until the records of all busy logs are on the disk.
+    this.#deniedCount += batch.length;
+    if (this.#options.dirtyBytes() > Math.min(this.#deniedCount * bytesPerFlush, maxDirtyBytes)) {
+      for (const operation of batch) this.#runAlone(operation);
+      return;
+    }
+    this.#deniedCount = 0;
+    this.#batchCount += 1;
+    const steps = batch.flatMap((operation) => operation.steps());
+    this.#options.runBatch(steps, (error, isDone) => {
+      this.#batchCount -= 1;
+      this.#schedule();
+      for (const operation of batch) {
+        // Alone, each operation gets its own error, or waits for space or a descriptor.
+        if (error === null && !isDone) this.#runAlone(operation);
+        else operation.shared(error);
+      }
+    });
+  }
+}

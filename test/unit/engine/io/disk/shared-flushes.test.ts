@@ -1,0 +1,108 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { diskLimits } from '#engine/base/io-limits.ts';
+import { completed } from '#engine/base/promised.ts';
+import { isFlushReliable, parseDirtyBytes } from '#engine/io/disk/file-system-flush.ts';
+import { durableNames } from '#native/durable-names.ts';
+import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
+import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
+import { realDisk } from '../../../../support/worlds/real-disk.ts';
+
+const skip = durableNames === null || process.platform !== 'linux';
+const { aloneAtOnce, minBatch, bytesPerFlush, maxDirtyBytes } = diskLimits.sharedFlushes;
+const namesOf = (count: number) => Array.from({ length: count }, (_, index) => `log-${index}`);
+
+function setUp(t: TestContext, dirtyBytes = 0) {
+  const root = tempDirFor(t);
+  const calls = new DiskCalls(realDisk(root, { dirtyBytes: () => dirtyBytes }));
+  const batches = t.mock.method(durableNames!, 'runBatch').mock;
+  const alone = t.mock.method(durableNames!, 'makeDirectory').mock;
+  return { root, calls, batches, alone };
+}
+
+test('logs that are created and closed together share their flushes, and get the same files', { skip }, async (t) => {
+  const { root, calls, batches, alone } = setUp(t);
+  const { disk } = calls;
+  const names = namesOf(100);
+  const all = (run: (name: string) => Promise<unknown>) => Promise.all(names.map(run));
+  await all((name) => calls.makeDirectory(name));
+  await all((name) => calls.replaceFile(`${name}/metadata`, Buffer.from(name)));
+  const files = new Map(names.map((name) => [name, disk.file(`${name}/segment`)]));
+  await all((name) => calls.write(files.get(name)!, 0, Buffer.from('records')));
+  await all((name) => Promise.all([calls.sync(files.get(name)!), calls.close(files.get(name)!)]));
+  const writes = [
+    { name: 'segment', positionBytes: 7, bytes: Buffer.from('!'), isDurable: true },
+    { name: 'epochs', positionBytes: -1, bytes: Buffer.from('0'), isDurable: true },
+  ];
+  await all((name) => completed((done) => disk.writeFiles!(name, writes, done)));
+  await all((name) => calls.syncDirectory(name));
+  assert.deepEqual(await Promise.all(batches.calls.map(({ result }) => result)), [0, 0, 0, 0, 0]);
+  assert.equal(alone.callCount(), aloneAtOnce);
+  for (const name of names) {
+    const contents = readdirSync(join(root, name)).map((file) => `${file}=${readFileSync(join(root, name, file))}`);
+    assert.deepEqual(contents.sort(), ['epochs=0', `metadata=${name}`, 'segment=records!']);
+  }
+});
+
+test('a few operations flush by themselves', { skip }, async (t) => {
+  const { calls, batches, alone } = setUp(t);
+  const count = aloneAtOnce + minBatch - 1;
+  await Promise.all(namesOf(count).map((name) => calls.makeDirectory(name)));
+  assert.deepEqual([batches.callCount(), alone.callCount()], [0, count]);
+});
+
+test('a batch waits for the writes of others only if it saves as much in flushes', { skip }, async (t) => {
+  for (const [dirtyBytes, expected] of [
+    [50 * bytesPerFlush, [0, 1, 1]],
+    [maxDirtyBytes + 1, [0, 0, 0]],
+  ] as const) {
+    const { calls, batches } = setUp(t, dirtyBytes);
+    for (const [round, count] of expected.entries()) {
+      await Promise.all(namesOf(aloneAtOnce + 30).map((name) => calls.makeDirectory(`${name}-${round}`)));
+      assert.equal(batches.callCount(), count);
+    }
+    t.mock.restoreAll();
+  }
+});
+
+test('an operation that fails in a batch fails alone, and the directory stays online', { skip }, async (t) => {
+  const { root, calls, batches } = setUp(t);
+  const names = namesOf(40);
+  const missing = names[30];
+  for (const name of names) if (name !== missing) mkdirSync(join(root, name));
+  for (const run of [
+    (name: string) => calls.replaceFile(`${name}/file`, Buffer.from(name)),
+    (name: string) => calls.sync(calls.disk.file(`${name}/file`)),
+    (name: string) => calls.syncDirectory(name),
+  ]) {
+    const codes = await Promise.all(names.map((name) => run(name).catch(({ code }) => code)));
+    assert.deepEqual(
+      codes,
+      names.map((name) => (name === missing ? 'ENOENT' : undefined)),
+    );
+  }
+  assert.deepEqual([batches.callCount(), calls.disk.isOnline()], [3, true]);
+});
+
+test('a failed shared flush fails all its operations, takes the directory offline and is not retried', {
+  skip,
+}, async (t) => {
+  const { calls, batches, alone } = setUp(t);
+  batches.mockImplementation(async () => -5);
+  const outcomes = await Promise.allSettled(namesOf(40).map((name) => calls.makeDirectory(name)));
+  assert.ok(outcomes.slice(aloneAtOnce).every((each) => each.status === 'rejected' && each.reason.code === 'EIO'));
+  assert.deepEqual([batches.callCount(), calls.disk.isOnline()], [1, false]);
+  assert.ok(alone.callCount() <= aloneAtOnce);
+});
+
+test('the file system is flushed only where that reports failures and reaches the storage', () => {
+  const [ext4, fuse] = [0xef53, 0x65735546];
+  assert.ok(isFlushReliable('5.17.0', ext4) && isFlushReliable('6.1.0-18-amd64', ext4));
+  assert.ok(
+    !isFlushReliable('5.15.0-91-generic', ext4) && !isFlushReliable('6.8.0', fuse) && !isFlushReliable('', ext4),
+  );
+  assert.equal(parseDirtyBytes('Cached: 9 kB\nDirty:    12 kB\nWriteback:  4 kB\nWritebackTmp: 1 kB\n'), 16 * 1024);
+  assert.equal(parseDirtyBytes('MemTotal: 9 kB\n'), Number.POSITIVE_INFINITY);
+});

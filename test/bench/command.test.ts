@@ -295,6 +295,22 @@ test('a node with 20,000 partitions accepts records after a restart and after ki
   assert.deepEqual(readdirSync(directory), []);
 });
 
+test('--written times the partitions in use and all others separately, and reads every record back', async () => {
+  const idle = '--override millrace.partition.idle.ms=1000';
+  const { measurements } = await reportOf(`partitions 120 --nodes 3 --steps 1 --in-use 9 --written ${idle}`);
+  const { name, verified } = measurements.at(-1)!;
+  const figures = summaryOf(measurements.at(-1)!);
+  assert.match(name, /all partitions written$/);
+  for (const event of ['its restart', 'its start after that']) {
+    const inUse = figures[`${event}, until it is in the ISRs of the partitions in use s`];
+    assert.ok(inUse > 0 && figures[`${event}, until it is in every ISR s`] >= inUse);
+  }
+  for (const event of ['restart', 'recovery after kill -9'])
+    assert.ok(figures[`${event}, until all partitions are in sync s`] > 0);
+  assert.ok(figures['first records in all other partitions s'] > 0 && figures['reading every record back s'] > 0);
+  assert.ok(verified!.records > 120 && verified!.lost === 0);
+});
+
 test('the partition benchmark times broker failure, recovery and shutdown on three nodes', async () => {
   const { measurements } = await reportOf('partitions 30 3000 --nodes 3 --steps 1 --in-use 9 --reassign 10');
   const figures = summaryOf(measurements.at(-1)!);

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { byTopic } from '#client/call-leaders.ts';
+import { byTopic, partitionName } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { KafkaError } from '#client/errors.ts';
 import { isRetriable } from '#client/with-retries.ts';
@@ -19,6 +19,7 @@ import { checksum } from '#native/checksum.ts';
 import type { BenchTarget } from '../cluster/target.ts';
 import { chunksOf } from '../cluster/topics.ts';
 import { textValue } from '../load/payloads.ts';
+import type { WrittenPartition } from './read-back.ts';
 
 export const maxPartitionsPerTopic = 1000;
 /** Apache Kafka's controller writes at most 10,000 records for one request. */
@@ -45,8 +46,12 @@ export class PartitionSet {
   private readonly perTopic: number;
   private readonly signal: AbortSignal;
   private readonly names: string[] = [];
+  /** The keys of each partition's acknowledged records, by offset. Null if records have no keys and are not read back. */
+  private readonly acknowledged: Map<number, Map<number, string>> | null;
+  private requestCount = 0;
 
-  constructor(target: BenchTarget, replicas: number, perTopic: number, signal: AbortSignal) {
+  constructor(target: BenchTarget, replicas: number, perTopic: number, signal: AbortSignal, isReadBack = false) {
+    this.acknowledged = isReadBack ? new Map() : null;
     this.target = target;
     this.replicas = replicas;
     this.perTopic = perTopic;
@@ -67,6 +72,10 @@ export class PartitionSet {
   /** Distinct partitions that are spread over all topics: multiples of a larger prime visit each number once. */
   sample(count: number): number[] {
     return Array.from({ length: Math.min(count, this.count) }, (_, turn) => (turn * 15_485_863) % this.count);
+  }
+
+  get written(): WrittenPartition[] {
+    return Array.from(this.acknowledged ?? [], ([number, keys]) => ({ ...this.placeOf(number), keys }));
   }
 
   /** Creates topics, and waits until the newest partition of each broker accepts a record. */
@@ -107,15 +116,28 @@ export class PartitionSet {
     }
   }
 
-  /** Waits until `holds` is true for every partition in the metadata of `node`. Only pending topics are polled. */
-  async until(node: number, state: string, holds: (partition: MetadataResponsePartition) => boolean): Promise<void> {
+  /**
+   * Waits until `holds` is true in the metadata of `node` for the partitions in `only`, by default for all. Only pending
+   * topics are polled.
+   */
+  async until(
+    node: number,
+    state: string,
+    holds: (partition: MetadataResponsePartition) => boolean,
+    only?: readonly number[],
+  ): Promise<void> {
+    const wanted = only && new Set(only.map((number) => partitionName(this.placeOf(number))));
+    const isReady = (topic: string, each: MetadataResponsePartition): boolean =>
+      holds(each) || wanted?.has(partitionName({ topic, partition: each.partitionIndex })) === false;
     const startMs = performance.now();
     let giveUpMs = startMs + stallTimeoutMs;
     for (let [done, size] = [0, 1]; done < this.names.length; ) {
       const names = this.names.slice(done, done + size);
       const request = { topics: names.map((name) => ({ name, topicId: zeroUuid })), allowAutoTopicCreation: false };
       const { topics } = await this.target.client.call(apiKey.Metadata, request, { node });
-      const ready = topics.filter((topic) => topic.errorCode === errorCode.NONE && topic.partitions.every(holds));
+      const ready = topics.filter(
+        (topic) => topic.errorCode === errorCode.NONE && topic.partitions.every((each) => isReady(topic.name!, each)),
+      );
       const readyNames = new Set(ready.map(({ name }) => name));
       const waiting = names.findIndex((name) => !readyNames.has(name));
       done += waiting < 0 ? names.length : waiting;
@@ -145,20 +167,38 @@ export class PartitionSet {
   }
 
   private async produce(node: number, numbers: readonly number[]): Promise<readonly number[]> {
-    const records = new BatchBuilder().append(Date.now(), null, textValue(100, 0)).build(checksum);
+    const { acknowledged } = this;
+    const requestNumber = this.requestCount++;
+    const keyOf = (number: number): string => `${number}/${requestNumber}`;
+    const batchOf = (key: Uint8Array | null) =>
+      new BatchBuilder().append(Date.now(), key, textValue(100, 0)).build(checksum);
+    const keyless = acknowledged === null ? batchOf(null) : undefined;
     const places = byTopic(numbers.map((number) => ({ ...this.placeOf(number), number })));
     const topicData = [...places].map(([name, own]) => {
-      return { name, partitionData: own.map(({ partition: index }) => ({ index, records })) };
+      const partitionData = own.map(({ partition: index, number }) => ({
+        index,
+        records: keyless ?? batchOf(Buffer.from(keyOf(number))),
+      }));
+      return { name, partitionData };
     });
     const request = { acks: -1, timeoutMs: 25_000, topicData };
     const options = { node, newestVersion: lastProduceWithNames };
     const { responses } = await this.target.client.call(apiKey.Produce, request, options);
     return responses.flatMap(({ name, partitionResponses }) =>
-      partitionResponses.flatMap(({ index, errorCode: code }) => {
-        if (code === errorCode.NONE) return [];
+      partitionResponses.flatMap(({ index, errorCode: code, baseOffset }) => {
+        if (code === errorCode.NONE && acknowledged === null) return [];
+        const { number } = places.get(name)!.find(({ partition }) => partition === index)!;
+        if (code === errorCode.NONE) {
+          const keys = acknowledged!.get(number) ?? new Map<number, string>();
+          const offset = Number(baseOffset);
+          // A record whose offset is acknowledged again is lost, so it moves to an offset that no read will find.
+          if (keys.has(offset)) keys.set(-keys.size, keys.get(offset)!);
+          acknowledged!.set(number, keys.set(offset, keyOf(number)));
+          return [];
+        }
         const error = new KafkaError(code, `producing to ${name}-${index}`);
         if (!error.isRetriable) throw error;
-        return places.get(name)!.find(({ partition }) => partition === index)!.number;
+        return number;
       }),
     );
   }

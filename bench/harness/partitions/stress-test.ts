@@ -18,6 +18,8 @@ export interface StressOptions {
   readonly steps: number;
   readonly replicas: number | null;
   readonly inUse?: number | undefined;
+  /** The partitions that are not in use get a record too. */
+  readonly written?: boolean | undefined;
   readonly reassigned: number;
   readonly maxLatencyMs?: number | undefined;
 }
@@ -44,14 +46,14 @@ async function runOn(
   count: number,
   options: StressOptions & { readonly replicas: number },
 ): Promise<boolean> {
-  const { replicas, reassigned } = options;
+  const { replicas, reassigned, written = false } = options;
   const { perTopic, counts } = stepsTo(count, options.steps);
   const victim = await victimOn(target);
   recordTimeline(session, target, count);
   const stage = {
     session,
     target,
-    partitions: new PartitionSet(target, replicas, perTopic, session.signal),
+    partitions: new PartitionSet(target, replicas, perTopic, session.signal, written),
     bystander: await Bystander.create(session, target, replicas, victim),
     description: `${countText(target.brokers.length, 'broker')} and ${countText(replicas, 'replica')}`,
   };
@@ -59,7 +61,7 @@ async function runOn(
   const grown = await grow(stage, counts, maxLatencyMs);
   if (grown === null) return false;
   const inUse = options.inUse ?? Math.ceil(defaultInUseShare * count);
-  await new LifeCycle(stage, { inUse, replicas, victim, reassigned }).measure(grown);
+  await new LifeCycle(stage, { inUse, replicas, victim, reassigned, written }).measure(grown);
   return true;
 }
 

@@ -126,15 +126,32 @@ export async function claims(context: Context, command: Command): Promise<void> 
 }
 
 export async function partitions(context: Context, command: Command, given: readonly number[]): Promise<void> {
-  type Flags = { steps: number; replicas?: number; inUse?: number; reassign?: number; maxLatency?: number };
-  const { steps, replicas = null, inUse, reassign = 0, maxLatency } = command.opts<Flags>();
+  type Flags = {
+    steps: number;
+    replicas?: number;
+    inUse?: number;
+    written?: boolean;
+    reassign?: number;
+    maxLatency?: number;
+  };
+  const { steps, replicas = null, inUse, written, reassign = 0, maxLatency } = command.opts<Flags>();
   if (reassign > 0 && hasServer(command)) throw new CommandError('--reassign cannot be used with --server');
   // Otherwise a node that has rejoined would wait up to five minutes for its leadership.
-  const properties = { 'leader.imbalance.check.interval.seconds': '2' };
+  const balanced = { 'leader.imbalance.check.interval.seconds': '2' };
+  // Otherwise each step would wait five minutes for the written partitions to fall asleep.
+  const properties = written === true ? { ...balanced, 'millrace.partition.idle.ms': '20000' } : balanced;
   await inSession(context, command, { nodes: 1, properties }, (session) => {
     const place = session.targets.every(({ local }) => local !== null) ? 'local' : 'remote';
     const counts = given.length > 0 ? given : [defaultPartitionCounts[place]];
-    return stressTest(session, { counts, steps, replicas, inUse, reassigned: reassign, maxLatencyMs: maxLatency });
+    return stressTest(session, {
+      counts,
+      steps,
+      replicas,
+      inUse,
+      written,
+      reassigned: reassign,
+      maxLatencyMs: maxLatency,
+    });
   });
 }
 

@@ -93,6 +93,7 @@ function addPartitions(bench: Command, context: Context): void {
     .option('--steps <count>', 'the number of steps in which the cluster grows', wholeNumber(1, 100), 5)
     .addOption(replicasOption())
     .option('--in-use <count>', 'how many of the partitions are written to (default: 1%)', count)
+    .option('--written', 'also write a record to every other partition, and read all records back')
     .option('--reassign <count>', 'without --server: also reassign this many replicas to a new broker', count)
     .option('--max-latency <time>', maxLatency, durationIn('ms'));
   withClusterOptions(partitions, 1).action(async (given: number[] | undefined, _, command: Command) => {

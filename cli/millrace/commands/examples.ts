@@ -162,6 +162,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace bench backlog': ['millrace bench backlog --backlog 10GB --rate 50000'],
   'millrace bench partitions': [
     'millrace bench partitions 20000 200000 --nodes 3 --in-use 7000',
+    'millrace bench partitions 200000 --nodes 3 --in-use 2000 --written',
     'millrace bench partitions 10000 --server b1:9092',
   ],
   'millrace bench claims': ['millrace bench claims --server b1:9092', 'millrace bench claims --list'],

@@ -151,3 +151,15 @@ export const sleepLimits = {
    */
   lingerMs: 3000,
 } as const;
+
+/** Summaries of closed logs (engine/replica/summaries). */
+export const summaryLimits = {
+  /** A file handle has one write in flight, which may take a turn. So each shard has this many of a summary file. */
+  writersPerDirectory: 16,
+  /** How many logs of a directory a shard compares with their files at a time. */
+  checksAtOnce: 8,
+  /** How long summaries gather for a request. */
+  gatherMs: 20,
+  /** The leaders that wait for the summaries of other replicas are opened once no new one has come for this long. */
+  peersMs: 15_000,
+} as const;

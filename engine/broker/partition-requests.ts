@@ -1,4 +1,5 @@
 import type { NodeId, PartitionRow } from '../base/brands.ts';
+import type { ComparedLog, LogVerdict } from '../base/log-summary.ts';
 import type { UncleanEpochs } from '../protocol/generated/list-offsets-response.js';
 import type { MirroredLogChange, RestoreBatchesRequest } from '../protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog, RestoreBatchesResponse } from '../protocol/generated/write-txn-markers-response.js';
@@ -34,6 +35,13 @@ export type PartitionRequest =
       readonly follower: number;
       readonly brokerEpoch: number;
     }
+  /** A follower sends the summaries of these closed logs. Each result is a `LogVerdict`. */
+  | {
+      readonly kind: 'summaries';
+      readonly items: readonly SummaryItem[];
+      readonly follower: number;
+      readonly brokerEpoch: number;
+    }
   | { readonly kind: 'alterLogDirs'; readonly items: readonly AlterLogDirItem[] };
 
 /** The result of one item, by the kind of the request. A response has one result for each item, in their order. */
@@ -46,6 +54,7 @@ export interface PartitionResults {
   readonly producers: ProducersResponse;
   readonly logSizes: LogSizeResponse;
   readonly joins: boolean;
+  readonly summaries: LogVerdict;
   readonly alterLogDirs: AlterLogDirResult;
 }
 
@@ -66,6 +75,8 @@ export interface PartitionItem {
 export interface JoinItem extends PartitionItem {
   readonly leaderEpoch: number;
 }
+
+export interface SummaryItem extends JoinItem, ComparedLog {}
 
 export interface ListOffsetsItem extends PartitionItem {
   readonly currentLeaderEpoch: number;

@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers';
+import { checksum } from '#native/checksum.ts';
 import type { DirectoryId, Offset, PartitionRow, Uuid } from '../base/brands.ts';
 import { directoryCondition } from '../base/directory-health.ts';
 import { tableLimits } from '../base/limits.ts';
@@ -35,6 +36,7 @@ import { homeShards } from './home-shards.ts';
 import { LogCheckpoints } from './log-checkpoints.ts';
 import { markCleanShutdown, type NodeDirectory, previousBrokerEpoch, removeCleanShutdown } from './log-directories.ts';
 import { LogFinder } from './log-finder.ts';
+import { intactEpochOf } from './log-summaries.ts';
 import type { MetadataSide } from './metadata-side.ts';
 import { Milestones } from './milestones.ts';
 import { claimNewDirectories, directoriesOfReplicas } from './new-directories.ts';
@@ -426,6 +428,12 @@ export class BrokerSide {
       logger,
       randomHex: () => randomHex(metadata.random),
       assigned: (row) => assignedDirectoryIndex(columns.partitions, row, config.nodeId, this.directoryIds),
+      summaries: {
+        checksum,
+        directoryIds: this.directoryIds,
+        brokerEpoch: this.registration.epoch,
+        intactEpoch: intactEpochOf(previousBrokerEpoch(directories), this.registrations.formerEpoch),
+      },
     });
     await finder.find();
     this.threads.recover();

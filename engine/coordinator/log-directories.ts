@@ -17,6 +17,7 @@ import {
   parseCleanShutdown,
 } from '../log/files/checkpoints.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
+import { flushSummaries } from './log-summaries.ts';
 import { plannedShards } from './planned-shards.ts';
 import { epochOfKilledProcess } from './running-marker.ts';
 
@@ -25,7 +26,7 @@ export interface NodeDirectory {
   readonly path: string;
   readonly disk: Disk;
   readonly stateWord: SharedArrayBuffer;
-  /** A shared counter of the logs in the directory. */
+  /** The shared counters of the directory's logs and summaries: see `LogDirectory.logs`. */
   readonly logsWord: SharedArrayBuffer;
   /** Whether the last process closed the directory properly. */
   isClean: boolean;
@@ -75,7 +76,7 @@ export async function openDirectories(config: BrokerConfig, clock: Clock, logger
     const disk = new RealDisk({ root: path, clock, logger, state, descriptors, watch });
     const reason = unusable.get(path);
     if (reason !== undefined) disk.fail(reason);
-    const logsWord = new SharedArrayBuffer(4);
+    const logsWord = new SharedArrayBuffer(8);
     return { path, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 };
   });
   const directories = all.filter(({ path }) => logDirs.includes(path));
@@ -134,9 +135,13 @@ export async function removeCleanShutdown({ disk, isClean }: NodeDirectory): Pro
 /** Writes the marker, when every log in the directory has been flushed and closed. */
 export async function markCleanShutdown(directory: NodeDirectory, brokerEpoch: number): Promise<void> {
   const bytes = formatCleanShutdown(brokerEpoch);
-  await promised<void>((done) => directory.disk.replaceFile(cleanShutdownFileName, bytes, done)).catch(
-    (error: unknown) => failDirectory(directory.disk, error),
-  );
+  try {
+    // The marker vouches for the summaries too, also after a power failure.
+    await flushSummaries(directory);
+    await promised<void>((done) => directory.disk.replaceFile(cleanShutdownFileName, bytes, done));
+  } catch (error) {
+    failDirectory(directory.disk, error);
+  }
 }
 
 /** The epoch that all directories agree on. -1 if they differ: some of the data may be older than the rest. */

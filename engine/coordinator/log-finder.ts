@@ -16,6 +16,7 @@ import { metadataTopicName } from '../quorum/partition-raft-log.ts';
 import { lostDirectory } from '../replica/log-directory.ts';
 import type { CheckpointedOffsets, LogCheckpoints } from './log-checkpoints.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';
+import { inheritSummaries, type SummaryStart } from './log-summaries.ts';
 
 export interface LogFinderOptions {
   readonly nodeId: NodeId;
@@ -26,6 +27,8 @@ export interface LogFinderOptions {
   readonly randomHex: () => string;
   /** The index of the directory to which the controller has assigned this node's replica, or -1. */
   readonly assigned?: (row: PartitionRow) => number;
+  /** Without it, the directories keep no summaries. */
+  readonly summaries?: SummaryStart | undefined;
 }
 
 /** How many stray logs are reported at each startup. */
@@ -80,6 +83,12 @@ export class LogFinder {
       await runOrFailDirectory(directory, () => this.findIn(index, directory));
     }
     for (const future of this.futures) await runOrFailDirectory(future.directory, () => this.resolveFutureLog(future));
+    const { summaries } = this.options;
+    if (summaries !== undefined) {
+      const reading = { ...this.options, ...summaries };
+      for (const [index, directory] of directories.entries())
+        await runOrFailDirectory(directory, () => inheritSummaries(directory, index, reading));
+    }
     if (directories.some(({ disk }) => !disk.isOnline())) await this.markMissingAsLost();
     for (const log of this.missing) this.adoptMissing(log);
   }

@@ -1,12 +1,15 @@
 import { isDurable } from '../base/log-config.ts';
+import type { LogSummary } from '../base/log-summary.ts';
 import type { LogFailure } from './common/log-error.ts';
 import type { EpochStart } from './epochs/epoch-checkpoint.ts';
 import type { EpochEndOffset } from './epochs/leader-epochs.ts';
 import type { ExpectedEnd } from './evidence/expected-end.ts';
 import type { UncleanEpochs } from './evidence/unclean-epochs.ts';
 import type { ProducerState } from './producers/producer-state.ts';
+import { segmentIndexFor } from './segments/segment.ts';
 import type { OldCopy } from './state/compaction-checkpoint.ts';
 import type { LogState } from './state/log-state.ts';
+import { summaryOf } from './state/summary.ts';
 
 /**
  * What a power failure can take from a log, as far as its files show.
@@ -129,6 +132,17 @@ export class LogStatus {
     return offset >= 0 && offset < (first?.baseOffset ?? 0);
   }
 
+  /** Whether the records between two offsets lie in several segments, so that one read cannot return them all. */
+  spansSegments(offset: number, upToOffset: number): boolean {
+    const { segments } = this.state;
+    return segmentIndexFor(segments, offset) < segmentIndexFor(segments, upToOffset - 1);
+  }
+
+  /** Whether the directory had a checkpoint of delayed records when the log was opened. */
+  get hadDelayFile(): boolean {
+    return this.state.delayFile.value;
+  }
+
   isKnownCorrupt(offset: number): boolean {
     return this.state.maintenance.corruption?.containing(offset) !== undefined;
   }
@@ -192,6 +206,11 @@ export class LogStatus {
 
   get oldCopies(): readonly OldCopy[] {
     return this.state.compaction.value.oldCopies;
+  }
+
+  /** See `summaryOf`. */
+  get summary(): LogSummary | null {
+    return summaryOf(this.state);
   }
 
   /** See `CompactedCopy.setAside`. */

@@ -1,5 +1,6 @@
 import type { FileRegion } from '../base/disk.ts';
 import type { LogConfig } from '../base/log-config.ts';
+import type { LogSummary } from '../base/log-summary.ts';
 import { Appender } from './append/appender.ts';
 import { createFirstSegment, needsFirstSegment } from './append/first-segment.ts';
 import { Flusher } from './append/flusher.ts';
@@ -26,6 +27,7 @@ import type { AppendOrigin, ProducerVerdict } from './producers/producer-state.t
 import { lookUpOffset, type OffsetAndTimestamp } from './read/offset-lookup.ts';
 import { LogReader, type ReadLocation, type ReadResult } from './read/reader.ts';
 import { pinRecords } from './read/sendfile.ts';
+import { hasLastBatch } from './read/summary-check.ts';
 import { timeAtOffset } from './read/time-at-offset.ts';
 import { beginLog, type LogBeginning, readBeginning } from './recovery/beginning.ts';
 import { findVanishedFiles } from './recovery/missing-segments.ts';
@@ -34,7 +36,6 @@ import { truncateLog, truncateWholeLog } from './recovery/truncation.ts';
 import { advanceLogStart, applyRetention, retainedTimestampMs, retentionDueMs } from './retention/retention.ts';
 import { SealedSegments } from './retention/sealed-segments.ts';
 import { LogRepair } from './scrub/log-repair.ts';
-import { segmentIndexFor } from './segments/segment.ts';
 import type { LogObserver, LogState } from './state/log-state.ts';
 import type { TailRange } from './tail/log-tail.ts';
 
@@ -167,12 +168,6 @@ export class PartitionLog extends LogStatus {
     return this.#reader.selectTail(offset, maxBytes, upToOffset, minOneBatch);
   }
 
-  /** Whether the records between two offsets lie in several segments, so that one read cannot return them all. */
-  spansSegments(offset: number, upToOffset: number): boolean {
-    const { segments } = this.state;
-    return segmentIndexFor(segments, offset) < segmentIndexFor(segments, upToOffset - 1);
-  }
-
   readInto(location: ReadLocation, target: Uint8Array, done: LogDone<ReadResult>): void {
     this.#reader.readInto(location, target, done);
   }
@@ -188,11 +183,6 @@ export class PartitionLog extends LogStatus {
   /** Protects records from `offset` on from retention and compaction, but not from DeleteRecords. */
   keepFrom(offset: number): void {
     this.state.offsets.keepFrom(offset);
-  }
-
-  /** Whether the directory had a checkpoint of delayed records when the log was opened. */
-  get hadDelayFile(): boolean {
-    return this.state.delayFile.value;
   }
 
   /** Replaces the delayed records checkpoint, once all records that it refers to are durable. */
@@ -213,6 +203,10 @@ export class PartitionLog extends LogStatus {
     done: (range: FileRegion | null, nextOffset: number) => void,
   ): void {
     pinRecords(this.state, location, minOneBatch, done);
+  }
+
+  hasLastBatchOf(summary: LogSummary, done: (has: boolean) => void): void {
+    hasLastBatch(this.state, this.#reader, summary, done);
   }
 
   bytesBetween(offset: number, upToOffset: number): number {

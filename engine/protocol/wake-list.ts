@@ -2,7 +2,12 @@
 import type { WakeListCursor } from './generated/offset-for-leader-epoch-request.js';
 import type { WakeListEntry } from './generated/offset-for-leader-epoch-response.js';
 
-export type { EmptyReplicaJoin, FetchWakeListRequest } from './generated/offset-for-leader-epoch-request.js';
+export type {
+  ClosedLog,
+  CompareLogsRequest,
+  EmptyReplicaJoin,
+  FetchWakeListRequest,
+} from './generated/offset-for-leader-epoch-request.js';
 export type { FetchWakeListResponse, WakeListPage } from './generated/offset-for-leader-epoch-response.js';
 export type { WakeListCursor, WakeListEntry };
 

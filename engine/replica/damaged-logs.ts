@@ -14,11 +14,11 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId, PartitionRow } from '../base/brands.ts';
 import { type Disk, DiskError } from '../base/disk.ts';
+import type { LogSummary } from '../base/log-summary.ts';
 import { type Finished, isBadSector, LogError } from '../log/common/log-error.ts';
 import { strayDirectoryName } from '../log/files/file-names.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
 import { areOtherReplicasLost, assignedDirectory } from '../metadata/columns/assigned-directory.ts';
-import { unknownSize } from '../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { directoryId } from '../protocol/uuid.ts';
@@ -33,6 +33,15 @@ export interface DamagedLogsOptions {
   readonly metadata: SharedMetadata;
   readonly host: ReplicaHost;
   readonly retirement: LogRetirement;
+}
+
+/** What is known about how a log was left, before it is opened. */
+export interface LeftLog {
+  /** It was flushed and closed, so it needs no recovery. */
+  readonly wasClosedCleanly: boolean;
+  /** An earlier process has left it. */
+  readonly isFirstOpen: boolean;
+  readonly summary: LogSummary | null;
 }
 
 /** Headroom for indexes and newly arriving records, as a fraction of the repair's size. */
@@ -105,26 +114,45 @@ export class DamagedLogs {
     this.options = options;
   }
 
-  /**
-   * Checks a newly opened log against its row, and reports an error if its replica must go offline. `wasClosedCleanly`
-   * means that it was flushed and closed, so the size in the row is exact.
-   */
-  check(partition: Partition, log: PartitionLog, directory: LogDirectory, wasClosedCleanly: boolean, done: Finished) {
+  /** Checks a newly opened log against its row and its summary, and reports an error if its replica must go offline. */
+  check(partition: Partition, log: PartitionLog, directory: LogDirectory, left: LeftLog, done: Finished): void {
+    const { summary } = left;
+    if (summary === null) this.judge(partition, log, directory, left, null, done);
+    else {
+      log.hasLastBatchOf(summary, (has) => {
+        const difference = has ? null : `it no longer has the batch that ended at offset ${summary.logEndOffset}`;
+        if (partition.published.isForgotten) done(null);
+        else this.judge(partition, log, directory, left, difference, done);
+      });
+    }
+  }
+
+  private judge(
+    partition: Partition,
+    log: PartitionLog,
+    directory: LogDirectory,
+    { wasClosedCleanly, isFirstOpen, summary }: LeftLog,
+    difference: string | null,
+    done: Finished,
+  ) {
     const { metadata, nodeId, host } = this.options;
     const { partitions, runtime } = metadata;
     const { row } = partition.identity;
-    const isFirstOpen = runtime.sizeBytes(row) === unknownSize;
     const committedOffset = runtime.highWatermark(row);
     // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power failure may
     // have lost those beyond the recovery point.
     const isSoleAndDurable = partitions.replicaCount(row) === 1 && log.durability === 'durable';
     const flushedOffset =
-      isFirstOpen && !wasClosedCleanly && !isSoleAndDurable
+      isFirstOpen && !wasClosedCleanly && !isSoleAndDurable && summary === null
         ? Math.min(committedOffset, runtime.recoveryPoint(row))
         : committedOffset;
-    const missing = describeLoss(log, flushedOffset, wasClosedCleanly ? runtime.sizeBytes(row) : 0);
+    // Segments that have vanished while the node was down are repaired in place, so only this process's size counts.
+    const loss = describeLoss(log, flushedOffset, wasClosedCleanly && !isFirstOpen ? runtime.sizeBytes(row) : 0);
+    // No other replica can disagree with a sole one, into whose place an operator may have put another copy.
+    const missing = loss ?? (partitions.replicaCount(row) > 1 ? difference : null);
     const mayCompare = isFirstOpen && partitions.replicaCount(row) > 1 && host.uncleanRecovery !== undefined;
-    if (missing === null) return mayCompare ? this.checkUnflushed(partition, log, directory, done) : done(null);
+    if (missing === null)
+      return mayCompare && summary === null ? this.checkUnflushed(partition, log, directory, done) : done(null);
     this.foundBytes.set(partition, log.sizeBytes);
     host.replication.countLoss('damagedLogs');
     const fields = { partition: partition.name, missing };
@@ -138,7 +166,10 @@ export class DamagedLogs {
       const epochs = { ...log.uncleanEpochs, unclean: partitions.leaderEpoch(row) + 1 };
       return log.setUncleanEpochs(epochs, (error) => (error === null ? log.confirmEnd(done) : done(error)));
     }
-    if (!mayCompare || partitions.leaderAndIsrOf(row).isr.length > 1)
+    const { isr, leader } = partitions.leaderAndIsrOf(row);
+    // A leader may be adding this replica to the ISR because of its summary, and members of the ISR look for no fork.
+    const mayBeJoining = loss === null && leader >= 0 && leader !== nodeId;
+    if (!mayCompare || isr.length > 1 || mayBeJoining)
       return done(new LogError('damaged', `the log of ${partition.name} has lost records: ${missing}`));
     // No other replica is known to be serving, so this one stays available for the comparison of their logs.
     host.logger.error(fields, lostRecordsMessage);

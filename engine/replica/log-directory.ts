@@ -10,9 +10,12 @@ export interface LogDirectory {
    * were not flushed.
    */
   readonly crash?: 'process' | 'system' | undefined;
-  /** `logs[0]` counts the directory's logs across all shards, in shared memory. */
+  /** The counters of `directoryWord`, which all shards share. */
   readonly logs: Int32Array;
 }
+
+/** `summarySlots` is the length of the summary file in slots. While it is 0 or absent, no summaries are kept. */
+export const directoryWord = { logs: 0, summarySlots: 1 } as const;
 
 /** A directory keeps its broker epoch if the process has died but the kernel has kept running. */
 export function crashOf(directory: { isClean: boolean; previousBrokerEpoch: number }): LogDirectory['crash'] {

@@ -10,6 +10,10 @@ export class NameLocks {
     return this.waiting.keys();
   }
 
+  isLocked(name: string): boolean {
+    return this.waiting.has(name);
+  }
+
   /** Calls `task` when the name is free, which may be at once. The task must call `release` once. */
   run(name: string, task: (release: () => void) => void): void {
     const queue = this.waiting.get(name);

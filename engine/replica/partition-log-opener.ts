@@ -9,7 +9,7 @@ import type { LogEnvironment } from '../log/state/log-environment.ts';
 import { type EndDoubt, endDoubt, type PartitionRuntime } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
 import { finishSettingAside } from './compaction/old-copies.ts';
-import type { DamagedLogs } from './damaged-logs.ts';
+import type { DamagedLogs, LeftLog } from './damaged-logs.ts';
 import { loadDelayState } from './delays/delay-file.ts';
 import type { ReplicaHost } from './host.ts';
 import type { LogDirectory } from './log-directory.ts';
@@ -33,15 +33,16 @@ export class PartitionLogOpener {
     this.options = options;
   }
 
-  /** `isFirst`: the log has no files yet. `wasClosedCleanly`: it needs no recovery. */
+  /** `isFirst`: the log has no files yet. */
   open(
     directory: LogDirectory,
     partition: Partition,
     isFirst: boolean,
-    wasClosedCleanly: boolean,
+    left: LeftLog,
     opened: LogDone<PartitionLog>,
   ): void {
     const { partitions, runtime, environment, host, damaged } = this.options;
+    const { wasClosedCleanly, isFirstOpen } = left;
     // The high watermark of a durable log passes only flushed records, and clients may have seen all that it has now.
     const done: LogDone<PartitionLog> = (error, log) => {
       if (error !== null || wasClosedCleanly || !isDurable(partition.logConfig)) flushed(error, log);
@@ -64,7 +65,7 @@ export class PartitionLogOpener {
           cleanShutdown: wasClosedCleanly,
           replicaCount: partitions.replicaCount(row),
           isAfterSystemCrash: directory.crash === 'system' && !wasClosedCleanly,
-          wasOpen: !isNew && wasClosedCleanly && runtime.sizeBytes(row) > 0,
+          wasOpen: !isNew && !isFirstOpen && wasClosedCleanly && runtime.sizeBytes(row) > 0,
           recoveryPoint: isNew ? 0 : runtime.recoveryPoint(row),
           logStartOffset: isNew ? 0 : runtime.logStartOffset(row),
           highWatermark: isNew ? 0 : runtime.highWatermark(row),
@@ -74,13 +75,12 @@ export class PartitionLogOpener {
       );
     open(isFirst, (error, log) => {
       if (error === null && !isFirst && !partition.published.isForgotten) {
-        // A shard that died before its comparison must not let a log lead that a crash of the broker has shortened.
-        if (!wasClosedCleanly && runtime.endDoubt(row) !== endDoubt.none) log.doubtEnd();
+        // A log that a crash of the broker may have shortened stays in doubt until its comparison, also if it is closed
+        // or its shard dies before that.
+        if (runtime.endDoubt(row) !== endDoubt.none) log.doubtEnd();
         // The checkpoints may still have the offsets of a log that was being set aside, which is no loss.
         const check = (next: Finished) =>
-          log.isSettingAside
-            ? finishSettingAside(log, next)
-            : damaged.check(partition, log, directory, wasClosedCleanly, next);
+          log.isSettingAside ? finishSettingAside(log, next) : damaged.check(partition, log, directory, left, next);
         inOrder([check, (next) => log.storeStartOffset(next)], (failure) => {
           if (failure === null) done(null, log);
           else log.close(() => opened(failure, log));

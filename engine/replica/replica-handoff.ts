@@ -9,7 +9,8 @@ import { logFailed } from './close-log.ts';
 import { Leadership, type LeadershipData } from './leadership.ts';
 import { Partition } from './partition.ts';
 import { identityOf } from './partition-identity.ts';
-import type { ShardReplicas, ShardReplicasOptions } from './shard-replicas.ts';
+import type { ShardReplicas } from './shard-replicas.ts';
+import type { ShardReplicasOptions } from './shard-replicas-options.ts';
 
 /**
  * - busy: a short operation is in flight.

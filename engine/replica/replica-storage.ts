@@ -3,6 +3,8 @@ import type { Disk } from '../base/disk.ts';
 import { type LogDone, LogError } from '../log/common/log-error.ts';
 import { partitionDirectoryName } from '../log/files/file-names.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
+import { unknownSize } from '../metadata/columns/partition-runtime.ts';
+import { summaryFlag } from '../metadata/columns/summary-table.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { logFailed } from './close-log.ts';
@@ -11,7 +13,8 @@ import type { LogDirectory } from './log-directory.ts';
 import type { LogRetirement } from './log-retirement.ts';
 import type { Partition } from './partition.ts';
 import { PartitionLogOpener } from './partition-log-opener.ts';
-import type { ShardReplicas, ShardReplicasOptions } from './shard-replicas.ts';
+import type { ShardReplicas } from './shard-replicas.ts';
+import type { ShardReplicasOptions } from './shard-replicas-options.ts';
 
 /** The state that `ReplicaStorage` shares with `ShardReplicas`. */
 interface StorageTables {
@@ -64,10 +67,15 @@ export class ReplicaStorage {
         else if (disk !== undefined) this.retirement.retireClosed(disk, name, removed, retired);
         else release();
       };
-      if (partition !== undefined && this.replicas.moves.directoryOf(partition) >= 0)
-        this.replicas.moves.cancel(partition, retire);
-      else if (futureDirectory === undefined) retire();
-      else this.retirement.retireFuture(futureDirectory.disk, removed, retire);
+      const retireAll = (): void => {
+        if (partition !== undefined && this.replicas.moves.directoryOf(partition) >= 0)
+          this.replicas.moves.cancel(partition, retire);
+        else if (futureDirectory === undefined) retire();
+        else this.retirement.retireFuture(futureDirectory.disk, removed, retire);
+      };
+      // The summary of a deleted topic names an ID that no log will have again, and its row may already be another's.
+      if (removed.topicDeleted) retireAll();
+      else this.replicas.summaries.invalidate(removed.row, retireAll);
     });
   }
 
@@ -104,20 +112,32 @@ export class ReplicaStorage {
       runtime.setLogDirectory(row, index);
       Atomics.add(directory.logs, 0, 1);
     }
+    const { summaries } = this.options.metadata;
     const isClosedHere = this.tables.closedHere.has(row);
+    const summary = isNew ? null : summaries.get(row, runtime);
+    const isAsSummarized = summary !== null && !summaries.has(row, summaryFlag.changed);
     // Any files found for a new log were left by a shard that died while removing them.
-    const wasClosedCleanly = !isNew && (directory.isClean || isClosedHere);
-    this.opener.open(directory, partition, isNew, wasClosedCleanly, (error, log) => {
+    const wasClosedCleanly = !isNew && (directory.isClean || isClosedHere || isAsSummarized);
+    const isFirstOpen = runtime.sizeBytes(row) === unknownSize || summaries.has(row, summaryFlag.inherited);
+    const opened: LogDone<PartitionLog> = (error, log) => {
       if (error !== null) {
         this.onOpenFailed(directory, partition, isNew, error);
         release();
         return;
       }
+      if (!partition.published.isForgotten) this.replicas.summaries.opened(row);
       this.opener.publish(partition, log, this.replicas.peek(row) === partition, () => {
         partition.opened(log, 0, directory.disk);
         if (this.tables.isClosing()) release();
         else this.replicas.moves.resume(partition, isClosedHere, release);
       });
+    };
+    this.replicas.summaries.invalidate(row, (error) => {
+      if (error !== null) this.onOpenFailed(directory, partition, isNew, error);
+      // The row may belong to another topic by now.
+      else if (partition.published.isForgotten) partition.opened(undefined, errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      else return this.opener.open(directory, partition, isNew, { wasClosedCleanly, isFirstOpen, summary }, opened);
+      return release();
     });
   }
 

@@ -1,10 +1,11 @@
-import type { DirectoryId, NodeId, PartitionRow, ThreadIndex } from '../base/brands.ts';
+import type { DirectoryId, PartitionRow } from '../base/brands.ts';
 import { countdown } from '../base/countdown.ts';
 import { refusedProducerLimits } from '../base/partition-limits.ts';
-import type { LogEnvironment } from '../log/state/log-environment.ts';
-import { noFutureLog } from '../metadata/columns/partition-runtime.ts';
+import { partitionDirectoryName } from '../log/files/file-names.ts';
+import { endDoubt, noFutureLog } from '../metadata/columns/partition-runtime.ts';
 import type { PartitionLeaderAndIsr } from '../metadata/columns/partition-table.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
+import { summaryFlag } from '../metadata/columns/summary-table.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { Append } from './append.ts';
@@ -22,34 +23,10 @@ import { identityOf } from './partition-identity.ts';
 import { usedByReplicasMs } from './partition-usage.ts';
 import { ReplicaHandoff } from './replica-handoff.ts';
 import { ReplicaStorage } from './replica-storage.ts';
+import type { ShardReplicasOptions } from './shard-replicas-options.ts';
 import { RowQueue } from './sleep/row-queue.ts';
 import { SleepManager } from './sleep/sleep-manager.ts';
-import type { SleepOptions } from './sleep/sleep-options.ts';
-
-export interface ShardReplicasOptions {
-  readonly nodeId: NodeId;
-  readonly shard: ThreadIndex;
-  /** When this shard replaced one that died, on the clock that all threads share. */
-  readonly restartedAtMs?: number | undefined;
-  readonly metadata: SharedMetadata;
-  readonly host: ReplicaHost;
-  readonly environment: LogEnvironment;
-  /** The node's log directories, in the order of `log.dirs`. */
-  readonly directories: readonly LogDirectory[];
-  /** Replicates partitions from the nodes that lead them. */
-  readonly followers?: Followers;
-  /** Without it, partitions with other replicas are always open. */
-  readonly sleep?: SleepOptions;
-}
-
-/** Replicates partitions that other nodes lead. */
-export interface Followers {
-  /** `leader` is -1 if there is none. Called again whenever the leader, its epoch or the ISR changes. */
-  follow(partition: Partition, leader: NodeId, isInIsr: boolean): void;
-  remove(row: PartitionRow): void;
-  /** Whether the replica keeps committed records that its leader lacks. */
-  refusesTruncation?(row: PartitionRow): boolean;
-}
+import { ShardSummaries } from './summaries/shard-summaries.ts';
 
 /**
  * The partitions of one shard (its part of Kafka's ReplicaManager). It opens, closes and removes replicas as elections
@@ -70,6 +47,7 @@ export class ShardReplicas implements PartitionSource {
   /** The unrecovered replicas that their leaders have woken, by directory. */
   readonly recoverFirst: readonly RowQueue[];
   readonly names = new NameLocks();
+  readonly summaries: ShardSummaries;
   readonly choice: DirectoryChoice;
   readonly moves: LogMoves;
   readonly handoff: ReplicaHandoff;
@@ -92,6 +70,7 @@ export class ShardReplicas implements PartitionSource {
     const retirement = new LogRetirement(options.host, options.environment.random);
     const { nodeId, metadata, directories, host, environment } = options;
     this.choice = new DirectoryChoice({ nodeId, metadata, directories, isCordoned: (root) => host.isCordoned(root) });
+    this.summaries = new ShardSummaries(metadata, directories, host.checksum);
     const { runtime } = metadata;
     this.damaged = new DamagedLogs({ nodeId, metadata, host, retirement });
     this.storage = new ReplicaStorage(this, options, {
@@ -150,10 +129,23 @@ export class ShardReplicas implements PartitionSource {
     return row < this.startedRows && !this.isClosing;
   }
 
+  /** Whether the row is a replica of this shard, whose log has been located. */
+  serves(row: PartitionRow): boolean {
+    const { partitions } = this.options.metadata;
+    const isReplica = partitions.isLive(row) && partitions.hasReplica(row, this.options.nodeId);
+    return this.hasStarted(row) && isReplica && this.owns(row);
+  }
+
+  isBeingClosed(row: PartitionRow): boolean {
+    const { topic, partition } = identityOf(this.options.metadata, row);
+    return this.names.isLocked(partitionDirectoryName(topic, partition));
+  }
+
   /** Whether the row's log has to be recovered before it serves. */
   needsRecovery(row: PartitionRow): boolean {
     // Maintenance may have been closing the log when `start` reached it. Only recovery's visit opens the replica then.
     if (this.unrecovered.has(row)) return true;
+    if (this.options.metadata.summaries.has(row, summaryFlag.present)) return false;
     const directory = this.options.directories[this.options.metadata.runtime.logDirectory(row)];
     return directory !== undefined && !directory.isClean && !this.closedHere.has(row) && !this.partitions.has(row);
   }
@@ -313,6 +305,7 @@ export class ShardReplicas implements PartitionSource {
 
   private mustOpen(row: PartitionRow, isInitialCheck: boolean): boolean {
     const hasOthers = this.options.metadata.partitions.replicaCount(row) > 1;
+    if (this.sleepManager?.staysClosed(row, isInitialCheck) === true) return false;
     return hasOthers && this.sleepManager?.followers.mustOpen(row, isInitialCheck) !== false;
   }
 
@@ -366,12 +359,18 @@ export class ShardReplicas implements PartitionSource {
     return !this.isClosing && !partition.published.isForgotten;
   }
 
+  private flushAndClose(partition: Partition, closed: (failed: boolean) => void): void {
+    flushAndClose(partition, this.moves, (failed) =>
+      failed ? closed(true) : this.summaries.store(partition, () => closed(false)),
+    );
+  }
+
   /** `afterwards` runs before the log can be opened again. */
   private closeLog(partition: Partition, done: () => void, afterwards = (release: () => void) => release()): void {
     partition.published.unlist();
     this.closing.add(partition);
     this.names.run(partition.name, (release) => {
-      flushAndClose(partition, this.moves, (failed) => {
+      this.flushAndClose(partition, (failed) => {
         if (failed) this.failedClosings.add(partition.logDirectory);
         const { row } = partition.identity;
         const directory = this.options.directories[partition.logDirectory];
@@ -398,6 +397,7 @@ export class ShardReplicas implements PartitionSource {
     const futureDirectory = directories[metadata.runtime.futureDirectory(removed.row)];
     // The topic still exists, and a later reassignment may bring the partition back with a new log.
     if (!removed.topicDeleted) {
+      metadata.summaries.clear(removed.row);
       metadata.runtime.setLogDirectory(removed.row, -1);
       // If a shard dies while it creates the new log, its successor must not expect the old records in it.
       metadata.runtime.setEnd(removed.row, 0, 0, 0);
@@ -406,6 +406,7 @@ export class ShardReplicas implements PartitionSource {
       metadata.runtime.setCleanedOffset(removed.row, 0);
       metadata.runtime.setFuture(removed.row, noFutureLog);
       metadata.runtime.setUnusable(removed.row, false);
+      metadata.runtime.setEndDoubt(removed.row, endDoubt.none);
     }
     const code = removed.topicDeleted ? errorCode.UNKNOWN_TOPIC_OR_PARTITION : errorCode.NOT_LEADER_OR_FOLLOWER;
     this.partitions.delete(removed.row);
@@ -427,7 +428,9 @@ export class ShardReplicas implements PartitionSource {
     this.sleepManager?.followers.close();
     const open = [...this.partitions.values()];
     const failedDirectories = new Set<number>();
-    const closed = countdown(open.length + 1, () => done(new Set([...failedDirectories, ...this.failedClosings])));
+    const closed = countdown(open.length + 1, () =>
+      this.summaries.close(() => done(new Set([...failedDirectories, ...this.failedClosings]))),
+    );
     // When a node stops, its leaderships are moved away first. The logs of those partitions are already being closed,
     // and must be waited for, too.
     if (this.closing.size > 0) {
@@ -446,7 +449,7 @@ export class ShardReplicas implements PartitionSource {
   private closeOpenPartition(partition: Partition, failedDirectories: Set<number>, closed: () => void): void {
     partition.endAppends(errorCode.NOT_LEADER_OR_FOLLOWER);
     this.names.run(partition.name, (release) => {
-      flushAndClose(partition, this.moves, (failed) => {
+      this.flushAndClose(partition, (failed) => {
         if (failed || !partition.hasLog) failedDirectories.add(partition.logDirectory);
         release();
         closed();

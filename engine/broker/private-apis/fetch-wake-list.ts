@@ -1,7 +1,9 @@
 import type { NodeId } from '../../base/brands.ts';
 import { countdown } from '../../base/countdown.ts';
+import { type LogVerdict, logVerdict } from '../../base/log-summary.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import {
+  type CompareLogsRequest,
   type FetchWakeListRequest,
   type FetchWakeListResponse,
   noCursor,
@@ -9,7 +11,7 @@ import {
 } from '../../protocol/wake-list.ts';
 import { askOwners, locatePartition, type OwnerItem } from '../ask-owners.ts';
 import type { HandlerOf } from '../handler.ts';
-import type { JoinItem, TimedWakeListPage, WakeListQuery } from '../partition-requests.ts';
+import type { JoinItem, SummaryItem, TimedWakeListPage, WakeListQuery } from '../partition-requests.ts';
 import type { Request } from '../request.ts';
 import type { BrokerServices } from '../services.ts';
 
@@ -20,10 +22,12 @@ const nothing: FetchWakeListResponse = { errorCode: 0, pages: [], rejectedJoins:
  * request without the extension is a probe, by which the follower learns that this broker serves the API.
  */
 export const handleFetchWakeList: HandlerOf<'OffsetForLeaderEpoch'> = (request, context, services, respond) => {
-  const { replicaId: follower, fetchWakeList } = request;
+  const { replicaId: follower, fetchWakeList, compareLogs } = request;
   const done = (wakeList: FetchWakeListResponse): void => respond({ wakeList });
   context.exchange.isFromReplica = true;
-  if (fetchWakeList === undefined) done(nothing);
+  if (compareLogs !== undefined)
+    compare(follower, compareLogs, context, services, (logVerdicts) => respond({ wakeList: nothing, logVerdicts }));
+  else if (fetchWakeList === undefined) done(nothing);
   else if (fetchWakeList.joins.length > 0) join(follower, fetchWakeList, context, services, done);
   else wait(follower, fetchWakeList, context, services, done);
 };
@@ -118,5 +122,31 @@ function join(
     items,
     ask: (some) => ({ kind: 'joins', items: some, follower, brokerEpoch }),
     done: () => respond({ ...nothing, rejectedJoins }),
+  });
+}
+
+/** The follower asks again for a partition that this broker does not lead yet, or that is beyond the limit. */
+function compare(
+  follower: NodeId,
+  { logs, brokerEpoch }: CompareLogsRequest,
+  context: Request,
+  services: BrokerServices,
+  respond: (verdicts: LogVerdict[]) => void,
+): void {
+  const items: OwnerItem<SummaryItem, LogVerdict>[] = [];
+  const verdicts = logs.map((): LogVerdict => logVerdict.later);
+  for (const [index, { topicId, partition, ...log }] of logs.slice(0, sleepLimits.joinsPerRequest).entries()) {
+    const place = locatePartition(services, services.topics.findByIdUuid(topicId), partition);
+    if (typeof place === 'number') continue;
+    const { owner, row, topicGeneration } = place;
+    const onResponse = (verdict: LogVerdict | undefined): void => {
+      verdicts[index] = verdict ?? logVerdict.later;
+    };
+    items.push({ owner, item: { ...log, row, topicGeneration }, onResponse });
+  }
+  askOwners(services, context, {
+    items,
+    ask: (some) => ({ kind: 'summaries', items: some, follower, brokerEpoch }),
+    done: () => respond(verdicts),
   });
 }

@@ -6,6 +6,7 @@ import { logLimits } from '../../base/limits.ts';
 import { isDurable } from '../../base/log-config.ts';
 import {
   batchBaseOffset,
+  batchCrc,
   batchLastOffsetDelta,
   batchMaxTimestamp,
   batchPartitionLeaderEpoch,
@@ -110,6 +111,7 @@ export class Appender {
     state.disk.health?.take(segment.stagedBytes, length);
     segment.stagedBytes += length;
     state.offsets.stage(lastOffset + 1);
+    state.noteLastBatch(lastOffset + 1, batchCrc(header.bytes, header.at));
     batches.add(bytes, at, length);
     state.check();
   }

@@ -16,7 +16,15 @@ import type { OffsetValues } from '../state/log-offsets.ts';
 import type { LogState } from '../state/log-state.ts';
 import { closeFiles } from './close.ts';
 
-const logFields = ['lastFlushMs', 'appendedBytes', 'removalCount', 'hadBrokenEnd', 'isAsClosed'] as const;
+const logFields = [
+  'lastFlushMs',
+  'appendedBytes',
+  'removalCount',
+  'hadBrokenEnd',
+  'isAsClosed',
+  'lastBatchChecksum',
+  'lastBatchEndOffset',
+] as const;
 const stateFiles = [
   'expectedEnd',
   'uncleanEpochs',

@@ -3,6 +3,7 @@ import { logLimits } from '../../base/limits.ts';
 import { repeat } from '../../base/repeat.ts';
 import {
   batchBaseOffset,
+  batchCrc,
   batchLastOffset,
   batchMaxTimestamp,
   batchPartitionLeaderEpoch,
@@ -187,6 +188,7 @@ function recoverSegment(recovery: Recovery, segment: Segment, done: LogDone<bool
     const interval = state.config.indexIntervalBytes;
     segment.indexBatch(indexes, positionBytes, length, lastOffset, batchMaxTimestamp(bytes, at), interval);
     endOffset = lastOffset + 1;
+    state.noteLastBatch(endOffset, batchCrc(bytes, at));
     return true;
   };
   const request = scanRequest(segment, 0, logLimits.recoveryChunkBytes, state.environment.checksum);
@@ -315,6 +317,7 @@ export function findEnd(state: LogState, highWatermark: number, done: LogDone<bo
       minEndOffset = Math.max(minEndOffset, endOffset);
       endOffset = batchLastOffset(bytes, at) + 1;
       segment.noteTimestamp(batchMaxTimestamp(bytes, at), endOffset - 1);
+      state.noteLastBatch(endOffset, batchCrc(bytes, at));
       return true;
     };
     const request = scanRequest(segment, fromBytes, logLimits.scanChunkBytes);

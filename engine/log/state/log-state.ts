@@ -92,6 +92,9 @@ class State {
   hadBrokenEnd = false;
   /** The segments are as a flush and a close have left them, so a log that is only read closes without another flush. */
   isAsClosed = false;
+  /** The CRC of the batch that was last staged or loaded, and the offset after it; -1 if the log has changed since. */
+  lastBatchChecksum = 0;
+  lastBatchEndOffset = -1;
   /** The wall-clock time of the last flush. */
   lastFlushMs: number;
   /** Bytes that this process has appended. */
@@ -216,7 +219,10 @@ class State {
   /** A closed log stays closed, also when the exclusive operation that has closed it ends. */
   enter(phase: LogPhase): void {
     if (!this.isClosed) this.phase = phase;
-    if (phase === 'changing') this.isAsClosed = false;
+    if (phase === 'changing') {
+      this.isAsClosed = false;
+      this.lastBatchEndOffset = -1;
+    }
     this.check();
   }
 
@@ -246,6 +252,11 @@ class State {
 
   noteBrokenEnd(): void {
     this.hadBrokenEnd = true;
+  }
+
+  noteLastBatch(endOffset: number, checksum: number): void {
+    this.lastBatchEndOffset = endOffset;
+    this.lastBatchChecksum = checksum | 0;
   }
 
   foundAsClosed(): void {

@@ -91,5 +91,22 @@ export const expansionRowWords = 4;
 /** Rows of `SentExpansions`. The first two columns hold bitwise complements, so that their initial 0 means none. */
 export const expansionColumn = { partitionEpoch: 0, follower: 1, brokerEpoch: 2 } as const;
 
+/** Rows of the `SummaryTable`, which have no sequence either. */
+export const summaryColumn = {
+  flags: 0,
+  /** 0, which is the file's header, means that the row has no slot. */
+  slot: 1,
+  activeBaseOffset: 2,
+  oldestMs: 4,
+  closedMs: 6,
+  slotDirectory: 8,
+  lastEpoch: 9,
+  lastChecksum: 10,
+  uncleanEpoch: 11,
+  unverifiedEpoch: 12,
+  activeBytes: 13,
+  oldestBytes: 14,
+} as const;
+
 /** Words of the head buffer: counts of rows ever used, then the heads of both kinds of chain. */
 export const headWord = { topicRows: 0, partitionRows: 32, chains: 64 } as const;

@@ -12,6 +12,7 @@ import { PartitionTableWriter } from './partition-writer.ts';
 import { RequiredCapacity } from './required-capacity.ts';
 import { SentExpansions } from './sent-expansions.ts';
 import { ShardPlacement } from './shard-placement.ts';
+import { SummaryTable } from './summary-table.ts';
 import { createHeads, TopicDirectory } from './topic-directory.ts';
 import { TopicDirectoryWriter, type TopicRowState } from './topic-writer.ts';
 
@@ -23,12 +24,13 @@ export interface MetadataDescription {
   readonly partitions: TableDescription;
   readonly runtime: TableDescription;
   readonly expansions: TableDescription;
+  readonly summaries: TableDescription;
   readonly bytes: BytesDescription;
 }
 
 /** A new segment, which every shard must acknowledge before anything in it is referenced. */
 export interface SegmentMessage {
-  readonly table: 'topics' | 'partitions' | 'runtime' | 'expansions' | 'bytes';
+  readonly table: 'topics' | 'partitions' | 'runtime' | 'expansions' | 'summaries' | 'bytes';
   readonly index: number;
   readonly buffer: SharedArrayBuffer;
 }
@@ -39,12 +41,13 @@ export interface MetadataSizes {
   readonly topicBuckets: number;
 }
 
-/** A thread's view of the shared metadata. Only `runtime` and `expansions` are writable, by each partition's owner. */
+/** A thread's view of the shared metadata. A partition's owner may write `runtime`, `expansions` and `summaries`. */
 export class SharedMetadata {
   readonly topics: TopicDirectory;
   readonly partitions: PartitionTable;
   readonly runtime: PartitionRuntime;
   readonly expansions: SentExpansions;
+  readonly summaries: SummaryTable;
   readonly bytes: SharedBytes;
   readonly placement: ShardPlacement;
 
@@ -54,6 +57,7 @@ export class SharedMetadata {
     this.partitions = new PartitionTable(description.partitions, description.heads, this.bytes);
     this.runtime = new PartitionRuntime(description.runtime);
     this.expansions = new SentExpansions(description.expansions);
+    this.summaries = new SummaryTable(description.summaries);
     this.placement = new ShardPlacement(description.placement, this.topics, this.partitions);
   }
 
@@ -80,7 +84,8 @@ export class SharedMetadataWriter {
   private readonly placementBuffer: SharedArrayBuffer;
   private readonly runtimeRows: PartitionRuntimeRows;
   private readonly expansions: SentExpansions;
-  private readonly onExpansionSegment: (index: number, buffer: SharedArrayBuffer) => void;
+  private readonly summaries: SummaryTable;
+  private readonly onSegment: (name: SegmentMessage['table']) => (index: number, buffer: SharedArrayBuffer) => void;
   private readonly heads: SharedArrayBuffer;
   private newSegments: SegmentMessage[] = [];
   private hasReaders = false;
@@ -98,7 +103,8 @@ export class SharedMetadataWriter {
     this.partitions = new PartitionTableWriter(table, this.heads, this.bytes, note('partitions'));
     this.runtimeRows = new PartitionRuntimeRows({ ...table, rowWords: runtimeRowWords }, note('runtime'));
     this.expansions = new SentExpansions({ ...table, rowWords: expansionRowWords });
-    this.onExpansionSegment = note('expansions');
+    this.summaries = new SummaryTable(table);
+    this.onSegment = note;
     this.placementBuffer = ShardPlacement.allocate(homeShards);
     this.placement = new ShardPlacement(this.placementBuffer, this.topics, this.partitions);
     this.reserve(new RequiredCapacity());
@@ -114,6 +120,7 @@ export class SharedMetadataWriter {
       partitions: this.partitions.describe(),
       runtime: this.runtimeRows.describe(),
       expansions: this.expansions.table.describe(),
+      summaries: this.summaries.table.describe(),
       bytes: this.bytes.describe(),
     };
   }
@@ -174,9 +181,12 @@ export class SharedMetadataWriter {
   private reservePartitions(count: number): void {
     const rows = this.partitions.reserve(count);
     this.runtimeRows.reserve(rows);
-    while (rows > this.expansions.table.capacity) {
-      const { index, buffer } = this.expansions.table.grow();
-      this.onExpansionSegment(index, buffer);
+    for (const name of ['expansions', 'summaries'] as const) {
+      const { table } = this[name];
+      while (rows > table.capacity) {
+        const { index, buffer } = table.grow();
+        this.onSegment(name)(index, buffer);
+      }
     }
   }
 
@@ -194,6 +204,7 @@ export class SharedMetadataWriter {
       if (row >= used) return;
       this.runtimeRows.clear(row);
       this.expansions.clear(row);
+      this.summaries.clear(row);
     });
     this.partitions.create(runs, topicRow, generation, first, states);
     return runs;

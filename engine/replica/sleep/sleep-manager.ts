@@ -1,14 +1,17 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
+import { summaryFlag } from '../../metadata/columns/summary-table.ts';
 import type { WakeListCursor } from '../../protocol/wake-list.ts';
 import { confirmEnd } from '../damaged-logs.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
 import type { InheritedState } from '../partition-replication.ts';
 import type { RepeatedFetches } from '../read-failures.ts';
-import type { ShardReplicas, ShardReplicasOptions } from '../shard-replicas.ts';
-import { EmptyReplicaJoins } from './empty-replica-joins.ts';
+import type { ShardReplicas } from '../shard-replicas.ts';
+import type { ShardReplicasOptions } from '../shard-replicas-options.ts';
+import { ClosedLeaders } from '../summaries/closed-leaders.ts';
+import { ClosedReplicaJoins } from './closed-replica-joins.ts';
 import type { SleepOptions } from './sleep-options.ts';
 import type { SleepStateHost } from './sleep-state.ts';
 import { SleepingFollowers } from './sleeping-followers.ts';
@@ -25,11 +28,12 @@ const maxRememberedFetches = 1024;
 export class SleepManager implements SleepStateHost {
   readonly wakeList: WakeList;
   readonly followers: SleepingFollowers;
+  readonly leaders: ClosedLeaders;
   private readonly replicas: ShardReplicas;
   private readonly parts: ShardReplicasOptions;
   private readonly host: ReplicaHost;
   private readonly options: SleepOptions;
-  private readonly emptyReplicaJoins: EmptyReplicaJoins;
+  private readonly joins: ClosedReplicaJoins;
   /** When each broker last polled the wake list. */
   private readonly heardMs = new Map<NodeId, number>();
   /**
@@ -53,18 +57,29 @@ export class SleepManager implements SleepStateHost {
     this.lastMarkerMs = parts.restartedAtMs ?? 0;
     this.wakeList = new WakeList(parts.shard, 1 + parts.environment.random.below(0x7ffffffe));
     this.followers = new SleepingFollowers(replicas, parts.host, options, (partition) => this.check(partition));
-    this.emptyReplicaJoins = new EmptyReplicaJoins(parts.metadata, parts.host);
+    this.joins = new ClosedReplicaJoins(parts.metadata, parts.host);
+    this.leaders = new ClosedLeaders(replicas, parts.host, this.joins, (row) => this.followers.openLater(row));
+  }
+
+  /** Whether the summary of a closed replica takes the place of its log. See `SleepingFollowers.mustOpen`. */
+  staysClosed(row: PartitionRow, isInitialCheck: boolean): boolean {
+    if (this.replicas.summaries.usable(row) === null || this.followers.isWoken(row)) return false;
+    if (isInitialCheck) this.parts.metadata.summaries.mark(row, summaryFlag.unconfirmed);
+    this.leaders.update(row);
+    this.followers.closed.update(row);
+    return true;
   }
 
   /** The state that a reopened partition inherits. */
   inheritedBy(row: PartitionRow): InheritedState {
-    return { leadership: this.emptyReplicaJoins.leadershipOf(row), markersKnownSinceMs: this.lastMarkerMs };
+    return { leadership: this.joins.leadershipOf(row), markersKnownSinceMs: this.lastMarkerMs };
   }
 
   /** Called when a Partition is created, before it has a role. */
   made(partition: Partition): void {
     const { sleepState, readFailures, identity } = partition;
     sleepState.begin(this);
+    this.leaders.forget(identity.row);
     readFailures.repeated = this.fetchesOfClosed.get(identity.row);
     this.fetchesOfClosed.delete(identity.row);
   }
@@ -79,7 +94,7 @@ export class SleepManager implements SleepStateHost {
   }
 
   imageChanged(row: PartitionRow): void {
-    this.emptyReplicaJoins.imageChanged(row);
+    this.joins.imageChanged(row);
   }
 
   /** This node leads the partition. If it was awake as a follower, it stays awake and wakes the other replicas. */
@@ -100,20 +115,24 @@ export class SleepManager implements SleepStateHost {
   /** This node no longer has the partition. */
   forget(row: PartitionRow): void {
     this.wakeList.remove(row);
-    this.emptyReplicaJoins.forget(row);
+    this.joins.forget(row);
+    this.leaders.forget(row);
     this.fetchesOfClosed.delete(row);
     this.followers.forget(row);
   }
 
   /** The ISR of a partition that is not open is being changed. */
   isJoining(row: PartitionRow): boolean {
-    return this.emptyReplicaJoins.leadershipOf(row) !== null;
+    return this.joins.leadershipOf(row) !== null;
   }
 
   /** Another shard wakes followers and fetches for these partitions from now on. */
   released(rows: readonly PartitionRow[]): void {
     this.wakeList.release(new Set(rows));
-    for (const row of rows) this.followers.forget(row);
+    for (const row of rows) {
+      this.followers.forget(row);
+      this.leaders.forget(row);
+    }
   }
 
   onWoken(partition: Partition): void {
@@ -143,13 +162,14 @@ export class SleepManager implements SleepStateHost {
     const { replicas } = this;
     if (!replicas.hasStarted(row)) return true;
     if (replicas.isLive(row) || replicas.metadata.runtime.logDirectory(row) !== -1) return false;
-    this.emptyReplicaJoins.join(row, leaderEpoch, follower, brokerEpoch);
+    this.joins.join(row, leaderEpoch, follower, brokerEpoch);
     return true;
   }
 
   /** To be called about once a second. */
   tick(): void {
     this.followers.tick();
+    this.leaders.tick();
     if (this.isChecking) return;
     this.isChecking = true;
     this.options.slices().run(this.checkAll(), () => {
@@ -158,7 +178,7 @@ export class SleepManager implements SleepStateHost {
   }
 
   private *checkAll(): Generator<void> {
-    yield* this.emptyReplicaJoins.checkAll();
+    yield* this.joins.checkAll();
     const { nowMs } = this.replicas;
     if (nowMs - this.checkedMs < this.idleMs() / sleepLimits.checksPerIdleTime) return;
     this.checkedMs = nowMs;
@@ -170,6 +190,7 @@ export class SleepManager implements SleepStateHost {
 
   private check(partition: Partition): void {
     const { identity, sleepState, hasOtherReplicas, isOnline, isOpen, isBecomingLeader } = partition;
+    if (!hasOtherReplicas && isOpen) this.followers.endTurn(identity.row);
     if (!hasOtherReplicas || !isOnline || !isOpen || isBecomingLeader) return;
     sleepState.check();
     if (!sleepState.isAsleep && this.maySleep(partition)) {

@@ -2,11 +2,13 @@ import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import { isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
 import type { PartitionLeaderAndIsr } from '../../metadata/columns/partition-table.ts';
+import { summaryFlag } from '../../metadata/columns/summary-table.ts';
 import type { EmptyReplicaJoin, WakeListPartition } from '../../protocol/wake-list.ts';
 import { stalledAfterMs } from '../fetcher.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
 import type { ShardReplicas } from '../shard-replicas.ts';
+import { ClosedFollowers } from '../summaries/closed-followers.ts';
 import { OpenQueue } from './open-queue.ts';
 import type { SleepOptions } from './sleep-options.ts';
 import { WakeListener } from './wake-listener.ts';
@@ -24,9 +26,10 @@ interface Leader {
  * - It is in the ISR and has caught up.
  *
  * Some replicas must fetch without being woken: those outside the ISR, and after a start all that have a log. They are
- * queued, so that only a limited number is opened at a time.
+ * queued, so that only a limited number is opened at a time. Those with a summary first send that (`ClosedFollowers`).
  */
 export class SleepingFollowers {
+  readonly closed: ClosedFollowers;
   private readonly replicas: ShardReplicas;
   private readonly host: ReplicaHost;
   private readonly options: SleepOptions;
@@ -57,6 +60,25 @@ export class SleepingFollowers {
     this.host = host;
     this.options = options;
     this.nodeId = host.replication.nodeId;
+    this.closed = new ClosedFollowers({
+      replicas,
+      host,
+      slices: () => options.slices(),
+      listenerFor: (row) => this.listenerFor(row),
+      open: (row) => this.openLater(row),
+    });
+  }
+
+  /** Whether the leader wants the replica to fetch, or has no wake list. */
+  isWoken(row: PartitionRow): boolean {
+    const listener = this.listenerFor(row);
+    return listener !== undefined && (listener.state === 'unserved' || this.isOnWakeList(listener, row));
+  }
+
+  openLater(row: PartitionRow): void {
+    this.opening.add(row);
+    this.schedule();
+    this.planTurnCheck();
   }
 
   /**
@@ -64,10 +86,12 @@ export class SleepingFollowers {
    * has not yet compared the replica with the others.
    */
   mustOpen(row: PartitionRow, isInitialCheck: boolean): boolean {
+    if (this.isWoken(row)) return true;
     const listener = this.listenerFor(row);
-    if (listener !== undefined && (listener.state === 'unserved' || this.isOnWakeList(listener, row))) return true;
+    // Maintenance may have opened and closed the log, which has then lost the summary that it was about to send.
+    const isUnconfirmed = isInitialCheck || this.replicas.metadata.summaries.has(row, summaryFlag.unconfirmed);
     const isOut = listener !== undefined && !this.replicas.metadata.partitions.isInSync(row, this.nodeId);
-    const needsLog = (isOut || isInitialCheck) && !this.isEmptyReplica(row);
+    const needsLog = (isOut || isUnconfirmed) && !this.isEmptyReplica(row);
     if (isOut && !needsLog) this.joining.add(row);
     else this.joining.remove(row);
     if (this.joining.canBegin) this.schedule();
@@ -87,12 +111,15 @@ export class SleepingFollowers {
   /** Called once the replica is open and has taken its role from the metadata. */
   opened(row: PartitionRow): void {
     this.joining.remove(row);
+    this.closed.forget(row);
+    this.replicas.metadata.summaries.unmark(row, summaryFlag.unconfirmed);
     this.listenerFor(row);
   }
 
   forget(row: PartitionRow): void {
     this.joining.remove(row);
     this.opening.remove(row);
+    this.closed.forget(row);
   }
 
   /** Whether a follower that fetches may stop. */
@@ -297,6 +324,7 @@ export class SleepingFollowers {
 
   private retryJoins(askedMs: number): void {
     for (const row of this.joining.expire(askedMs)) this.joining.add(row);
+    this.closed.retry(askedMs);
     this.schedule();
   }
 

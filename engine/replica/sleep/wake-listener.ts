@@ -9,6 +9,8 @@ import { decodeOffsetForLeaderEpochResponse } from '../../protocol/generated/off
 import { nullIfMalformed } from '../../protocol/null-if-malformed.ts';
 import { Reader } from '../../protocol/reader.ts';
 import {
+  type ClosedLog,
+  type CompareLogsRequest,
   type EmptyReplicaJoin,
   type FetchWakeListRequest,
   type FetchWakeListResponse,
@@ -78,7 +80,7 @@ export class WakeListener {
   /** Finds out whether the broker supports wake-ups, with a request that every broker understands. */
   begin(): void {
     this.close();
-    this.send(null, (response) => {
+    this.send({}, (response) => {
       assert(this.state === 'asking', 'sleep: a listener learns only once whether its leader has a wake list');
       if (response === 'unserved') {
         this.close();
@@ -104,10 +106,18 @@ export class WakeListener {
   /** Asks the leader to add empty replicas to their ISRs. This request also ends the long poll before it. */
   join(joins: readonly EmptyReplicaJoin[]): void {
     assert(this.state === 'listening', 'sleep: only a listening follower may ask to join');
-    this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs: 0, cursors: [], joins }, (response) => {
+    const fetchWakeList = { brokerEpoch: this.options.brokerEpoch(), maxWaitMs: 0, cursors: [], joins };
+    this.send({ fetchWakeList }, (response) => {
       if (response === 'unserved') this.failed();
       else for (const name of response.rejectedJoins) this.options.refused(name);
     });
+  }
+
+  /** Sends the summaries of closed replicas. `judged` gets a `LogVerdict` for each, or none from an older release. */
+  compare(logs: readonly ClosedLog[], judged: (verdicts: readonly number[]) => void): void {
+    assert(this.state === 'listening', 'sleep: only a listening follower may send summaries');
+    const compareLogs = { brokerEpoch: this.options.brokerEpoch(), logs };
+    this.send({ compareLogs }, (response, verdicts) => (response === 'unserved' ? this.failed() : judged(verdicts)));
   }
 
   private listen(): void {
@@ -116,7 +126,8 @@ export class WakeListener {
     // request involves all shards of the leader, so the poll is long while the list is empty.
     const idleMs = this.hasWakeUps ? 0 : Math.min(sleepLimits.idleListenMs, Math.floor(lagTimeMaxMs() / 3));
     const maxWaitMs = Math.max(settings().maxWaitMs, sleepLimits.minListenMs, idleMs);
-    this.send({ brokerEpoch: this.options.brokerEpoch(), maxWaitMs, cursors: this.cursors, joins: [] }, (response) => {
+    const fetchWakeList = { brokerEpoch: this.options.brokerEpoch(), maxWaitMs, cursors: this.cursors, joins: [] };
+    this.send({ fetchWakeList }, (response) => {
       if (
         response === 'unserved' ||
         response.pages.some(({ shard }) => shard < 0 || shard >= sleepLimits.leaderShards)
@@ -144,23 +155,19 @@ export class WakeListener {
   }
 
   private send(
-    request: FetchWakeListRequest | null,
-    onResponse: (response: FetchWakeListResponse | 'unserved') => void,
+    request: { readonly fetchWakeList?: FetchWakeListRequest; readonly compareLogs?: CompareLogsRequest },
+    onResponse: (response: FetchWakeListResponse | 'unserved', verdicts: readonly number[]) => void,
   ): void {
     const { nodeId, connection, settings } = this.options;
     const { round } = this;
     const writer = new Writer();
-    encodeOffsetForLeaderEpochRequest(
-      writer,
-      { replicaId: nodeId, topics: [], fetchWakeList: request ?? undefined },
-      version,
-    );
-    const timeoutMs = Math.max(settings().timeoutMs, (request?.maxWaitMs ?? 0) + 1000);
+    encodeOffsetForLeaderEpochRequest(writer, { replicaId: nodeId, topics: [], ...request }, version);
+    const timeoutMs = Math.max(settings().timeoutMs, (request.fetchWakeList?.maxWaitMs ?? 0) + 1000);
     connection.send(apiKey.OffsetForLeaderEpoch, version, writer.toBytes(), timeoutMs, (body) => {
       if (round !== this.round) return;
-      const response = body === null ? null : nullIfMalformed(() => responseIn(body));
-      if (response === null || (response !== 'unserved' && response.errorCode !== 0)) this.failed();
-      else onResponse(response);
+      const response = body && nullIfMalformed(() => decodeOffsetForLeaderEpochResponse(new Reader(body), version));
+      if (response === null || (response.wakeList?.errorCode ?? 0) !== 0) this.failed();
+      else onResponse(response.wakeList ?? 'unserved', response.logVerdicts ?? []);
     });
   }
 
@@ -178,8 +185,4 @@ export class WakeListener {
       else this.scheduleBegin(sleepLimits.minListenMs);
     });
   }
-}
-
-function responseIn(body: Uint8Array): FetchWakeListResponse | 'unserved' {
-  return decodeOffsetForLeaderEpochResponse(new Reader(body), version).wakeList ?? 'unserved';
 }

@@ -1,6 +1,7 @@
 import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { countdown } from '../../base/countdown.ts';
+import { mayNeedCleaning } from '../../base/log-summary.ts';
 import type { Logger } from '../../base/logger.ts';
 import { cleanerLimits } from '../../base/partition-limits.ts';
 import type { Random } from '../../base/random.ts';
@@ -213,6 +214,8 @@ export class LogCleaner {
         yield;
         const row = topics.partitionRow(topicRow, partition);
         if (row < 0 || !partitions.isLive(row) || !this.mayBeCleaned(row)) continue;
+        const summary = replicas.summaries.usable(row);
+        if (summary !== null && !mayNeedCleaning(summary)) continue;
         const result = known.get(row);
         if (result !== undefined && this.isUnchanged(row, result, nowMs)) checkResults.set(row, result);
         else rows.push(row);

@@ -1,6 +1,7 @@
 import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { countdown } from '../../base/countdown.ts';
+import { mayNeedRetention } from '../../base/log-summary.ts';
 import type { Logger } from '../../base/logger.ts';
 import { maintenanceLimits, openPartitionBudget } from '../../base/partition-limits.ts';
 import { repeat } from '../../base/repeat.ts';
@@ -282,7 +283,9 @@ export class PartitionMaintenance {
     const looksAtAll = this.isPlanStale;
     this.isPlanStale = false;
     const rows = yield* this.ownRows(
-      (row) => this.replicas.isLive(row) || looksAtAll || runtime.nextRetentionMs(row) <= wallMs,
+      (row) =>
+        this.replicas.isLive(row) ||
+        ((looksAtAll || runtime.nextRetentionMs(row) <= wallMs) && this.mayBeDue(row, wallMs)),
     );
     const oneDone = countdown(this.replicas.directories.length, () => {
       this.isWalking = false;
@@ -296,6 +299,14 @@ export class PartitionMaintenance {
       (partition, next) => this.applyRetention(partition, next),
       oneDone,
     );
+  }
+
+  private mayBeDue(row: PartitionRow, wallMs: number): boolean {
+    const { summaries, metadata, directories } = this.replicas;
+    const summary = summaries.usable(row);
+    // On a full disk, retention also deletes an active segment that lies below the log start offset.
+    if (summary === null || directories[metadata.runtime.logDirectory(row)].disk.health?.isFull === true) return true;
+    return mayNeedRetention(summary, this.config.topicSettings(metadata.partitions.topicRow(row)).log, wallMs);
   }
 
   private applyRetention(partition: Partition, next: () => void): void {

@@ -1,6 +1,7 @@
 import { countdown } from '../../base/countdown.ts';
 import { readerId } from '../../base/fetch-reader.ts';
 import { limits } from '../../base/limits.ts';
+import { logVerdict } from '../../base/log-summary.ts';
 import type {
   AlterLogDirItem,
   AlterLogDirResult,
@@ -18,6 +19,7 @@ import type {
   PartitionResponse,
   ProducersItem,
   ProducersResponse,
+  SummaryItem,
   WakeListQuery,
   WakeListResult,
 } from '../../broker/partition-requests.ts';
@@ -88,6 +90,9 @@ export function respondToPartitionRequest(
     case 'joins':
       respond(request.items.map((item) => join(replicas, item, request.follower, request.brokerEpoch)));
       break;
+    case 'summaries':
+      respond(request.items.map((item) => compare(replicas, item, request.follower, request.brokerEpoch)));
+      break;
   }
 }
 
@@ -112,6 +117,11 @@ function join(
   const { row, topicGeneration, leaderEpoch } = item;
   const isCurrent = metadata.partitions.isLive(row) && metadata.partitions.topicGeneration(row) === topicGeneration;
   return isCurrent && sleepManager?.join(row, leaderEpoch, follower, brokerEpoch) === true;
+}
+
+function compare({ metadata, sleepManager }: ShardReplicas, item: SummaryItem, follower: number, brokerEpoch: number) {
+  if (metadata.partitions.topicGeneration(item.row) !== item.topicGeneration) return logVerdict.later;
+  return sleepManager?.leaders.compare(item.row, { ...item, follower, brokerEpoch }) ?? logVerdict.differs;
 }
 
 /** A mirror asks again and again whether an append has ended, and these requests must not wait for the log to open. */

@@ -8,7 +8,7 @@ import { FollowedPartition } from '../../replica/follower.ts';
 import type { ReplicationQuota } from '../../replica/host.ts';
 import type { Partition } from '../../replica/partition.ts';
 import { hasUncertainTail } from '../../replica/recovery/unclean-history.ts';
-import type { Followers } from '../../replica/shard-replicas.ts';
+import type { Followers } from '../../replica/shard-replicas-options.ts';
 import { BrokerConnection, type BrokerConnectionOptions } from './broker-connection.ts';
 import { FetcherAssignments } from './fetcher-assignments.ts';
 

@@ -230,7 +230,7 @@ export class SimulatedNode {
     if (broker === null || data === null || data.isPublishing) return;
     const { epoch } = broker.registration;
     if (epoch < 0 || quorum.image.committed.offset < epoch) return;
-    data.start().then(
+    data.start(epoch).then(
       () => {
         if (!life.isAlive) return;
         this.data = data;

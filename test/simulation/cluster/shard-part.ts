@@ -11,6 +11,7 @@ import { DirectoryJournals } from '#engine/coordinator/directory-journals.ts';
 import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
 import { markCleanShutdown, type NodeDirectory, removeCleanShutdown } from '#engine/coordinator/log-directories.ts';
 import { LogFinder } from '#engine/coordinator/log-finder.ts';
+import { intactEpochOf } from '#engine/coordinator/log-summaries.ts';
 import { StaleCheckpoints } from '#engine/coordinator/stale-checkpoints.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { ImageChanges } from '#engine/metadata/image/states.ts';
@@ -96,7 +97,7 @@ export class ShardPart {
   }
 
   /** Follows a real node's startup order: publish the first image to the shard, then discover the logs. */
-  async start(): Promise<void> {
+  async start(brokerEpoch: number): Promise<void> {
     const { nodeId, logger, clock } = this.#environment;
     this.isPublishing = true;
     const published = new Promise<void>((resolve) => {
@@ -115,6 +116,12 @@ export class ShardPart {
       checkpoints: this.#checkpoints,
       logger,
       randomHex: hex,
+      summaries: {
+        checksum,
+        directoryIds: [directoryIdOf(nodeId)],
+        brokerEpoch,
+        intactEpoch: intactEpochOf(this.#directory.previousBrokerEpoch, this.registrations?.formerEpoch),
+      },
     });
     await finder.find();
     const { reporter, directory } = this.#environment;

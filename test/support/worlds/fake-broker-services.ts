@@ -412,5 +412,7 @@ function succeed(_owner: ThreadIndex, request: PartitionRequest): unknown {
       return request.items.map(() => ({ errorCode: 0 }));
     case 'joins':
       return request.items.map(() => true);
+    case 'summaries':
+      return request.items.map(({ logEndOffset }) => Number(logEndOffset > 0));
   }
 }

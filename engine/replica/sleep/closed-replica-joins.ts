@@ -5,6 +5,8 @@ import { type IsrPartition, submitAlterPartition } from '../alter-partition.ts';
 import type { ReplicaHost } from '../host.ts';
 import { Leadership } from '../leadership.ts';
 
+const noLog = { logStartOffset: 0, logEndOffset: 0 };
+
 /** Stands in for a partition that is not open while its ISR changes. */
 class JoiningPartition implements IsrPartition {
   readonly identity: IsrPartition['identity'];
@@ -25,11 +27,11 @@ class JoiningPartition implements IsrPartition {
 }
 
 /**
- * Adds followers without a log to the ISR of partitions whose leader has no log either, without opening them. Each
- * partition has one such change in flight at most. If the partition is opened meanwhile, it inherits the `Leadership`,
- * so that its high watermark waits for a follower that may already be in the ISR.
+ * Adds followers to the ISR without opening the partition, if they have the same summary as the leader, or neither has a
+ * log. Each partition has one such change in flight at most. If the partition is opened meanwhile, it inherits the
+ * `Leadership`, so that its high watermark waits for a follower that may already be in the ISR.
  */
-export class EmptyReplicaJoins {
+export class ClosedReplicaJoins {
   private readonly metadata: SharedMetadata;
   private readonly host: ReplicaHost;
   private readonly joining = new Map<PartitionRow, JoiningPartition>();
@@ -45,8 +47,9 @@ export class EmptyReplicaJoins {
     return this.joining.get(row)?.leadership ?? null;
   }
 
-  /** The partition has no log and no object here. If the change fails, the follower asks again. */
-  join(row: PartitionRow, leaderEpoch: number, follower: NodeId, brokerEpoch: number): void {
+  /** The partition has no object here, and both logs have these offsets. If the change fails, the follower asks again. */
+  join(row: PartitionRow, leaderEpoch: number, follower: NodeId, brokerEpoch: number, offsets = noLog): void {
+    const { logStartOffset, logEndOffset } = offsets;
     const { partitions } = this.metadata;
     const { nodeId, brokers, lagTimeMaxMs, expansions } = this.host.replication;
     const term = partitions.leaderAndIsrOf(row);
@@ -57,9 +60,9 @@ export class EmptyReplicaJoins {
     if (this.joining.size >= sleepLimits.joinsAtOnce) return;
     const leadership = new Leadership(nodeId, brokers, lagTimeMaxMs);
     const nowMs = this.host.clock.monotonicMs();
-    leadership.assign(term, 0, nowMs);
-    if (!leadership.fetched(follower, 0, 0, brokerEpoch, 0, nowMs)) return;
-    if (!leadership.resume(expansions.of(row), nowMs) && leadership.expansion(follower, 0) === null) return;
+    leadership.assign(term, logEndOffset, nowMs);
+    if (!leadership.fetched(follower, logEndOffset, logStartOffset, brokerEpoch, logEndOffset, nowMs)) return;
+    if (!leadership.resume(expansions.of(row), nowMs) && leadership.expansion(follower, logEndOffset) === null) return;
     const joining = new JoiningPartition(this.metadata, row, leadership);
     this.joining.set(row, joining);
     // If the partition was opened meanwhile, the image with the new ISR moves its high watermark.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { IsrChange } from '#engine/replica/host.ts';
-import { EmptyReplicaJoins } from '#engine/replica/sleep/empty-replica-joins.ts';
+import { ClosedReplicaJoins } from '#engine/replica/sleep/closed-replica-joins.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 const brokerEpoch = 7;
@@ -25,7 +25,7 @@ function leading(changes: object = {}) {
     alterPartition: (change: () => IsrChange) => proposed.push(change().isr.map(({ brokerId }) => brokerId)),
   };
   const host = { clock: new SteppedClock(), replication };
-  return { term, proposed, joins: new EmptyReplicaJoins({ partitions, topics } as never, host as never) };
+  return { term, proposed, joins: new ClosedReplicaJoins({ partitions, topics } as never, host as never) };
 }
 
 test('an empty follower joins only the current leader in its current epoch, and with its current broker epoch', () => {

@@ -1,0 +1,52 @@
+import type { LogSummary } from '../../base/log-summary.ts';
+import type { LogState } from './log-state.ts';
+
+/** Null if the log has work pending, or anything about it is in doubt. Such a log is opened after a restart. */
+export function summaryOf(state: LogState): LogSummary | null {
+  const { offsets, segments, activeSegment: active } = state;
+  const { logStartOffset, logEndOffset, cleanedOffset } = offsets;
+  if (active === null || !isSettled(state)) return null;
+  const last = lastBatchOf(state);
+  if (last === null) return null;
+  const [oldest, second] = segments;
+  const isDeletable = second !== undefined && second.baseOffset <= logStartOffset;
+  return {
+    logStartOffset,
+    logEndOffset,
+    ...last,
+    uncleanEpoch: state.uncleanEpochs.value.unclean,
+    unverifiedEpoch: state.uncleanEpochs.value.unverified,
+    recoveryPoint: state.recoveryPoint,
+    cleanedOffset,
+    sizeBytes: state.sizeBytes,
+    segmentCount: segments.length,
+    activeBaseOffset: active.baseOffset,
+    activeBytes: active.sizeBytes,
+    oldestMs: isDeletable ? 0 : Math.max(0, oldest.maxTimestampMs),
+    oldestBytes: oldest.sizeBytes,
+    closedMs: state.environment.clock.wallMs(),
+  };
+}
+
+/** Null if the batch is not in the active segment, or is not known, as after a truncation. */
+export function lastBatchOf(state: LogState): Pick<LogSummary, 'lastEpoch' | 'lastChecksum'> | null {
+  const { logStartOffset, logEndOffset } = state.offsets;
+  if (logStartOffset === logEndOffset) return { lastEpoch: -1, lastChecksum: 0 };
+  const lastEpoch = state.epochs.epochForOffset(logEndOffset - 1);
+  const isKnown = state.lastBatchEndOffset === logEndOffset && lastEpoch >= 0 && state.activeSegment!.sizeBytes > 0;
+  return isKnown ? { lastEpoch, lastChecksum: state.lastBatchChecksum } : null;
+}
+
+function isSettled(state: LogState): boolean {
+  const { offsets, producers, segments, maintenance } = state;
+  const { state: compaction, oldCopies, isSettingAside } = state.compaction.value;
+  const isCommitted = state.lastStableOffset === offsets.stagedEndOffset && !producers.hasOpenTransaction;
+  // A missing segment stays in the log as an empty one.
+  const lacksSegment = segments.some((each) => each.sizeBytes === 0 && each !== state.activeSegment);
+  const isDamaged = lacksSegment || producers.hasSkippedBatches || maintenance.corruption?.isEmpty === false;
+  const isInDoubt = state.expectedEnd.value !== null || state.recoveredStrays.value.length > 0;
+  // Only a log that ends beyond everything that compaction has relied on needs no check against its source.
+  const isCopying = oldCopies.length > 0 || isSettingAside || compaction.compactedOffset > offsets.logEndOffset;
+  const isPlain = !state.config.isTiered && !state.delayFile.value && state.failure === null;
+  return isCommitted && isPlain && !isDamaged && !isInDoubt && !isCopying;
+}

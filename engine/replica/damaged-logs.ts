@@ -166,10 +166,8 @@ export class DamagedLogs {
       const epochs = { ...log.uncleanEpochs, unclean: partitions.leaderEpoch(row) + 1 };
       return log.setUncleanEpochs(epochs, (error) => (error === null ? log.confirmEnd(done) : done(error)));
     }
-    const { isr, leader } = partitions.leaderAndIsrOf(row);
-    // A leader may be adding this replica to the ISR because of its summary, and members of the ISR look for no fork.
-    const mayBeJoining = loss === null && leader >= 0 && leader !== nodeId;
-    if (!mayCompare || isr.length > 1 || mayBeJoining)
+    // A log with other records than it had would win a comparison, because a leader ignores the peers that have forked.
+    if (!mayCompare || loss === null || partitions.leaderAndIsrOf(row).isr.length > 1)
       return done(new LogError('damaged', `the log of ${partition.name} has lost records: ${missing}`));
     // No other replica is known to be serving, so this one stays available for the comparison of their logs.
     host.logger.error(fields, lostRecordsMessage);

@@ -10,6 +10,7 @@ import { handoffPaths, plainHandoffPaths, transactionHandoffPaths } from './hand
 import { hostPaths } from './hosts/hosts.ts';
 import { lossPaths } from './losses/loss-simulation.ts';
 import { restartPaths } from './losses/restart-simulation.ts';
+import { summaryPaths } from './losses/summary-simulation.ts';
 import { mirrorPaths } from './mirror/mirror-simulation.ts';
 import { operatorPaths } from './operators/operator-simulation.ts';
 import { scenarioFaults } from './scenarios/scenario.ts';
@@ -39,6 +40,7 @@ export type SeedKind = Pick<
   | 'withDurability'
   | 'withLosses'
   | 'withRestarts'
+  | 'withSummaries'
   | 'withOperators'
   | 'withAbsences'
 >;
@@ -102,12 +104,14 @@ export function namesToBeSeen({
   withDurability,
   withLosses,
   withRestarts,
+  withSummaries,
   withOperators,
   withAbsences,
 }: SeedKind): string[] {
   if (withDurability === true) return [...durablePaths];
   if (withLosses === true) return lossPaths;
   if (withRestarts === true) return restartPaths;
+  if (withSummaries === true) return summaryPaths;
   if (withOperators === true) return operatorPaths;
   if (withAbsences === true) return absencePaths;
   if (withFlips === true) return flipPaths;
@@ -148,6 +152,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}${result.withDisks ? ' --disks' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withDurability ? ' --durable' : ''}${result.withLosses ? ' --losses' : ''}${result.withRestarts ? ' --restarts' : ''}${result.withOperators ? ' --operators' : ''}${result.withAbsences ? ' --absences' : ''}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withDurability ? ' --durable' : ''}${result.withLosses ? ' --losses' : ''}${result.withRestarts ? ' --restarts' : ''}${result.withSummaries ? ' --summaries' : ''}${result.withOperators ? ' --operators' : ''}${result.withAbsences ? ' --absences' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

@@ -28,6 +28,7 @@ Scenarios (default: only the quorum):
   --durable       topics have flush.messages=1, and all nodes lose power; alone or with a workload or --handoffs
   --losses        disks lose pages and files, and all nodes stop or crash together; alone
   --restarts      nodes are killed or stopped, or one loses power, and none may warn about records; alone
+  --summaries     sleeping logs are removed, truncated, restored and forked while their node is down; alone
   --operators     an operator removes, formats and restores the files of stopped nodes; alone
   --absences      brokers miss the tombstones and markers of a compacted topic, and copy it slowly; alone
   --handoffs      shards hand off partitions; with any scenario except --hosts
@@ -55,6 +56,7 @@ const { values } = parseArgs({
     durable: { type: 'boolean', default: false },
     losses: { type: 'boolean', default: false },
     restarts: { type: 'boolean', default: false },
+    summaries: { type: 'boolean', default: false },
     operators: { type: 'boolean', default: false },
     absences: { type: 'boolean', default: false },
     hosts: { type: 'boolean', default: false },
@@ -125,6 +127,7 @@ const result = await runSeeds(chosen, (failed) => printLine(describeFailure(fail
   withDurability: values.durable,
   withLosses: values.losses,
   withRestarts: values.restarts,
+  withSummaries: values.summaries,
   withOperators: values.operators,
   withAbsences: values.absences,
   withDisks: values.disks,

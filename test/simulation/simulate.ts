@@ -28,6 +28,7 @@ import { SlotMoves, withHandoffs } from './handoffs/slot-moves.ts';
 import { drawHostSetup, Hosts } from './hosts/hosts.ts';
 import { LossSimulation } from './losses/loss-simulation.ts';
 import { RestartSimulation } from './losses/restart-simulation.ts';
+import { SummarySimulation } from './losses/summary-simulation.ts';
 import { MirrorSimulation } from './mirror/mirror-simulation.ts';
 import { OperatorSimulation } from './operators/operator-simulation.ts';
 import { Scenario } from './scenarios/scenario.ts';
@@ -100,6 +101,8 @@ export interface SimulationOptions {
   readonly withLosses?: boolean;
   /** Alone: nodes restart without losing anything, which must leave no warning about records (./losses). */
   readonly withRestarts?: boolean;
+  /** Alone: the files of sleeping logs are changed while their node is down (./losses). */
+  readonly withSummaries?: boolean;
   /** Alone: an operator changes the directories of stopped nodes (./operators). */
   readonly withOperators?: boolean;
   /** Alone: brokers miss the tombstones and markers of a compacted topic (./absences). */
@@ -122,6 +125,7 @@ export interface SimulationResult {
   readonly withDurability: boolean;
   readonly withLosses: boolean;
   readonly withRestarts: boolean;
+  readonly withSummaries: boolean;
   readonly withOperators: boolean;
   readonly withAbsences: boolean;
   /** Null if every invariant held. */
@@ -155,6 +159,7 @@ function setupFrom(random: SeededRandom, options: SimulationOptions): Setup {
 function simulationOf(world: World, options: SimulationOptions) {
   if (options.withLosses === true) return new LossSimulation(world);
   if (options.withRestarts === true) return new RestartSimulation(world);
+  if (options.withSummaries === true) return new SummarySimulation(world);
   if (options.withAbsences === true) return new AbsenceSimulation(world);
   if (options.withOperators === true) return new OperatorSimulation(world);
   if (options.withTransactions === true && options.withData !== true) return new Scenario(world);
@@ -190,6 +195,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withDurability: options.withDurability === true,
     withLosses: options.withLosses === true,
     withRestarts: options.withRestarts === true,
+    withSummaries: options.withSummaries === true,
     withOperators: options.withOperators === true,
     withAbsences: options.withAbsences === true,
     failure,

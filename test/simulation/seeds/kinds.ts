@@ -119,6 +119,11 @@ export const hardwareKinds: readonly TestedKind[] = [
   ),
   tested('restarts that lose nothing leave no warning about records', { withRestarts: true }, { fresh: 4, within: 30 }),
   tested(
+    'sleeping logs stay closed unless they have changed, and lose nothing if they have',
+    { withSummaries: true },
+    { fresh: 4, within: 60 },
+  ),
+  tested(
     'the cluster comes back with the best copies after an operator has changed its files',
     { withOperators: true },
     { fresh: 12, within: 600 },

@@ -44,6 +44,8 @@ export class MachineDisk {
   health: DirectoryHealth | undefined;
   /** Called just before and just after each operation that may destroy data. */
   onDestructive: ((operation: DiskOperation) => void) | undefined;
+  /** Called after every operation. */
+  onOperation: ((operation: DiskOperation) => void) | undefined;
   readonly #badSectors = new Map<StoredNode | undefined, BadSector[]>();
   #watch = new OperationWatch();
   #capacityBytes = volumeBytes;
@@ -114,6 +116,7 @@ export class MachineDisk {
     observe?.(operation);
     run();
     observe?.(operation);
+    this.onOperation?.(operation);
   }
 
   /** Opens the disk for setup before the simulation starts. Operations are immediate and durable. */

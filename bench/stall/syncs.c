@@ -3,6 +3,7 @@
  * with O_SYNC or O_DSYNC. The files in the directory SYNC_SWITCHES control it, for the paths that contain SYNC_PATH.
  *
  *     trace          gets a line for each sync, with its call and its path
+ *     opens          gets a line for each file that Node opens, and for each directory that is listed
  *     fail           synchronous writes fail with EIO
  *     reject-open    opening a file with O_DIRECT fails with EINVAL
  *     reject-write   writing to a file with O_DIRECT fails with EINVAL
@@ -10,6 +11,7 @@
  * Each failure appends a line to its file too.
  */
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -81,5 +83,11 @@ int open64(const char *path, int flags, ...) {
     errno = EINVAL;
     return -1;
   }
+  note("opens", "open64", path);
   return ORIGINAL(open64)(path, flags, mode);
+}
+
+DIR *opendir(const char *path) {
+  note("opens", "opendir", path);
+  return ORIGINAL(opendir)(path);
 }

@@ -85,10 +85,9 @@ export async function flushSummaries({ disk, logsWord }: NodeDirectory): Promise
 }
 
 /** Empty unless the file was kept up to date by the last process that has used this directory. */
-async function readIfValid({ disk, path }: NodeDirectory, directoryId: DirectoryId, reading: SummaryReading) {
+async function readIfValid({ disk, path, logsWord }: NodeDirectory, directoryId: DirectoryId, reading: SummaryReading) {
   const { intactEpoch, checksum, logger } = reading;
   const none = new Uint8Array(0);
-  if (intactEpoch < 0) return none;
   const bytes = await promised<Uint8Array>((done) => disk.readFile(summaryFileName, maxFileBytes, done)).catch(
     (error: unknown) => {
       if (error instanceof DiskError && isUnusableFile(error)) return none;
@@ -96,8 +95,11 @@ async function readIfValid({ disk, path }: NodeDirectory, directoryId: Directory
     },
   );
   const header = decodeSummaryHeader(bytes.subarray(0, slotBytes), checksum);
-  if (header?.directoryId === directoryId && header.brokerEpoch === intactEpoch) return bytes;
-  logger.info({ directory: path }, 'a log directory has no valid summaries, so each of its logs is opened once');
+  if (header?.directoryId === directoryId && header.brokerEpoch === intactEpoch && intactEpoch >= 0) return bytes;
+  if (Atomics.load(new Int32Array(logsWord), directoryWord.logs) > 0) {
+    const fields = { directory: path, summariesEpoch: header?.brokerEpoch, intactEpoch };
+    logger.info(fields, 'a log directory has no valid summaries, so each of its logs is opened once');
+  }
   return none;
 }
 

@@ -8,27 +8,12 @@ import { retryingProducer } from '../support/clients/loads.ts';
 import { viewTopic } from '../support/clients/view-topic.ts';
 import { ClusterNode, freeNodePorts, startAll } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
+import { untilAllClosed } from '../support/nodes/idle-topics.ts';
 import { scrape } from '../support/nodes/read-metrics.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 
 const topic = 'quiet';
 const partitions = 200;
-
-async function isAllClosed(port: number): Promise<boolean> {
-  const shards = (await scrape(port)).samples.filter(({ name }) => name === 'millrace_open_partitions');
-  return shards.length > 0 && shards.every(({ value }) => value === 0);
-}
-
-/** A shard writes its gauges together with its idle time. Until it has, they may miss the logs that were just opened. */
-async function untilGaugesAreFresh(port: number): Promise<void> {
-  const idleTimes = async (): Promise<number[]> =>
-    (await scrape(port)).samples.flatMap(({ name, value }) =>
-      name === 'millrace_shard_idle_seconds_total' ? value : [],
-    );
-  const before = await eventually(idleTimes);
-  assert.notEqual(before.length, 0);
-  await until(async () => (await idleTimes()).every((value, shard) => value !== before[shard]), 'the gauges are fresh');
-}
 
 test('sleeping partitions lose no records when their leader is killed or loses its files', async (t) => {
   const places = await freeNodePorts(3);
@@ -54,10 +39,9 @@ test('sleeping partitions lose no records when their leader is killed or loses i
     }
   };
   const untilAsleep = async (): Promise<void> => {
-    await Promise.all(ports.map(untilGaugesAreFresh));
     const isInSync = async () => (await viewTopic(nodes, topic)).filter(({ isr }) => isr.length === 3).length;
     await until(async () => (await isInSync()) === partitions, 'all replicas are in sync');
-    for (const port of ports) await eventually(() => isAllClosed(port), 'no partition is open');
+    await Promise.all(ports.map(untilAllClosed));
   };
   await produce();
   await untilAsleep();

@@ -27,6 +27,8 @@ const fetchWakeList = {
   cursors: [cursor, { generation: 0, position: 0 }],
   joins,
 };
+const ends = { logStartOffset: 7, logEndOffset: 2 ** 33, lastEpoch: 4, lastChecksum: -9 };
+const compareLogs = { brokerEpoch: 2 ** 35, logs: [{ ...joins[0], ...ends, uncleanEpoch: 3, unverifiedEpoch: -1 }] };
 const entries = [
   { topicId, partition: 0, isAwake: true },
   { topicId, partition: 1, isAwake: false },
@@ -173,6 +175,8 @@ export const extensionSamples: readonly (readonly [title: string, name: string, 
   ['release-commits', 'ListTransactionsRequest', 0, { holdCommitsMs: 0 }],
   ['fetch-wake-list', 'OffsetForLeaderEpochRequest', 4, { replicaId: 2, fetchWakeList }],
   ['wake-list', 'OffsetForLeaderEpochResponse', 4, { wakeList }],
+  ['compare-logs', 'OffsetForLeaderEpochRequest', 4, { replicaId: 2, compareLogs }],
+  ['log-verdicts', 'OffsetForLeaderEpochResponse', 4, { logVerdicts: [1, 0, 2] }],
   ['describe-load', 'DescribeLogDirsRequest', 5, { topics: [], describeLoad: { includeGroups: false } }],
   ['describe-load-groups', 'DescribeLogDirsRequest', 2, { topics: [], describeLoad: { includeGroups: true } }],
   ['load', 'DescribeLogDirsResponse', 5, { load: { shards: [shardLoad, null] } }],

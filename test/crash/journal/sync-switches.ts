@@ -6,7 +6,7 @@ import { findProgram } from '../../support/nodes/find-program.ts';
 import { skipForWant } from '../../support/nodes/skip.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 
-type Switch = 'trace' | 'fail' | 'reject-open' | 'reject-write';
+type Switch = 'trace' | 'opens' | 'fail' | 'reject-open' | 'reject-write';
 
 /** Skips the test otherwise. */
 export function canObserveSyncs(t: TestContext): boolean {

@@ -3,12 +3,14 @@
 import assert from 'node:assert/strict';
 import type { Disk } from '#engine/base/disk.ts';
 import type { LogConfig } from '#engine/base/log-config.ts';
+import type { LogSummary } from '#engine/base/log-summary.ts';
 import { completed } from '#engine/base/promised.ts';
 import { Slices } from '#engine/base/slices.ts';
 import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
 import {
   markCleanShutdown,
   type NodeDirectory,
+  previousBrokerEpoch,
   readCleanShutdown,
   removeCleanShutdown,
 } from '#engine/coordinator/log-directories.ts';
@@ -35,6 +37,7 @@ export interface SmallTopic {
   readonly partitions: number;
 }
 
+const brokerEpoch = 7;
 const state = partitionState({ directories: [firstDirectory] });
 
 export class SmallNode {
@@ -56,17 +59,18 @@ export class SmallNode {
     this.#metadata = new SharedMetadata(this.#writer.describe());
     for (const topic of topics) this.#publish(topic);
     this.#directories = disks.map((disk) => {
-      const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(4)];
+      const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(8)];
       return { path: disk.root, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 };
     });
     this.#checkpoints = new LogCheckpoints(this.#directories, this.#metadata, this.fixture.logger);
   }
 
-  /** `topics` stands in for the contents of the metadata log. */
+  /** `topics` stands in for the contents of the metadata log. `wasKilled`: the last process died, but not its machine. */
   static async start(
     disks: Disk | readonly Disk[],
     topics: readonly SmallTopic[],
     config: Partial<LogConfig>,
+    wasKilled = false,
   ): Promise<SmallNode> {
     const node = new SmallNode('root' in disks ? [disks] : disks, topics, config);
     for (const directory of node.#directories) {
@@ -84,6 +88,12 @@ export class SmallNode {
       checkpoints: node.#checkpoints,
       logger: node.fixture.logger,
       randomHex: hex,
+      summaries: {
+        checksum: node.fixture.environment.checksum,
+        directoryIds: node.#directories.map(() => firstDirectory),
+        brokerEpoch,
+        intactEpoch: wasKilled ? brokerEpoch : previousBrokerEpoch(node.#directories),
+      },
     });
     await finder.find();
     await finder.removeDeleted();
@@ -211,6 +221,16 @@ export class SmallNode {
     return found;
   }
 
+  /** Closes a log as if it had been idle. */
+  closeIdle(topic: string, partition: number): Promise<void> {
+    return new Promise((closed) => assert.ok(this.#replicas.dropIdle(this.partition(topic, partition), closed)));
+  }
+
+  /** Null unless the log is closed. */
+  summaryOf(topic: string, partition: number): LogSummary | null {
+    return this.#replicas.summaries.usable(this.#row(topic, partition));
+  }
+
   /** Starts moving a log to another directory. */
   async move(topic: string, partition: number, directory: number): Promise<void> {
     const code = await new Promise((resolve) =>
@@ -252,7 +272,7 @@ export class SmallNode {
     const failed = await new Promise<ReadonlySet<number>>((resolve) => this.#slices.run(this.#replicas.close(resolve)));
     assert.equal(failed.size, 0);
     await this.writeCheckpoints();
-    for (const directory of this.#directories) await markCleanShutdown(directory, 7);
+    for (const directory of this.#directories) await markCleanShutdown(directory, brokerEpoch);
   }
 
   #row(topic: string, partition: number): number {

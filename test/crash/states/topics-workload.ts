@@ -1,6 +1,6 @@
 /**
  * A broker's log directory while topics are created, deleted and recreated. Covers renaming and removing directories,
- * partition.metadata, checkpoint files with many logs, clean shutdowns and crashes.
+ * partition.metadata, checkpoint files with many logs, summaries, clean shutdowns and crashes.
  */
 import assert from 'node:assert/strict';
 import { batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
@@ -89,7 +89,12 @@ class TopicsWorkload {
       batches.push(Uint8Array.from(bytes));
     }
     if (!this.#random.oneIn(2)) return;
-    const endOffset = await this.#node.flush(topic.name, partition);
+    const endOffset = batches.length;
+    if (this.#random.oneIn(2)) assert.equal(await this.#node.flush(topic.name, partition), endOffset);
+    else {
+      await this.#node.closeIdle(topic.name, partition);
+      assert.equal(this.#node.summaryOf(topic.name, partition)?.logEndOffset, endOffset);
+    }
     this.#updateMark({ durableEnds: new Map([...this.#mark.durableEnds, [key, endOffset]]) });
   }
 
@@ -104,7 +109,7 @@ class TopicsWorkload {
       );
       this.#updateMark({ durableEnds: new Map(ends) });
     }
-    this.#node = await SmallNode.start(this.#disk, this.#mark.topics, config);
+    this.#node = await SmallNode.start(this.#disk, this.#mark.topics, config, !isClean);
   }
 }
 
@@ -118,13 +123,14 @@ export async function topicsWorkload(seed: number): Promise<RecordedWorkload<Top
 
 async function restart(disk: SimulatedDisk, marks: readonly TopicsMark[]): Promise<TopicsMark> {
   const topics = marks.at(-1)?.topics ?? [];
-  const node = await SmallNode.start(disk, topics, config);
+  const node = await SmallNode.start(disk, topics, config, true);
   const durableEnds = new Map<string, number>();
   const after = new Map<string, { offset: number; bytes: Uint8Array }>();
   for (const topic of topics) {
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyOf(topic, partition);
       const bytes = testBatch({ valueBytes: 30 });
+      checkSummary(node, topic, partition);
       after.set(key, { offset: node.append(topic.name, partition, bytes), bytes });
       durableEnds.set(key, await node.flush(topic.name, partition));
     }
@@ -144,6 +150,7 @@ async function check(state: CrashState<TopicsMark>, appended: ReadonlyMap<string
       const key = keyOf(topic, partition);
       const name = `${topic.name}-${partition}`;
       const durableEnd = mark.durableEnds.get(key) ?? 0;
+      checkSummary(node, topic, partition);
       const { startOffset, endOffset, batches } = await recordsOf(node, topic, partition);
       assert.ok(endOffset >= durableEnd, `${name} ends at ${endOffset}, durable was ${durableEnd}`);
       // Before the first flush, the first segment's directory entry may be lost while the second's survives.
@@ -165,6 +172,17 @@ async function check(state: CrashState<TopicsMark>, appended: ReadonlyMap<string
     assert.equal(checkPartitionFiles(partitionFilesOf(files, name), check).endOffset, endOffset, name);
   }
   for (const path of Object.keys(files)) assert.ok(!path.includes('-delete/'), `${path} is of a deleted topic`);
+}
+
+/** A summary that survives a crash describes its log exactly. This opens the log. */
+function checkSummary(node: SmallNode, { name }: SmallTopic, partition: number): void {
+  const summary = node.summaryOf(name, partition);
+  if (summary === null) return;
+  const { logEndOffset, sizeBytes, lastChecksum } = node.partition(name, partition).log.summary!;
+  assert.deepEqual(
+    [logEndOffset, sizeBytes, lastChecksum],
+    [summary.logEndOffset, summary.sizeBytes, summary.lastChecksum],
+  );
 }
 
 interface FoundLog {

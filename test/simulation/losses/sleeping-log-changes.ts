@@ -14,9 +14,10 @@ interface ChangeMeans {
   readonly random: SeededRandom;
 }
 
-export interface Change {
+interface Change {
   /** No record is touched, so no node may warn about any. */
   readonly isHarmless?: true;
+  /** After a clean stop, the marker would vouch for such a directory. */
   readonly needsKill?: true;
   apply(files: Files, means: ChangeMeans): void;
 }

@@ -14,7 +14,7 @@ import type { World } from '../world/world.ts';
 import { CommittedRecords } from './committed-records.ts';
 import { compactedTopic, drawLossSetup } from './loss-setup.ts';
 import { LossWorkload } from './loss-workload.ts';
-import { type Change, changes, type Files } from './sleeping-log-changes.ts';
+import { changes, type Files } from './sleeping-log-changes.ts';
 
 const endings = ['kill -9', 'a clean stop', 'a power failure', 'a power failure while a summary is written'] as const;
 type Ending = (typeof endings)[number];
@@ -75,7 +75,8 @@ export class SummarySimulation {
     await workload.untilWritable('partitions wake');
     if (random.oneIn(3)) workload.clients[0].deleteOldest();
     await this.#stop(stopped, ending);
-    const isChanged = random.oneIn(2) && this.#change(victim, earlier, ending);
+    const isChanged = random.oneIn(2);
+    if (isChanged) this.#change(victim, earlier, ending);
     const isWritten = stopped.length === 1 && random.oneIn(3);
     if (isWritten) await workload.untilWritable('the other replicas accept records');
     else await workload.pass(random.below(4_000));
@@ -124,18 +125,17 @@ export class SummarySimulation {
     };
   }
 
-  #change(node: SimulatedNode, earlier: Readonly<Files>, ending: Ending): boolean {
-    const [name, change]: [string, Change] = pick(this.#random, Object.entries(changes));
+  #change(node: SimulatedNode, earlier: Readonly<Files>, ending: Ending): void {
+    const needsKill = ending === 'kill -9' && this.#random.oneIn(2);
+    const fitting = Object.entries(changes).filter(([, each]) => (each.needsKill ?? false) === needsKill);
+    const [name, change] = pick(this.#random, fitting);
     const partition = pick(this.#random, this.#models).name;
-    // After a clean stop, the marker would vouch for such a directory.
-    if (change.needsKill === true && ending !== 'kill -9') return false;
     const files = { ...node.disk.contents() };
     change.apply(files, { earlier, partition, random: this.#random });
     node.disk.replaceAll(files);
     this.#mayWarn ||= change.isHarmless !== true;
     this.#world.trace.note(`CHANGE: ${name} on ${node.id} (${partition})`);
     this.#world.coverage.count(name);
-    return true;
   }
 
   /** The cleaner looks once at a compacted log that has dirty segments. */

@@ -54,7 +54,9 @@ export function kindOf({
   withHandoffs,
   withDurability,
   withAbsences,
+  withSummaries,
 }: Mutation): string[] {
+  if (withSummaries === true) return ['--summaries'];
   if (withAbsences === true) return ['--absences'];
   if (withDurability === true) return withTransactions === true ? ['--durable', '--transactions'] : ['--durable'];
   if (withHandoffs === true) return ['--handoffs'];

@@ -5,6 +5,7 @@ import { handoffMutations } from '../handoffs/mutations.ts';
 import { hostMutations } from '../hosts/mutations.ts';
 import { fetchSessionMutations } from './fetch-sessions.ts';
 import { sleepMutations } from './sleep.ts';
+import { summaryMutations } from './summaries.ts';
 
 /** A deliberate bug, injected by replacing text in a module as it is loaded. */
 export interface Mutation {
@@ -35,6 +36,7 @@ export interface Mutation {
   readonly withHandoffs?: boolean;
   readonly withDurability?: boolean;
   readonly withAbsences?: boolean;
+  readonly withSummaries?: boolean;
 }
 
 export const mutations: readonly Mutation[] = [
@@ -485,4 +487,5 @@ export const mutations: readonly Mutation[] = [
   ...handoffMutations,
   ...durabilityMutations,
   ...absenceMutations,
+  ...summaryMutations,
 ];

@@ -1,4 +1,16 @@
-import { readOffsetCheckpoint, type VisitOffset } from '#engine/log/files/checkpoints.ts';
+import {
+  type CheckpointedOffset,
+  OffsetCheckpoint,
+  readOffsetCheckpoint,
+  type VisitOffset,
+} from '#engine/log/files/checkpoints.ts';
+
+/** Formats a whole checkpoint file in one step. */
+export function formatOffsetCheckpoint(entries: readonly CheckpointedOffset[]): Uint8Array {
+  const checkpoint = new OffsetCheckpoint();
+  checkpoint.add(entries);
+  return checkpoint.toBytes();
+}
 
 /** Reads a whole offset checkpoint at once. Returns false if it is malformed. */
 export function parseOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): boolean {

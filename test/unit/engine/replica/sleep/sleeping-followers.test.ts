@@ -26,7 +26,7 @@ function following() {
   const topics = { idOf: () => topicId, findByIdUuid: () => 0, partitionRow: (_: number, index: number) => index };
   const wake = (row: number) => woken.push(row);
   const replicas = {
-    metadata: { partitions, topics },
+    metadata: { partitions, topics, summaries: { has: () => false, unmark: () => {} } },
     directories: [],
     owns: () => true,
     peek: () => undefined,

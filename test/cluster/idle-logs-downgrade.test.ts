@@ -1,7 +1,7 @@
 /** Release 0.8.0 changes logs without knowing their summaries, and leaves the file as it is. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '#client/client.ts';
@@ -44,11 +44,15 @@ test('idle logs lose nothing on the way back to 0.8.0 and forward again, with wr
     await Promise.all(ports.map(untilAllClosed));
     await cluster.node(id)[ending]();
     await topic.write(`while ${step}`, 4);
+    const isForward = readlinkSync(members[id - 1].program) === released && target === current;
     rmSync(members[id - 1].program);
     symlinkSync(target, members[id - 1].program);
     await cluster.node(id).start();
     await topic.untilInSync();
     await topic.write(`after ${step}`, 3);
+    const output = cluster.node(id).output();
+    assert.equal(output.includes('has no valid summaries'), isForward, `step ${step}`);
+    assert.doesNotMatch(output, /lost records|damaged/);
   }
   await topic.assertReadable(cluster);
   await Promise.all(ports.map(untilAllClosed));
@@ -64,5 +68,4 @@ test('idle logs lose nothing on the way back to 0.8.0 and forward again, with wr
     );
     assert.doesNotMatch(node.output(), /lost records|damaged/);
   }
-  assert.match(cluster.node(1).output(), /has no valid summaries/);
 });

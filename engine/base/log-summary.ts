@@ -3,7 +3,7 @@ import type { LeaderEpoch, Offset, TimestampMs } from './brands.ts';
 import type { LogConfig } from './log-config.ts';
 
 /** The part of a summary that replicas compare. */
-export interface ComparedLog {
+export interface SummaryEnds {
   readonly logStartOffset: Offset;
   /** Also the high watermark, because only a log whose records are all committed has a summary. */
   readonly logEndOffset: Offset;
@@ -16,7 +16,7 @@ export interface ComparedLog {
   readonly unverifiedEpoch: LeaderEpoch;
 }
 
-export interface LogSummary extends ComparedLog {
+export interface LogSummary extends SummaryEnds {
   readonly recoveryPoint: Offset;
   readonly cleanedOffset: Offset;
   readonly sizeBytes: number;
@@ -35,7 +35,7 @@ export const logVerdict = { differs: 0, same: 1, later: 2 } as const;
 export type LogVerdict = (typeof logVerdict)[keyof typeof logVerdict];
 
 /** Whether a follower would change nothing by comparing itself with this leader and fetching from it. */
-export function hasAllOf(follower: ComparedLog, leader: ComparedLog): boolean {
+export function hasAllOf(follower: SummaryEnds, leader: SummaryEnds): boolean {
   return (
     follower.logStartOffset === leader.logStartOffset &&
     follower.logEndOffset === leader.logEndOffset &&

@@ -1,5 +1,5 @@
 import type { NodeId, PartitionRow } from '../base/brands.ts';
-import type { ComparedLog, LogVerdict } from '../base/log-summary.ts';
+import type { LogVerdict, SummaryEnds } from '../base/log-summary.ts';
 import type { UncleanEpochs } from '../protocol/generated/list-offsets-response.js';
 import type { MirroredLogChange, RestoreBatchesRequest } from '../protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog, RestoreBatchesResponse } from '../protocol/generated/write-txn-markers-response.js';
@@ -76,7 +76,7 @@ export interface JoinItem extends PartitionItem {
   readonly leaderEpoch: number;
 }
 
-export interface SummaryItem extends JoinItem, ComparedLog {}
+export interface SummaryItem extends JoinItem, SummaryEnds {}
 
 export interface ListOffsetsItem extends PartitionItem {
   readonly currentLeaderEpoch: number;

@@ -1,5 +1,4 @@
 import { setImmediate } from 'node:timers';
-import { checksum } from '#native/checksum.ts';
 import type { DirectoryId, Offset, PartitionRow, Uuid } from '../base/brands.ts';
 import { directoryCondition } from '../base/directory-health.ts';
 import { tableLimits } from '../base/limits.ts';
@@ -429,7 +428,7 @@ export class BrokerSide {
       randomHex: () => randomHex(metadata.random),
       assigned: (row) => assignedDirectoryIndex(columns.partitions, row, config.nodeId, this.directoryIds),
       summaries: {
-        checksum,
+        checksum: this.options.node.checksum,
         directoryIds: this.directoryIds,
         brokerEpoch: this.registration.epoch,
         intactEpoch: intactEpochOf(previousBrokerEpoch(directories), this.registrations.formerEpoch),

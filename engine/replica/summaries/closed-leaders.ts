@@ -1,5 +1,5 @@
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
-import { type ComparedLog, hasAllOf, type LogVerdict, logVerdict } from '../../base/log-summary.ts';
+import { hasAllOf, type LogVerdict, logVerdict, type SummaryEnds } from '../../base/log-summary.ts';
 import { summaryLimits } from '../../base/partition-limits.ts';
 import { endDoubt } from '../../metadata/columns/partition-runtime.ts';
 import type { ReplicaHost } from '../host.ts';
@@ -11,7 +11,7 @@ import { summaryOf } from './shard-summaries.ts';
 const { same, differs, later } = logVerdict;
 
 /** A follower's summary, and the epochs in which it was sent. */
-export interface FollowerSummary extends ComparedLog {
+export interface FollowerSummary extends SummaryEnds {
   readonly follower: NodeId;
   readonly brokerEpoch: number;
   readonly leaderEpoch: number;

@@ -90,6 +90,11 @@ class State {
   readonly loadedIndexes: LoadedIndexes;
   /** Recovery has removed a corrupt or incomplete batch from the end of the log. */
   hadBrokenEnd = false;
+  /** The segments are as a flush and a close have left them, so a log that is only read closes without another flush. */
+  isAsClosed = false;
+  /** The CRC of the batch that was last staged or loaded, and the offset after it; -1 if the log has changed since. */
+  lastBatchChecksum = 0;
+  lastBatchEndOffset = -1;
   /** The wall-clock time of the last flush. */
   lastFlushMs: number;
   /** Bytes that this process has appended. */
@@ -214,6 +219,10 @@ class State {
   /** A closed log stays closed, also when the exclusive operation that has closed it ends. */
   enter(phase: LogPhase): void {
     if (!this.isClosed) this.phase = phase;
+    if (phase === 'changing') {
+      this.isAsClosed = false;
+      this.lastBatchEndOffset = -1;
+    }
     this.check();
   }
 
@@ -245,7 +254,18 @@ class State {
     this.hadBrokenEnd = true;
   }
 
+  noteLastBatch(endOffset: number, checksum: number): void {
+    this.lastBatchEndOffset = endOffset;
+    this.lastBatchChecksum = checksum | 0;
+  }
+
+  foundAsClosed(): void {
+    this.isAsClosed = true;
+    this.files.noteNames(false);
+  }
+
   count(appendedBytes: number, removalCount = 0): void {
+    this.isAsClosed = false;
     this.appendedBytes += appendedBytes;
     this.removalCount += removalCount;
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cordonedDirectories } from '#engine/coordinator/node-settings.ts';
+import { cordonedDirectories, registeredProperties } from '#engine/coordinator/node-settings.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { serverProperties } from '../../../support/worlds/controller-fixture.ts';
 
@@ -35,4 +35,18 @@ test('a directory is cordoned under any spelling of its path, and no other direc
   assert.throws(() => cordonedBy('/elsewhere/b'), /Missing entries : \/elsewhere\/b/);
   // A tool does not know the directory in which the node will run.
   assert.ok(parseBrokerConfig(new Map([...serverProperties, ['log.dirs', 'b'], ['cordoned.log.dirs', '/srv/b']])));
+});
+
+test('a controller registers its machine, and the settings that no broker of the same process can report', () => {
+  const registered = (isBroker: boolean, machine: string) => {
+    const originals = new Map([...serverProperties, ['millrace.machine', machine], ['min.insync.replicas', ' 2 ']]);
+    return registeredProperties({ ...parseBrokerConfig(serverProperties), originals, isBroker });
+  };
+  const [machine, minimum] = [
+    { name: 'millrace.machine', value: 'a' },
+    { name: 'min.insync.replicas', value: '2' },
+  ];
+  assert.deepEqual(registered(true, 'a'), [machine]);
+  assert.deepEqual(registered(false, 'a'), [machine, minimum]);
+  assert.deepEqual(registered(false, ' '), [minimum]);
 });

@@ -21,11 +21,13 @@ import type { Partition } from '#engine/replica/partition.ts';
 import type { LastStop } from '#engine/replica/recovery/unclean-recovery.ts';
 import { Shard } from '#engine/shard/shard.ts';
 import { ProcessMemory } from '#engine/threads/thread-memory.ts';
+import { checksum } from '#native/checksum.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { jobsOver } from './cleaning-jobs.ts';
 import type { FakeNetwork } from './fake-network.ts';
 import { FullScan } from './full-scan.ts';
 import type { MemoryLogger } from './memory-logger.ts';
+import { firstDirectory } from './partition-state.ts';
 import type { ModelTopic } from './replica-controller.ts';
 import { codecsOfShard, sharedByShards, startCoordinatorEnd } from './shard-surroundings.ts';
 
@@ -47,6 +49,8 @@ export interface ReplicaNodeOptions {
   readonly properties: ReadonlyMap<string, string>;
   readonly acls: readonly StandardAcl[];
   readonly checksFetches: boolean;
+  /** Whether closed logs in the first directory have summaries, which outlast any crash but that of the system. */
+  readonly keepsSummaries: boolean;
   readonly crash?: LogDirectory['crash'];
   /** The same process before its shards died. Its shared columns are kept. */
   readonly predecessor?: ReplicaNode | undefined;
@@ -110,7 +114,7 @@ export class ReplicaNode {
     }
     this.#metadata = new SharedMetadata(this.#writer.describe());
     this.#directories = options.disks.map((disk) => {
-      const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(4)];
+      const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(8)];
       return { path: disk.root, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 };
     });
     this.#checkpoints = new LogCheckpoints(this.#directories, this.#metadata, options.logger);
@@ -120,6 +124,7 @@ export class ReplicaNode {
     const node = new ReplicaNode(options);
     let next = 0;
     const hex = (): string => String(next++).padStart(32, '0');
+    const epochs = { brokerEpoch: 1, intactEpoch: options.crash === 'system' ? -1 : 1 };
     const finder = new LogFinder({
       nodeId: options.id,
       directories: node.#directories,
@@ -127,6 +132,7 @@ export class ReplicaNode {
       checkpoints: node.#checkpoints,
       logger: options.logger,
       randomHex: hex,
+      summaries: options.keepsSummaries ? { checksum, directoryIds: [firstDirectory], ...epochs } : undefined,
     });
     if (options.predecessor === undefined) await finder.find();
     node.#makeShards();

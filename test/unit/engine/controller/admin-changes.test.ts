@@ -50,3 +50,20 @@ test('claims to a lease are no administrative changes, under the names that all 
   for (const name of ['millrace-leases', 'my-millrace-lease-1f', 'millrace-group-lease-1f'])
     assert.equal(isLogged(clientMetrics, name), true, name);
 });
+
+test('a request is logged by its own records, without the partition changes that it entails', () => {
+  const linesOf = (key: number, ...messages: (readonly [number, object])[]) => {
+    const records = messages.map(([recordType, message]) => ({ apiKey: recordType, version: 0, message }));
+    const changes = adminChangesOf(key, {} as never, { records, atomic: true, response: {} })!;
+    return Array.from(changes, ([line, fields]) => [line, fields()]);
+  };
+  const election = [recordKey.partitionChange, { partitionId: 0, leader: 2 }] as const;
+  assert.deepEqual(
+    linesOf(apiKey.UnregisterBroker, election, [recordKey.unregisterBroker, { brokerId: 3, brokerEpoch: 9n }]),
+    [['a broker was unregistered', { brokerId: 3 }]],
+  );
+  const config = { resourceType: 2, resourceName: 'a', name: 'min.insync.replicas', value: '2' };
+  assert.deepEqual(linesOf(apiKey.IncrementalAlterConfigs, [recordKey.config, config], election), [
+    ['configs were changed', { topic: 'a', configs: { 'min.insync.replicas': '2' } }],
+  ]);
+});

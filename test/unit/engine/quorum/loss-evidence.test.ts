@@ -169,3 +169,19 @@ test('two brief read errors in a row neither cut the metadata log nor discard a 
     assert.equal((await readQuorumState(disk, metadataLogDirectory))?.loss, undefined);
   }
 });
+
+test('a replica that has lost its vote reports bad records as such, and any other damage as missing data', async () => {
+  const intact = await evidenceOf(undecided);
+  const lossWith = (hasReadError: boolean, traces = intact.traces) => {
+    Object.defineProperty(intact.survey, 'hasReadError', { value: hasReadError, configurable: true });
+    return lossOf({ ...intact, election: 'corrupt', traces })!;
+  };
+  const losses = [lossWith(true), lossWith(false), lossWith(false, 'longer log')];
+  assert.deepEqual(
+    losses.map(({ state, cause }) => `${state.name} ${cause.kind}`),
+    ['vote-unknown bad-records', 'vote-unknown missing-data', 'vote-unknown missing-data'],
+  );
+  // Only an operator may give up bad records, so leftover files must not make them pass for an empty disk.
+  assert.equal(lossWith(true, 'leftovers').cause.kind, 'bad-records');
+  assert.deepEqual(lossWith(false, 'leftovers'), emptyDisk);
+});

@@ -4,6 +4,7 @@ import type { RaftCore } from '#engine/raft/core.ts';
 import { LogEnds, noteEmptyVoter } from '#engine/raft/log-loss.ts';
 import type { LogLoss } from '#engine/raft/loss-states.ts';
 import type { FetchRequest } from '#engine/raft/types.ts';
+import { Cluster } from './raft-cluster.ts';
 
 const state = { name: 'length-unknown', epoch: 1 } as const;
 const damaged: LogLoss = { state, cause: { kind: 'missing-data', durable: { epoch: 1, offset: 'unknown' } } };
@@ -35,4 +36,24 @@ test('a delayed fetch does not replace the log end that the voter has reported s
   const logEnds = new LogEnds();
   logEnds.ofVoters.set(3, { offset: 9, epoch: 2 });
   assert.deepEqual(reportAfter(damaged, {}, logEnds), [[3, { offset: 9, epoch: 2 }]]);
+});
+
+test('a damaged voter stops waiting for the voters whose fetches it rejects, and learns what observers have', () => {
+  const cluster = new Cluster({ seed: 1, voters: [1, 2, 3], observers: [4] });
+  // Nobody reads the responses.
+  cluster.sendResponse = () => {};
+  const node = cluster.node(1);
+  node.state = { epoch: 2, leaderId: -1, voted: null, loss: damaged };
+  node.start();
+  const obstacleAfterFetch = (id: number, offset = 0) => {
+    const replica = { id, directoryId: cluster.node(id).directoryId };
+    const position = { offset, lastEpoch: 0, highWatermark: offset };
+    node.step({ type: 'request', id, request: { kind: 'fetch', replica, epoch: 2, maxWaitMs: 0, ...position } });
+    return node.obstacle;
+  };
+  assert.partialDeepStrictEqual(obstacleAfterFetch(4, 7), { kind: 'absent-voters', ids: [2, 3] });
+  assert.deepEqual(obstacleAfterFetch(2), { kind: 'absent-voters', cause: 'missing-data', ids: [3] });
+  assert.equal(obstacleAfterFetch(3), null);
+  cluster.advance(30_000);
+  assert.partialDeepStrictEqual(node.obstacle, { kind: 'longer-on-broker', id: 4, brokerOffset: 7 });
 });

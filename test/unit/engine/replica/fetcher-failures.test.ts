@@ -16,3 +16,18 @@ test('after a malformed or missing response, the fetcher backs off and starts a 
     assert.deepEqual(log.done, []);
   }
 });
+
+test('the fetch rate counts responses, and so falls to zero while the leader is unreachable', () => {
+  const script = new Script();
+  const rate = () => script.fetcher.responses.perSecond(script.clock.monotonicMs());
+  script.add(0);
+  script.fetcher.changed();
+  for (let count = 0; count < 4; count++) {
+    script.clock.advance(500);
+    script.respondToPartitions();
+  }
+  assert.equal(rate(), 2);
+  script.clock.advance(30_000);
+  script.reply(null);
+  assert.equal(rate(), 0);
+});

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { noUncleanEpochs, type UncleanEpochs } from '#engine/log/evidence/unclean-epochs.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import type { FollowedPartition } from '#engine/replica/follower.ts';
-import { ForkCheck } from '#engine/replica/recovery/fork-check.ts';
-import { checkAgainstLeader } from '#engine/replica/recovery/leader-check.ts';
+import { ForkCheck, maxFailedAttempts } from '#engine/replica/recovery/fork-check.ts';
+import { awaitUncleanEpochs, checkAgainstLeader } from '#engine/replica/recovery/leader-check.ts';
 import type { PeerLogs } from '#engine/replica/recovery/peer-logs.ts';
 
 test("a follower without a fork is truncated only to drop an empty epoch above its leader's", async (t) => {
@@ -19,4 +21,44 @@ test("a follower without a fork is truncated only to drop an empty epoch above i
     return offsets;
   };
   assert.deepEqual([await truncationsWith(4), await truncationsWith(5)], [[], [10]]);
+});
+
+/** A follower in epoch 4 asks a leader whose disk fails the first requests, and which has no unclean epoch. */
+async function adoptAfter(failureCount: number, maxPauses = Number.POSITIVE_INFINITY) {
+  const counts = { requests: 0, pauses: 0 };
+  const log = {
+    uncleanEpochs: noUncleanEpochs,
+    setUncleanEpochs: (epochs: UncleanEpochs, done: (error: null) => void) => {
+      log.uncleanEpochs = epochs;
+      done(null);
+    },
+  };
+  const schedule = (_delayMs: number, fire: () => void): void => {
+    assert.ok(counts.pauses < maxFailedAttempts, 'the follower retries for ever');
+    follower.isCurrent = ++counts.pauses < maxPauses;
+    fire();
+  };
+  const partition = { log, host: { clock: { schedule } } };
+  const follower = { partition, isCurrent: true, leaderEpoch: 4, endOffset: 10 };
+  const latestOf = async () =>
+    ++counts.requests <= failureCount
+      ? { code: errorCode.KAFKA_STORAGE_ERROR, offset: -1 }
+      : { code: errorCode.NONE, offset: 10, uncleanEpochs: noUncleanEpochs };
+  const mayFetch = await awaitUncleanEpochs({ latestOf } as never, 1, follower as never);
+  return { mayFetch, unclean: log.uncleanEpochs.unclean, ...counts };
+}
+
+test("a follower takes its leader's epoch for unclean only once the leader's failure has outlasted all retries", async () => {
+  const retried = { mayFetch: true, requests: maxFailedAttempts + 1, pauses: maxFailedAttempts };
+  assert.deepEqual(await adoptAfter(maxFailedAttempts), { ...retried, unclean: noUncleanEpochs.unclean });
+  assert.deepEqual(await adoptAfter(maxFailedAttempts + 1), { ...retried, unclean: 4 });
+});
+
+test('a follower stops asking for the unclean epochs once it has another leader', async () => {
+  assert.deepEqual(await adoptAfter(5, 2), {
+    mayFetch: false,
+    unclean: noUncleanEpochs.unclean,
+    requests: 2,
+    pauses: 2,
+  });
 });

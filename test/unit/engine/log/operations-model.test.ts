@@ -108,6 +108,8 @@ class Run {
 
   async reopen(): Promise<void> {
     const recoveryPoint = this.log.recoveryPoint;
+    // A log that is opened after a clean shutdown takes its records for flushed, so every clean close flushes first.
+    await completed((done) => this.log.flushForClose(done));
     await completed((done) => this.log.close(done));
     await this.open(true, recoveryPoint);
     this.assertProducers();

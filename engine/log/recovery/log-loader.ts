@@ -35,7 +35,7 @@ import {
 } from '../files/file-names.ts';
 import { hasFlippedBit, parsePartitionMetadata, partitionMetadataMaxBytes } from '../files/partition-metadata.ts';
 import { scanBatches } from '../segments/batch-scanner.ts';
-import { segmentIndexFor } from '../segments/segment.ts';
+import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import { loadCompactionCheckpoint } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
 import { findMissingSegments } from './missing-segments.ts';
@@ -294,7 +294,9 @@ export class LogLoader {
       const at = segmentIndexFor(segments, offset);
       if (at >= first && at + 1 < segments.length) segments[at].knownEndOffset = offset + 1;
     }
-    recoverSegments(this.#state, first, this.#writer, this.#options, done);
+    const hadIndex = ({ baseOffset }: Segment) =>
+      this.#files.names.has(offsetFileName(baseOffset, fileSuffix.offsetIndex));
+    recoverSegments(this.#state, first, this.#writer, { ...this.#options, hadIndex }, done);
   }
 
   #findMissingSegments(done: Finished): void {

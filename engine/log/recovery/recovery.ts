@@ -39,6 +39,8 @@ export interface RecoveryOptions {
   /** The machine has crashed, which explains holes from `recoveryPoint` on. */
   readonly isAfterSystemCrash?: boolean;
   readonly recoveryPoint: number;
+  /** Whether a segment had an offset index when the log was opened. */
+  readonly hadIndex?: (segment: Segment) => boolean;
 }
 
 interface Recovery {
@@ -56,7 +58,7 @@ export function recoverSegments(
   state: LogState,
   first: number,
   writer: LogWriter,
-  { replicaCount = 0, isAfterSystemCrash = false, recoveryPoint }: RecoveryOptions,
+  { replicaCount = 0, isAfterSystemCrash = false, recoveryPoint, hadIndex }: RecoveryOptions,
   done: Finished,
 ): void {
   const mayWait = replicaCount > 1 && state.recoveredStrays.value.length < maxRecoveredStrays;
@@ -66,6 +68,13 @@ export function recoverSegments(
   const stray = replicaCount > 0 ? new StrayLog(state, reason) : null;
   const reader = stray === null ? state.disk : new TolerantReader(state.disk);
   const recovery = { state, hasOtherReplicas: replicaCount > 1, reader, stray };
+  // A cleaner gives every segment an index, so the gap after one without is a tail that the crash has taken.
+  const isUnflushedTail = (segment: Segment, later: Segment | undefined): boolean =>
+    later !== undefined &&
+    later.baseOffset > Math.max(state.offsets.logEndOffset, recoveryPoint, state.offsets.cleanedOffset) &&
+    isAfterSystemCrash &&
+    writer === 'node' &&
+    hadIndex?.(segment) === false;
   let at = first;
   state.epochs.truncateFromEnd(state.segments[first].baseOffset);
   repeat((again) => {
@@ -73,7 +82,9 @@ export function recoverSegments(
     const recovered: LogDone<boolean> = (error, isWhole) => {
       if (error !== null) return done(error);
       // Compaction explains no gap that the indexes contradict. A sole replica keeps the later segments all the same.
-      const isShort = recovery.hasOtherReplicas && state.offsets.logEndOffset < segment.knownEndOffset;
+      const isShort =
+        recovery.hasOtherReplicas &&
+        (state.offsets.logEndOffset < segment.knownEndOffset || isUnflushedTail(segment, state.segments[at]));
       segment.knownEndOffset = 0;
       if (!isWhole || isShort || !continuesWith(state, at, writer)) return removeFrom(recovery, at, done);
       return persistSealedIndexes(state, segment, (putError) => (putError === null ? again() : done(putError)));

@@ -29,6 +29,23 @@ test('an intact replica keeps all its segments after a crash, and expects no mor
     assert.deepEqual(await endsOf(await storedLog(), options), { end: 10, expected: undefined });
 });
 
+test('after a system crash, a compacted replica ends at a gap behind a segment that was never flushed', async () => {
+  const afterCrash = { ...compacted, isAfterSystemCrash: true };
+  const kept = { end: 10, expected: undefined };
+  for (const count of [0, 2]) {
+    const files = without(shortened(await storedLog(), 4, count), pathOf(4, '.index'), pathOf(4, '.timeindex'));
+    assert.deepEqual(await endsOf(files, afterCrash), { end: 4 + count, expected: 8 });
+    for (const change of [{ isAfterSystemCrash: false }, { replicaCount: 1 }, { cleanedOffset: 8 }])
+      assert.deepEqual(await endsOf(files, { ...afterCrash, ...change }), kept, JSON.stringify(change));
+    const cleaned = {
+      ...files,
+      [pathOf(4, '.index')]: new Uint8Array(0),
+      [pathOf(4, '.timeindex')]: new Uint8Array(0),
+    };
+    assert.deepEqual(await endsOf(cleaned, afterCrash), kept);
+  }
+});
+
 test('a compacted replica ends at a gap that its indexes contradict, unless it is the only replica', async () => {
   const files = shortened(await storedLog(), 4, 2);
   assert.deepEqual(await endsOf(files, compacted), { end: 6, expected: 8 });

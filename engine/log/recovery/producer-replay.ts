@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { logLimits } from '../../base/limits.ts';
 import { repeat } from '../../base/repeat.ts';
-import { batchBaseOffset, batchLastOffset } from '../../protocol/records/batch-view.ts';
+import { batchBaseOffset, batchLastOffset, isIntactBatch } from '../../protocol/records/batch-view.ts';
 import { persistIndexes } from '../append/index-files.ts';
 import { endsOfRestores, forgetRestored } from '../append/restored-producers.ts';
 import { writeSnapshots } from '../append/state-files.ts';
@@ -99,12 +99,16 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
   const ended = warnIfBroken(state, segment, 'producers', (error) =>
     error === null ? recordAborted(state, segment, found, done) : done(error),
   );
+  let isSuspect = false;
   let nextOffset = Math.max(from, segment.baseOffset);
   scanBatches(
     state.disk,
-    request,
-    (bytes, at) => {
+    { ...request, wantsRecords: true },
+    (bytes, at, length, _position, isWhole) => {
       if (batchLastOffset(bytes, at) < from) return true;
+      // A corrupt header can name a producer that never wrote here. Larger batches are not verified, because a
+      // truncation would then have to read their whole segment.
+      isSuspect ||= isWhole && !isIntactBatch(bytes, at, at + length, state.environment.checksum);
       nextOffset = batchLastOffset(bytes, at) + 1;
       if (restoreEnds.includes(batchBaseOffset(bytes, at))) forgetRestored(state);
       const aborted = state.producers.apply(bytes, at);
@@ -113,7 +117,8 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
       return true;
     },
     (error, endBytes, outcome) => {
-      if (outcome !== 'end' || missingRecords(state, segment, nextOffset) !== null)
+      if (isSuspect) state.suspect(segment.baseOffset);
+      if (isSuspect || outcome !== 'end' || missingRecords(state, segment, nextOffset) !== null)
         state.producers.skipUntil(endOffsetOf(state, segment));
       ended(error, endBytes, outcome);
     },

@@ -56,6 +56,8 @@ export interface ScanRequest {
   /** If given, each batch is verified. */
   readonly checksum: Checksum | null;
   readonly chunkBytes: number;
+  /** Every batch that fits into a chunk is visited with its records. */
+  readonly wantsRecords?: boolean;
   /** The memory for the chunks, if the scan is not to allocate it. */
   readonly buffer?: Uint8Array;
 }
@@ -141,8 +143,8 @@ class Scan {
       const size = batchSizeBytes(chunk, at);
       if (this.#position + at + size > this.#request.toBytes) return this.#finish(at, 'torn');
       const isWhole = at + size <= read;
-      const { checksum } = this.#request;
-      if (!isWhole && at > 0 && (checksum !== null || batchIsControl(header.bytes, header.at))) break;
+      const { checksum, wantsRecords = checksum !== null } = this.#request;
+      if (!isWhole && at > 0 && (wantsRecords || batchIsControl(header.bytes, header.at))) break;
       if (!isWhole && checksum !== null) return this.#verifyLarge(size, again);
       if (checksum !== null && !isIntactStoredBatch(chunk, at, checksum)) return this.#finish(at, 'corrupt');
       const hasRecords = isWhole && !header.isOld;

@@ -50,6 +50,18 @@ test('the producers of corrupt batches are restored after the repair', async () 
   assert.equal(log.lastStableOffset, 11);
 });
 
+test('a producer that only a corrupt header names is forgotten after the repair', async () => {
+  const { intact, original } = await corruptFiles();
+  const holed = original.slice().fill(0, batchBytes + 30, 2 * batchBytes);
+  const { log, suspected } = await openStored({ ...intact, [pathOf(4)]: holed });
+  const ids = () => [...log.producers.entries()].map(([key]) => Number(key)).sort((a, b) => a - b);
+  assert.deepEqual([ids().includes(0), ids().includes(105), suspected], [true, false, [4]]);
+  await repair(log, original);
+  assert.equal(log.producers.hasSkippedBatches, true);
+  await log.forRepair().restoreProducers();
+  assert.deepEqual(ids(), [100, 101, 102, 103, 104, 105, 106, 107, 108, 109]);
+});
+
 test('a missing segment, or one that is cut between two batches, leaves the producer state incomplete', async () => {
   const intact = await intactFiles();
   const cut = { ...intact, [pathOf(4)]: intact[pathOf(4)].slice(0, 3 * batchBytes) };

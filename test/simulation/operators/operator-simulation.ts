@@ -24,7 +24,7 @@ import { dataTopic } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type ActionName, actionNames, actions, type Files, type Means } from './actions.ts';
 import { acceptGap, firstOffsetSetAside, hasRecordsBehindGap } from './gaps.ts';
-import { checkSameMetadata, checkSameRecords, lacksSnapshot } from './same-history.ts';
+import { checkSameMetadata, checkSameRecords, lacksCommitted, lacksSnapshot } from './same-history.ts';
 
 const layouts = {
   'one node': { voters: [1], observers: [], controllersOnly: [] },
@@ -61,6 +61,8 @@ export class OperatorSimulation {
   readonly #gaps = new Map<CommittedRecords, number>();
   /** The quorum may go on without committed metadata, so a node that has it may refuse to. */
   #mayLoseMetadata = false;
+  /** Corrected voters and those that stopped early form a majority without some committed metadata. */
+  #mayConflict = false;
 
   constructor(world: World) {
     this.#world = world;
@@ -149,6 +151,7 @@ export class OperatorSimulation {
         voters.filter((node) => nodes.includes(node)),
         [],
       ) || isMajority((node) => this.#did(node, (each) => each.metadata === 'rolled back'));
+    this.#mayConflict = isMajority((node) => nodes.includes(node) || lacksCommitted(node, voters));
     for (const node of nodes) {
       node.disk.replaceAll(originals.get(node)!);
       node.markedEpoch = -1;
@@ -185,7 +188,9 @@ export class OperatorSimulation {
   }
 
   #accept(node: SimulatedNode, reason: string): void {
-    if (!this.#mayLoseMetadata) this.#world.fail(new InvariantViolated('no consent is needed', reason));
+    const isTrueConflict = this.#mayConflict && reason.includes('lacks records that were committed here');
+    if (!this.#mayLoseMetadata && !isTrueConflict)
+      this.#world.fail(new InvariantViolated('no consent is needed', reason));
     this.#world.trace.note(`${node.id}: the operator accepts a loss of metadata`);
     replaceContents(node, lossConsentPath, new Uint8Array(0));
   }

@@ -58,6 +58,20 @@ export function lacksSnapshot(node: SimulatedNode, nodes: readonly SimulatedNode
   return nodes.some((other) => snapshotEnd(other) > endOffset || snapshotEpoch(other) > epoch);
 }
 
+/** Whether a majority of the voters has a batch beyond the end of this node's log, or in a later epoch. */
+export function lacksCommitted(node: SimulatedNode, voters: readonly SimulatedNode[]): boolean {
+  const endOf = (each: SimulatedNode) => {
+    const batches = metadataBatches(each);
+    return {
+      offset: Math.max(snapshotEnd(each), ...batches.map((batch) => batchNextOffset(batch, 0))),
+      epoch: Math.max(snapshotEpoch(each), ...batches.map((batch) => batchPartitionLeaderEpoch(batch, 0))),
+    };
+  };
+  const own = endOf(node);
+  const ahead = voters.map(endOf).filter(({ offset, epoch }) => epoch > own.epoch || offset > own.offset);
+  return ahead.length > voters.length / 2;
+}
+
 export function checkSameMetadata(nodes: readonly SimulatedNode[]): void {
   checkSame(metadataLogDirectory, nodes, (node) =>
     metadataBatches(node).map(

@@ -104,6 +104,8 @@ class SegmentScan {
   private readonly corrupt: CorruptRange[] = [];
   private readonly gaps: CorruptRange[] = [];
   private readonly disputed: DisputedHeader[] = [];
+  /** The ends of the corrupt batches below the log start offset whose headers are still right, by their positions. */
+  private readonly deleted = new Map<number, number>();
   /** Where the last accepted batch ends. */
   private endBytes = 0;
   private nextOffset: number;
@@ -140,6 +142,7 @@ class SegmentScan {
     for (let position = 0; position < segment.sizeBytes; ) {
       if (!window.has(position, batchHeaderBytes)) await window.moveTo(position);
       const sizeBytes = this.sizeAt(position);
+      const isDeleted = sizeBytes > 0 && this.isBelowLogStart(position);
       const isIntact =
         sizeBytes > 0 &&
         (window.has(position, sizeBytes)
@@ -147,6 +150,7 @@ class SegmentScan {
           : await window.isIntact(position, checksum)) &&
         this.isReadable(position, sizeBytes);
       if (isIntact) this.checkBatch(position, sizeBytes);
+      else if (isDeleted && this.isReadable(position, sizeBytes)) this.deleted.set(position, position + sizeBytes);
       position = isIntact ? position + sizeBytes : await this.nextBatchAfter(position);
     }
     if (this.endBytes === segment.sizeBytes) this.confirmPrevious(segment.nextOffset);
@@ -162,7 +166,7 @@ class SegmentScan {
     const isWhole = this.corrupt.length === 0;
     const aborted = (isWhole && this.transactions?.corrections) || null;
     return {
-      corrupt: this.corrupt.filter(({ nextOffset }) => nextOffset > logStartOffset),
+      corrupt: this.corrupt.every((range) => this.isHarmless(range)) ? [] : this.corrupt,
       gaps: isWhole && this.disputed.length === 0 ? this.gaps.toSorted((a, b) => a.firstOffset - b.firstOffset) : [],
       lastIndexed: this.indexes.lastEntry,
       disputed: this.disputed.filter(({ baseOffset }) => isWhole && baseOffset >= logStartOffset),
@@ -171,6 +175,18 @@ class SegmentScan {
       hasTransactions: this.hasTransactions,
       transactions: (isWhole && this.transactions?.history) || null,
     };
+  }
+
+  /** A read from the log start offset passes the headers before it, so deleted records can still make it fail. */
+  private isHarmless({ fromBytes, toBytes, nextOffset }: CorruptRange): boolean {
+    const canBePassed = fromBytes === toBytes || this.deleted.get(fromBytes) === toBytes;
+    return nextOffset <= this.segment.logStartOffset && canBePassed;
+  }
+
+  private isBelowLogStart(position: number): boolean {
+    const { header, segment } = this;
+    if (this.nextOffset >= segment.logStartOffset || !this.hasOffsetsOfSegment(position)) return false;
+    return view.batchLastOffset(header.bytes, header.at) < segment.logStartOffset;
   }
 
   /** An unreadable block reads as zeros. If it held only zeros, such as a batch's last byte, the CRC is still right. */

@@ -77,6 +77,7 @@ export function isConsistent(
 ): boolean {
   const { range, missing, sizeBytes, hasTransactions } = copy;
   const ownBytes = range.toBytes - range.fromBytes;
+  if (range.nextOffset <= log.logStartOffset) return true;
   if ((sizeBytes === 0 && missing.length > 0) || (!logConfig.cleanupCompact && log.cleanedOffset === 0)) return true;
   // The file may have been longer than it is. The copy is the original if it fits the index, or if neither was compacted.
   const isOriginal = copy.matchesIndex || (copy.isComplete && range.firstOffset >= log.cleanedOffset);

@@ -68,6 +68,13 @@ test('corruption below the log start offset needs no repair', async () => {
   assert.ok(isHealthy(await findingsAfter(damage, { logStartOffset: 6 })));
 });
 
+test('a corrupt header below the log start offset is reported, because reads must pass it', async () => {
+  for (const byte of [7, 11, 26]) {
+    const findings = await findingsAfter(flip('.log', batchBytes + byte, 64), { logStartOffset: 6 });
+    assert.deepEqual(findings.corrupt, [range(1, 2, 5, 6)], `byte ${byte}`);
+  }
+});
+
 test('a short segment is corrupt if the log has no gaps or its indexes go on, and otherwise has a gap', async () => {
   const shorten = (files: Files) => (files[pathOf(4)] = files[pathOf(4)].subarray(0, 3 * batchBytes));
   const unindexed = (files: Files) => [shorten(files), dropIndexes(files)];

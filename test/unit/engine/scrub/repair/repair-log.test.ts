@@ -83,3 +83,20 @@ test('aborted records stay hidden after the repair of a segment that has vanishe
   }
   assert.deepEqual(await world.consume(1), world.committed);
 });
+
+for (const nodes of [1, 2]) {
+  test(`deleted records that block reads are dropped from their segment, with ${nodes} replicas`, async () => {
+    const world = await ScrubbedCluster.start({ nodes });
+    await fillSegment(world);
+    await world.replicated();
+    const { path, at, length } = world.batches(1).find((batch) => batch.offset === 1)!;
+    await world.restartWith(1, (files) => {
+      files[path] = Uint8Array.from(files[path]).fill(0, at, at + length);
+    });
+    (await world.replica(1)).log.deleteRecordsBefore(2);
+    assert.deepEqual(await world.scrub(1), ['1-1 repaired']);
+    const offsets = world.batches(1).map(({ offset }) => offset);
+    assert.deepEqual(offsets.slice(0, 3), [0, 2, 3]);
+    assert.equal(offsets.length, 13);
+  });
+}

@@ -169,13 +169,18 @@ static int run_write_files(struct task *task) {
 /* Does everything that may precede the flush. A file that replaces another one stays under its temporary name. */
 static int begin_step(int root, const struct file_head *head, const char *name, const char *temporary, const char *bytes) {
   if (head->kind == step_make_directory) return mkdirat(root, name, 0777) < 0 ? errno : 0;
-  if (head->kind == step_sync_directory) return faccessat(root, name, F_OK, 0) < 0 ? errno : 0;
   if (head->kind != step_write) return 0;
   bool replaces = head->position < 0;
   int fd = openat(root, replaces ? temporary : name, O_WRONLY | O_CREAT | O_CLOEXEC | (replaces ? O_TRUNC : 0), 0644);
   if (fd < 0) return errno;
   int outcome = write_at(fd, bytes, head->length, replaces ? 0 : (off_t)head->position);
   return close(fd) < 0 && outcome == 0 ? errno : outcome;
+}
+
+/* syncfs does not reach a log that is on another file system, behind a symbolic link or a mount. */
+static int check_device(int root, dev_t device, const char *name) {
+  struct stat found;
+  return fstatat(root, name, &found, 0) < 0 ? errno : found.st_dev == device ? 0 : EXDEV;
 }
 
 /* syncfs misses an earlier failed write-back if another process has been told of it. The file itself still reports it. */
@@ -189,7 +194,8 @@ static int check_written(int root, const char *name) {
 
 /* Runs the part of every step that comes before the first flush, or the part after it. */
 static int run_steps(struct task *task, int root, bool is_flushed, bool *has_renamed) {
-  int outcome = 0;
+  struct stat own;
+  int outcome = fstat(root, &own) < 0 ? errno : 0;
   for (size_t at = 0; outcome == 0 && at + sizeof(struct file_head) <= task->length;) {
     struct file_head head;
     char name[PATH_MAX - sizeof ".tmp"], temporary[PATH_MAX];
@@ -201,9 +207,12 @@ static int run_steps(struct task *task, int root, bool is_flushed, bool *has_ren
     name[head.name_length] = '\0';
     snprintf(temporary, sizeof temporary, "%s.tmp", name);
     at += head.name_length;
-    if (!is_flushed) outcome = begin_step(root, &head, name, temporary, task->bytes + at);
-    else if (head.kind == step_sync_file) outcome = check_written(root, name);
-    else if (head.kind == step_write && head.position < 0) {
+    bool replaces = head.kind == step_write && head.position < 0;
+    if (!is_flushed) {
+      outcome = begin_step(root, &head, name, temporary, task->bytes + at);
+      if (outcome == 0) outcome = check_device(root, own.st_dev, replaces ? temporary : name);
+    } else if (head.kind == step_sync_file) outcome = check_written(root, name);
+    else if (replaces) {
       outcome = renameat(root, temporary, root, name) < 0 ? errno : 0;
       *has_renamed = true;
     }

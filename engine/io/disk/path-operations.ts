@@ -76,7 +76,8 @@ export class PathOperations {
         ended();
         done(error, nothing);
       };
-      this.run(which, operation, path, nothing, finished, run);
+      // One that then waits for space must not hold up the flushes that need none.
+      this.run(which, operation, path, nothing, finished, (absolute) => run(absolute).finally(ended));
     };
     this.share(which, { steps, runAlone, shared: (error) => done(error, nothing) });
   }

@@ -9,7 +9,7 @@ const { aloneAtOnce, minBatch, maxBatch, batchesAtOnce, bytesPerFlush, maxDirtyB
 export interface FlushingOperation {
   /** What it does as part of a batch. */
   steps(): readonly BatchStep[];
-  /** Runs it with flushes of its own. It calls `ended` before it reports its result. */
+  /** Runs it with flushes of its own. It calls `ended`, at least once, when its first attempt is over. */
   runAlone(ended: () => void): void;
   /** Reports its result as part of a batch. */
   shared(error: DiskError | null): void;
@@ -68,7 +68,10 @@ export class SharedFlushes {
 
   #runAlone(operation: FlushingOperation): void {
     this.#aloneCount += 1;
+    let isOver = false;
     operation.runAlone(() => {
+      if (isOver) return;
+      isOver = true;
       this.#aloneCount -= 1;
       this.#schedule();
     });

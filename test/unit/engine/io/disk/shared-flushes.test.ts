@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { diskLimits } from '#engine/base/io-limits.ts';
 import { completed } from '#engine/base/promised.ts';
+import { DirectoryState } from '#engine/io/disk/directory-state.ts';
 import { isFlushReliable, parseDirtyBytes } from '#engine/io/disk/file-system-flush.ts';
 import { durableNames } from '#native/durable-names.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
+import { until } from '../../../../support/nodes/until.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
 import { realDisk } from '../../../../support/worlds/real-disk.ts';
 
@@ -14,9 +17,9 @@ const skip = durableNames === null || process.platform !== 'linux';
 const { aloneAtOnce, minBatch, bytesPerFlush, maxDirtyBytes } = diskLimits.sharedFlushes;
 const namesOf = (count: number) => Array.from({ length: count }, (_, index) => `log-${index}`);
 
-function setUp(t: TestContext, dirtyBytes = 0) {
+function setUp(t: TestContext, dirtyBytes = 0, state = new DirectoryState()) {
   const root = tempDirFor(t);
-  const calls = new DiskCalls(realDisk(root, { dirtyBytes: () => dirtyBytes }));
+  const calls = new DiskCalls(realDisk(root, { dirtyBytes: () => dirtyBytes, state }));
   const batches = t.mock.method(durableNames!, 'runBatch').mock;
   const alone = t.mock.method(durableNames!, 'makeDirectory').mock;
   return { root, calls, batches, alone };
@@ -84,6 +87,47 @@ test('an operation that fails in a batch fails alone, and the directory stays on
     );
   }
   assert.deepEqual([batches.callCount(), calls.disk.isOnline()], [3, true]);
+});
+
+const otherFileSystem = '/dev/shm';
+const hasOtherFileSystem = existsSync(otherFileSystem) && statSync(otherFileSystem).dev !== statSync(tmpdir()).dev;
+
+test('a log that is linked to another file system flushes by itself', {
+  skip: skip || !hasOtherFileSystem,
+}, async (t) => {
+  const { root, calls, batches } = setUp(t);
+  const names = namesOf(40);
+  const elsewhere = mkdtempSync(join(otherFileSystem, 'millrace-'));
+  t.after(() => rmSync(elsewhere, { recursive: true }));
+  symlinkSync(elsewhere, join(root, names[30]));
+  for (const name of names.toSpliced(30, 1)) mkdirSync(join(root, name));
+  const inPlace = [{ name: 'file', positionBytes: 0, bytes: Buffer.from('!'), isDurable: true }];
+  for (const run of [
+    (name: string) => calls.replaceFile(`${name}/file`, Buffer.from(name)),
+    (name: string) => completed((done) => calls.disk.writeFiles!(name, inPlace, done)),
+    (name: string) => calls.sync(calls.disk.file(`${name}/file`)),
+    (name: string) => calls.syncDirectory(name),
+  ])
+    await Promise.all(names.map(run));
+  const outcomes = await Promise.all(batches.calls.map(({ result }) => result));
+  assert.deepEqual(outcomes, new Array(4).fill(constants.errno.EXDEV));
+  assert.deepEqual([readFileSync(join(elsewhere, 'file'), 'utf8'), calls.disk.isOnline()], ['!og-30', true]);
+});
+
+test('operations that wait for space hold up no flush', { skip }, async (t) => {
+  const { calls, alone } = setUp(t, 0, new DirectoryState(new Int32Array(DirectoryState.allocate(1))));
+  const file = calls.disk.file('segment');
+  await calls.write(file, 0, Buffer.from('records'));
+  alone.mockImplementation(async () => constants.errno.ENOSPC);
+  const waiting = Promise.all(namesOf(aloneAtOnce).map((name) => calls.makeDirectory(name)));
+  let isFlushed = false;
+  const flushed = calls.sync(file).then(() => (isFlushed = true));
+  try {
+    await until(() => isFlushed, 'the segment is flushed');
+  } finally {
+    alone.restore();
+    await Promise.all([waiting, flushed]);
+  }
 });
 
 test('a failed shared flush fails all its operations, takes the directory offline and is not retried', {

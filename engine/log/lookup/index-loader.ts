@@ -65,6 +65,7 @@ export function loadKnownEndOffset(state: LogState, segment: Segment, done: Fini
 function readIndexes(state: LogState, segment: Segment, into: SegmentIndexes, unsound: () => void, done: Finished) {
   const read = ([suffix, table]: NamedTable, next: Finished) =>
     state.files.read(offsetFileName(segment.baseOffset, suffix), logLimits.indexFileBytes, next, (bytes) => {
+      table.hasFile = bytes !== null;
       if (bytes !== null && bytes.length % table.entryBytes === 0) table.adopt(bytes);
       else unsound();
       next(null);

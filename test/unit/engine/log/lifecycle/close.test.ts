@@ -104,13 +104,13 @@ test('the producer snapshot for a new segment is encoded incrementally, with the
 });
 
 /** Opens a stored log, lets `use` work on it, and closes it. Returns the changes and flushes of its files. */
-async function writesOfVisit(use: (log: PartitionLog) => unknown, cleanShutdown = true) {
+async function writesOfVisit(use: (log: PartitionLog) => unknown, cleanShutdown = true, recordCount = 10) {
   const writes: string[] = [];
   const fault = ({ kind, path }: DiskOperation) => {
     if (/write|sync|replace|truncate|rename/i.test(kind)) writes.push(`${kind} ${path}`);
     return null;
   };
-  const { log, disk } = await openStored(await storedLog(), { cleanShutdown }, { fault });
+  const { log, disk } = await openStored(await storedLog(recordCount), { cleanShutdown }, { fault });
   await use(log);
   await completed((done) => log.flushForClose(done));
   await completed((done) => log.close(done));
@@ -120,6 +120,11 @@ async function writesOfVisit(use: (log: PartitionLog) => unknown, cleanShutdown 
 test('a log that has only led in new epochs closes without a write or a flush', async () => {
   const { writes } = await writesOfVisit((log) => [3, 4].map((epoch) => log.assignEpoch(epoch)));
   assert.deepEqual(writes, []);
+});
+
+test('a small log that was only read does not write its empty offset index again', async () => {
+  const { writes, files } = await writesOfVisit(() => {}, true, 1);
+  assert.deepEqual([writes, files[`topic-0/${offsetFileName(0, '.index')}`].length], [[], 0]);
 });
 
 test('a log is flushed at its close after an append, a truncation or a recovery', async () => {

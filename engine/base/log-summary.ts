@@ -23,12 +23,15 @@ export interface LogSummary extends SummaryEnds {
   readonly segmentCount: number;
   readonly activeBaseOffset: Offset;
   readonly activeBytes: number;
-  /** The largest timestamp of the oldest segment; 0 if that is not known, or the segment lies below the start offset. */
+  /** The largest timestamp of the oldest segment, or one of `oldestTime`. */
   readonly oldestMs: TimestampMs;
   readonly oldestBytes: number;
   /** The wall-clock time by which the log had last changed its directory. */
   readonly closedMs: TimestampMs;
 }
+
+/** `belowStart`: the segment lies below the log start offset, so retention deletes it under any config. */
+export const oldestTime = { unknown: -1, belowStart: 0 } as const;
 
 /** The leader's verdicts on the summary of a follower. `later`: the leader cannot tell yet. */
 export const logVerdict = { differs: 0, same: 1, later: 2 } as const;
@@ -51,11 +54,19 @@ export function mayNeedRetention(summary: LogSummary, config: LogConfig, nowMs: 
   const { sizeBytes, oldestMs, oldestBytes } = summary;
   if (config.isTiered) return true;
   if (sizeBytes === 0) return false;
-  // Retention warns of timestamps in the future.
-  if (oldestMs === 0 || oldestMs > nowMs) return true;
+  if (oldestMs === oldestTime.belowStart) return true;
   const { cleanupDelete, retentionMs, retentionBytes } = config;
-  const isExpired = retentionMs >= 0 && oldestMs + retentionMs <= nowMs;
-  return cleanupDelete && (isExpired || (retentionBytes >= 0 && sizeBytes - oldestBytes >= retentionBytes));
+  if (!cleanupDelete) return false;
+  if (retentionBytes >= 0 && sizeBytes - oldestBytes >= retentionBytes) return true;
+  // Retention warns of timestamps in the future.
+  return retentionMs >= 0 && (oldestMs === oldestTime.unknown || oldestMs > nowMs || oldestMs + retentionMs <= nowMs);
+}
+
+/** Opening a log does not load the times of its sealed segments, so a log that is only read keeps the one that it had. */
+export function withOldestTime(summary: LogSummary, former: LogSummary | undefined): LogSummary {
+  if (summary.oldestMs !== oldestTime.unknown || former === undefined) return summary;
+  const isSameSegment = former.logStartOffset === summary.logStartOffset && former.oldestBytes === summary.oldestBytes;
+  return isSameSegment ? { ...summary, oldestMs: former.oldestMs } : summary;
 }
 
 /** False if no sealed segment has records that were not compacted yet, whatever the config. */

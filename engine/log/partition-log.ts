@@ -367,7 +367,7 @@ export class PartitionLog extends LogStatus {
   setUncleanEpochs(epochs: UncleanEpochs, done: Finished): void {
     const { state } = this;
     state.uncleanEpochs.adopt(epochs);
-    this.#exclusively((finish) => (state.isClosed ? finish(null) : state.uncleanEpochs.store(finish)), done);
+    this.#exclusively((finish) => (state.isClosed ? finish(null) : state.uncleanEpochs.store(finish)), done, true);
   }
 
   /** Makes `offset` the next one. Nothing may be staged. With a `reason`, a stray log keeps the removed records. */
@@ -460,15 +460,16 @@ export class PartitionLog extends LogStatus {
 
   /** Renames the log's directory; other operations wait meanwhile. */
   renameTo(directory: string, done: Finished): void {
-    this.#exclusively((finish) => renameDirectory(this.state, directory, finish), done);
+    this.#exclusively((finish) => renameDirectory(this.state, directory, finish), done, true);
   }
 
   /** Runs a task that may leave the parts of the log in disagreement until it has succeeded. */
-  #exclusively(task: (finish: Finished) => void, done: Finished): void {
+  #exclusively(task: (finish: Finished) => void, done: Finished, keepsRecords = false): void {
     const { state } = this;
     this.#withLocks((finish) => {
       const violation = state.violation();
       if (violation !== null) return finish(violation);
+      if (!keepsRecords) state.forgetEnd();
       state.enter('changing');
       return task((error) => {
         if (error === null) state.enter('open');

@@ -125,7 +125,7 @@ export class ReplicaStorage {
         release();
         return;
       }
-      if (!partition.published.isForgotten) this.replicas.summaries.opened(row);
+      if (!partition.published.isForgotten) this.replicas.summaries.opened(partition, isAsSummarized ? summary : null);
       this.opener.publish(partition, log, this.replicas.peek(row) === partition, () => {
         partition.opened(log, 0, directory.disk);
         if (this.tables.isClosing()) release();

@@ -10,7 +10,7 @@ import { offsetFileName } from '#engine/log/files/file-names.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { TestCluster } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
-import { IdleTopic, idleProperties, untilAllClosed } from '../support/nodes/idle-topics.ts';
+import { areAllClosed, IdleTopic, idleProperties, untilAllClosed } from '../support/nodes/idle-topics.ts';
 import { lossLines } from '../support/nodes/loss-signs.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 import { canObserveSyncs, SyncSwitches } from './journal/sync-switches.ts';
@@ -18,7 +18,7 @@ import { canObserveSyncs, SyncSwitches } from './journal/sync-switches.ts';
 const partitions = 60;
 const firstSegment = offsetFileName(0, '.log');
 
-test('a rejoin, a retention pass and DescribeLogDirs neither open nor flush an idle log', async (t) => {
+test('a rejoin, a retention pass, DescribeLogDirs and ListOffsets neither open nor flush an idle log', async (t) => {
   if (!canObserveSyncs(t)) return;
   const ports = await freePorts(3);
   const switches = new SyncSwitches(t, '/idle-');
@@ -33,6 +33,22 @@ test('a rejoin, a retention pass and DescribeLogDirs neither open nor flush an i
     await IdleTopic.create(client, 'idle-deleted', partitions),
     await IdleTopic.create(client, 'idle-compacted', partitions, { 'cleanup.policy': 'compact' }),
   ];
+  // These have several segments, and are read before the first event, which loads no segment's time.
+  const segmented = [
+    await IdleTopic.create(client, 'idle-segments', 3, { 'segment.ms': '1' }),
+    await IdleTopic.create(client, 'idle-forever', 3, { 'segment.ms': '1', 'retention.ms': '-1' }),
+  ];
+  for (const topic of segmented) await topic.write('second');
+  // Polling the latest offsets must not keep a log open.
+  const assertEnds = async () => {
+    for (const topic of idle) await topic.assertEnds();
+    return true;
+  };
+  await until(
+    async () => (await eventually(assertEnds)) && (await Promise.all(ports.map(areAllClosed))).every(Boolean),
+  );
+  for (const topic of segmented) await topic.assertReadable(cluster);
+  idle.push(...segmented);
   const events = [
     ['kill', [nodes[1]]],
     ['stop', [nodes[2]]],
@@ -56,8 +72,10 @@ test('a rejoin, a retention pass and DescribeLogDirs neither open nor flush an i
     for (const { id } of members) {
       const { results } = await eventually(() => client.call(apiKey.DescribeLogDirs, { topics: null }, { node: id }));
       const logs = results[0].topics.flatMap((topic) => (topic.name.startsWith('idle-') ? topic.partitions : []));
-      assert.equal(logs.filter(({ partitionSize }) => partitionSize > 0).length, 2 * partitions);
+      assert.equal(logs.filter(({ partitionSize }) => partitionSize > 0).length, 2 * partitions + 6);
     }
+    // After a kill, a leader knows its end only once it has the summaries of its followers.
+    if (ending === 'stop' && victims.length === 1) await eventually(assertEnds);
     assert.deepEqual([...switches.calls('opens'), ...switches.calls('trace')], [], `${ending} of ${victims.length}`);
   }
   for (const topic of idle) await topic.assertReadable(cluster);

@@ -24,6 +24,7 @@ const logFields = [
   'isAsClosed',
   'lastBatchChecksum',
   'lastBatchEndOffset',
+  'removalDueMs',
 ] as const;
 const stateFiles = [
   'expectedEnd',

@@ -194,12 +194,16 @@ function hasExpired(state: LogState, index: number, limitMs: number): boolean {
   return false;
 }
 
-/** When the oldest segment expires. This relies on its timestamps, which are loaded once retention has run. */
+/**
+ * When the oldest segment expires. This relies on its timestamps, which are loaded once retention has run. A log that
+ * closes with `.deleted` files is due when they are, because it gets its summary only from a visit after that.
+ */
 export function retentionDueMs(state: LogState): number {
   const { retentionMs } = localRetention(state);
   const oldest = state.segments[0];
-  if (retentionMs < 0 || oldest === undefined) return Number.MAX_SAFE_INTEGER;
-  return Math.min(Number.MAX_SAFE_INTEGER, largestTimestampMs(oldest) + retentionMs);
+  const latestMs = Math.min(Number.MAX_SAFE_INTEGER, state.removalDueMs);
+  if (retentionMs < 0 || oldest === undefined) return latestMs;
+  return Math.min(latestMs, largestTimestampMs(oldest) + retentionMs);
 }
 
 /** The timestamp that time-based retention waits for; -1 without such retention. */

@@ -46,7 +46,7 @@ export function deleteSegments(state: LogState, deletable: readonly Segment[], d
     const renamed = groups.map((group) =>
       group.map(({ baseOffset }) => offsetFileName(baseOffset, fileSuffix.log + fileSuffix.deleted)),
     );
-    state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, renamed));
+    removeLater(state, renamed);
     done(failure);
   };
   eachInOrder(deletable, renameRecords, () =>
@@ -114,7 +114,7 @@ function renameFiles(state: LogState, segment: Segment, andSnapshot: boolean, do
   eachInOrder(suffixes, rename, () =>
     state.disk.close(segment.file, (closeError) => {
       segment.indexes = null;
-      state.environment.clock.schedule(state.config.fileDeleteDelayMs, () => removeLater(state, [renamed]));
+      removeLater(state, [renamed]);
       done(failure ?? closeError);
     }),
   );
@@ -125,11 +125,14 @@ function renameFiles(state: LogState, segment: Segment, andSnapshot: boolean, do
  * been renamed by now.
  */
 function removeLater(state: LogState, groups: readonly (readonly string[])[]) {
-  eachInOrder(
-    groups,
-    (names, next) => state.disk.removeFiles(state.directory, names, next, true),
-    (error) => {
-      if (error !== null) state.environment.logger.warn({ error: error.message }, 'deleted segment not removed yet');
-    },
+  const { clock, logger } = state.environment;
+  const dueMs = clock.wallMs() + state.config.fileDeleteDelayMs;
+  state.planRemoval(dueMs);
+  const removed: Finished = (error) => {
+    if (error !== null) logger.warn({ error: error.message }, 'deleted segment not removed yet');
+    else if (state.removalDueMs === dueMs) state.planRemoval(Number.POSITIVE_INFINITY);
+  };
+  clock.schedule(state.config.fileDeleteDelayMs, () =>
+    eachInOrder(groups, (names, next) => state.disk.removeFiles(state.directory, names, next, true), removed),
   );
 }

@@ -95,6 +95,8 @@ class State {
   /** The CRC of the batch that was last staged or loaded, and the offset after it; -1 if the log has changed since. */
   lastBatchChecksum = 0;
   lastBatchEndOffset = -1;
+  /** The wall-clock time at which the last `.deleted` files are removed; infinite once none is left. */
+  removalDueMs = Number.POSITIVE_INFINITY;
   /** The wall-clock time of the last flush. */
   lastFlushMs: number;
   /** Bytes that this process has appended. */
@@ -219,11 +221,13 @@ class State {
   /** A closed log stays closed, also when the exclusive operation that has closed it ends. */
   enter(phase: LogPhase): void {
     if (!this.isClosed) this.phase = phase;
-    if (phase === 'changing') {
-      this.isAsClosed = false;
-      this.lastBatchEndOffset = -1;
-    }
     this.check();
+  }
+
+  /** An operation is about to remove or replace records. */
+  forgetEnd(): void {
+    this.isAsClosed = false;
+    this.lastBatchEndOffset = -1;
   }
 
   fail(error: LogFailure): void {
@@ -257,6 +261,10 @@ class State {
   noteLastBatch(endOffset: number, checksum: number): void {
     this.lastBatchEndOffset = endOffset;
     this.lastBatchChecksum = checksum | 0;
+  }
+
+  planRemoval(dueMs: number): void {
+    this.removalDueMs = dueMs;
   }
 
   foundAsClosed(): void {

@@ -1,4 +1,5 @@
-import type { LogSummary } from '../../base/log-summary.ts';
+import { type LogSummary, oldestTime } from '../../base/log-summary.ts';
+import type { Segment } from '../segments/segment.ts';
 import type { LogState } from './log-state.ts';
 
 /** Null if the log has work pending, or anything about it is in doubt. Such a log is opened after a restart. */
@@ -22,10 +23,16 @@ export function summaryOf(state: LogState): LogSummary | null {
     segmentCount: segments.length,
     activeBaseOffset: active.baseOffset,
     activeBytes: active.sizeBytes,
-    oldestMs: isDeletable ? 0 : Math.max(0, oldest.maxTimestampMs),
+    oldestMs: isDeletable ? oldestTime.belowStart : timeOf(oldest),
     oldestBytes: oldest.sizeBytes,
     closedMs: state.environment.clock.wallMs(),
   };
+}
+
+/** A segment whose records have no timestamps ages from its last write. */
+function timeOf({ maxTimestampMs, writtenMs }: Segment): number {
+  const timeMs = maxTimestampMs >= 0 ? maxTimestampMs : writtenMs;
+  return timeMs > 0 ? timeMs : oldestTime.unknown;
 }
 
 /** Null if the batch is not in the active segment, or is not known, as after a truncation. */
@@ -48,5 +55,7 @@ function isSettled(state: LogState): boolean {
   // Only a log that ends beyond everything that compaction has relied on needs no check against its source.
   const isCopying = oldCopies.length > 0 || isSettingAside || compaction.compactedOffset > offsets.logEndOffset;
   const isPlain = !state.config.isTiered && !state.delayFile.value && state.failure === null;
-  return isCommitted && isPlain && !isDamaged && !isInDoubt && !isCopying;
+  // Only opening the log removes the files that a stopped process has left.
+  const hasDeletedFiles = Number.isFinite(state.removalDueMs);
+  return isCommitted && isPlain && !isDamaged && !isInDoubt && !isCopying && !hasDeletedFiles;
 }

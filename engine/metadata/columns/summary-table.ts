@@ -8,7 +8,7 @@ import type { PartitionRuntime } from './partition-runtime.ts';
  * - present: the log is closed, and the row has its summary.
  * - inherited: the summary is from the last process, and this one has not opened the log.
  * - unchecked, changed: the files have not been compared with the summary since the start, or differ from it.
- * - unconfirmed: the log has not been compared with its leader's since the start.
+ * - unconfirmed: the log has not been compared with its leader's since the start of either broker.
  */
 export const summaryFlag = { present: 1, inherited: 2, unchecked: 4, changed: 8, unconfirmed: 16 } as const;
 

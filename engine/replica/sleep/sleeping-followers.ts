@@ -159,7 +159,10 @@ export class SleepingFollowers {
       // The broker may have been replaced by another implementation.
       leader.epoch = epoch;
       if (epoch === -1) leader.listener.close();
-      else leader.listener.begin();
+      else {
+        leader.listener.begin();
+        this.options.slices().run(this.closed.leaderRestarted(id));
+      }
     }
     this.checkStalled();
     this.checkResponses();

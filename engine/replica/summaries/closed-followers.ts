@@ -1,6 +1,6 @@
-import type { PartitionRow } from '../../base/brands.ts';
+import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { type LogSummary, logVerdict } from '../../base/log-summary.ts';
-import { sleepLimits, summaryLimits } from '../../base/partition-limits.ts';
+import { maintenanceLimits, sleepLimits, summaryLimits } from '../../base/partition-limits.ts';
 import { isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
 import { endDoubt } from '../../metadata/columns/partition-runtime.ts';
 import { summaryFlag } from '../../metadata/columns/summary-table.ts';
@@ -49,6 +49,25 @@ export class ClosedFollowers {
     if (summaries.has(row, summaryFlag.unchecked) || this.isOutOfSync(row)) this.files.add(row);
     else if (this.mustAsk(row)) this.asking.add(row);
     this.schedule();
+  }
+
+  /**
+   * A broker that was killed and has come back before it was fenced still leads, and waits for the summaries of all its
+   * followers. Runs in `Slices`.
+   */
+  *leaderRestarted(leader: NodeId): Generator<void> {
+    const { replicas } = this.options;
+    const { partitions, runtime, summaries } = replicas.metadata;
+    const visit = (row: PartitionRow): void => {
+      if (partitions.leader(row) !== leader || !replicas.serves(row) || replicas.isLive(row)) return;
+      if (replicas.summaries.usable(row) === null || this.mustAsk(row)) return;
+      summaries.mark(row, summaryFlag.unconfirmed);
+      this.update(row);
+    };
+    for (let first = 0; first < partitions.rowCount; first += maintenanceLimits.rowsPerStep) {
+      runtime.forEachRowWithLog(visit, first, first + maintenanceLimits.rowsPerStep);
+      yield;
+    }
   }
 
   forget(row: PartitionRow): void {

@@ -1,7 +1,8 @@
-import type { NodeId, PartitionRow } from '../../base/brands.ts';
+import type { LeaderEpoch, NodeId, Offset, PartitionRow } from '../../base/brands.ts';
 import { hasAllOf, type LogVerdict, logVerdict, type SummaryEnds } from '../../base/log-summary.ts';
 import { summaryLimits } from '../../base/partition-limits.ts';
 import { endDoubt } from '../../metadata/columns/partition-runtime.ts';
+import { summaryFlag } from '../../metadata/columns/summary-table.ts';
 import type { ReplicaHost } from '../host.ts';
 import type { Partition } from '../partition.ts';
 import type { ShardReplicas } from '../shard-replicas.ts';
@@ -80,6 +81,19 @@ export class ClosedLeaders {
     if (!this.endsDoubt(row, term.replicas, follower)) return later;
     if (!term.isr.includes(follower)) this.joins.join(row, leaderEpoch, follower, brokerEpoch, own);
     return same;
+  }
+
+  /** The latest offset of a closed log, as its leader would give it to a consumer. Null if only the open log can tell. */
+  latestOf(row: PartitionRow): { readonly offset: Offset; readonly leaderEpoch: LeaderEpoch } | null {
+    const { replicas, host } = this;
+    const { partitions, runtime, summaries } = replicas.metadata;
+    const summary = replicas.serves(row) && !replicas.isLive(row) ? replicas.summaries.usable(row) : null;
+    if (summary === null || summaries.has(row, summaryFlag.unchecked) || runtime.endDoubt(row) !== endDoubt.none)
+      return null;
+    const { leader, leaderEpoch, isRecovering } = partitions.leaderAndIsrOf(row);
+    if (leader !== host.replication.nodeId || isRecovering || summary.lastEpoch > leaderEpoch) return null;
+    const { mirror, restoreSource = '' } = host.settingsOf(partitions.topicRow(row));
+    return mirror === undefined && restoreSource === '' ? { offset: summary.logEndOffset, leaderEpoch } : null;
   }
 
   private compareOpen(partition: Partition, theirs: FollowerSummary): LogVerdict {

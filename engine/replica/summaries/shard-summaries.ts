@@ -2,7 +2,7 @@ import type { PartitionRow } from '../../base/brands.ts';
 import type { Checksum } from '../../base/codec.ts';
 import { countdown } from '../../base/countdown.ts';
 import type { DiskFile } from '../../base/disk.ts';
-import type { LogSummary } from '../../base/log-summary.ts';
+import { type LogSummary, withOldestTime } from '../../base/log-summary.ts';
 import { summaryLimits } from '../../base/partition-limits.ts';
 import { TaskQueue } from '../../log/common/continuation.ts';
 import type { Finished } from '../../log/common/log-error.ts';
@@ -31,6 +31,8 @@ export class ShardSummaries {
   private readonly directories: readonly LogDirectory[];
   private readonly checksum: Checksum;
   private readonly writers = new Map<number, SlotWriter>();
+  /** The summaries that open logs with sealed segments had before. */
+  private readonly former = new WeakMap<Partition, LogSummary>();
 
   constructor(metadata: SharedMetadata, directories: readonly LogDirectory[], checksum: Checksum) {
     this.metadata = metadata;
@@ -48,14 +50,24 @@ export class ShardSummaries {
       : null;
   }
 
+  /** Whether the log would get a summary if it were closed now. */
+  wouldHaveOne(partition: Partition): boolean {
+    return this.isKeptIn(partition.logDirectory) && summaryOf(partition) !== null;
+  }
+
+  private isKeptIn(logDirectory: number): boolean {
+    return (this.directories[logDirectory]?.logs[directoryWord.summarySlots] ?? 0) > 0;
+  }
+
   /** The partition's log was flushed and closed. */
   store(partition: Partition, done: () => void) {
     const { summaries, runtime } = this.metadata;
     const { identity, logDirectory } = partition;
     const { row } = identity;
     const directory = this.directories[logDirectory];
-    const summary = summaryOf(partition);
-    const isKept = (directory?.logs[directoryWord.summarySlots] ?? 0) > 0;
+    const found = summaryOf(partition);
+    const summary = found && withOldestTime(found, this.former.get(partition));
+    const isKept = this.isKeptIn(logDirectory);
     if (summary === null || !isKept || runtime.isUnusable(row) || runtime.futureDirectory(row) >= 0) return done();
     if (summaries.slotOf(row)?.directory !== logDirectory) {
       // A write that waited for space would hold up the opening of the logs from which retention could free some.
@@ -83,9 +95,10 @@ export class ShardSummaries {
     else this.write(slot, unusedSlot, done);
   }
 
-  /** The log was opened, and compared with what the last process has left. */
-  opened(row: PartitionRow): void {
-    this.metadata.summaries.unmark(row, inherited);
+  /** The log was opened, and compared with what the last process has left. `summary` is null if its files had changed. */
+  opened(partition: Partition, summary: LogSummary | null): void {
+    this.metadata.summaries.unmark(partition.identity.row, inherited);
+    if (summary !== null && summary.segmentCount > 1) this.former.set(partition, summary);
   }
 
   /** To be called once every log is closed. */

@@ -26,6 +26,7 @@ import type {
 import { lookupTimestamp, searchesRecord } from '../../log/read/offset-lookup.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { MirroredLog } from '../../protocol/generated/write-txn-markers-response.js';
+import { leaderEpochError } from '../../protocol/leader-epoch-error.ts';
 import { mirroredLogError } from '../../protocol/mirror-actions.ts';
 import { restoreError } from '../../protocol/restore-error.ts';
 import { alterLogDirectory } from '../../replica/alter-log-directory.ts';
@@ -50,6 +51,7 @@ export function respondToPartitionRequest(
         respond,
         (partition, item, done) => lookUpOffset(partition, item, request, done),
         request.replicaId !== readerId.comparer,
+        (item) => latestOfIdle(replicas, item, request),
       );
       break;
     case 'epochEnds':
@@ -154,11 +156,18 @@ function forEach<Item extends PartitionItem, Response>(
   respond: (responses: Response[]) => void,
   ask: (partition: Partition, item: Item, done: (response: Response) => void) => void,
   onlyOfLeader = true,
+  withoutUse?: (item: Item) => Response | undefined,
 ): void {
   const responses: Response[] = new Array(items.length);
   const one = countdown(items.length, () => respond(responses));
   items.forEach((item, index) => {
     const { row, topicGeneration } = item;
+    const known = withoutUse?.(item);
+    if (known !== undefined) {
+      responses[index] = known;
+      one();
+      return;
+    }
     const partition = onlyOfLeader ? replicas.find(row, topicGeneration) : replicas.findReplica(row, topicGeneration);
     if (typeof partition === 'number') {
       responses[index] = failed(partition);
@@ -188,6 +197,35 @@ const failedLookup = (code: number): ListOffsetsResult => ({
 });
 const failedEpochEnd = (code: number): EpochEndResponse => ({ errorCode: code, leaderEpoch: -1, endOffset: -1 });
 const failedDelete = (code: number): DeleteRecordsResult => ({ errorCode: code, lowWatermark: -1 });
+
+/**
+ * The console, `millrace status` and lag exporters ask for the latest offset of every partition. That must neither open a
+ * log that has a summary, nor keep open one that will have one. Undefined: the lookup counts as a use.
+ */
+function latestOfIdle(
+  replicas: ShardReplicas,
+  item: ListOffsetsItem,
+  request: Extract<PartitionRequest, { kind: 'listOffsets' }>,
+): ListOffsetsResult | undefined {
+  const { row, topicGeneration, timestampMs, currentLeaderEpoch } = item;
+  if (request.replicaId !== readerId.consumer || timestampMs !== lookupTimestamp.latest) return undefined;
+  if (replicas.metadata.partitions.topicGeneration(row) !== topicGeneration) return undefined;
+  const partition = replicas.peek(row);
+  if (partition === undefined) {
+    const latest = replicas.sleepManager?.leaders.latestOf(row) ?? null;
+    if (latest === null) return undefined;
+    const refused = leaderEpochError(currentLeaderEpoch, latest.leaderEpoch);
+    return refused === 0 ? { errorCode: 0, timestampMs: -1, ...latest } : failedLookup(refused);
+  }
+  const isServing = partition.identity.topicGeneration === topicGeneration && partition.isOpen;
+  if (!isServing || partition.role !== 'leader' || !replicas.summaries.wouldHaveOne(partition)) return undefined;
+  // The latest offset is found without any I/O.
+  let result: ListOffsetsResult | undefined;
+  lookUpOffset(partition, item, request, (found) => {
+    result = found;
+  });
+  return result;
+}
 
 function lookUpOffset(
   partition: Partition,

@@ -2,6 +2,7 @@
  * Nodes stop while their partitions sleep, and the files of one are changed before it starts again. Whatever the summaries
  * say, every acknowledged record stays readable and the replicas end up equal. A log that nobody has changed is not opened.
  */
+import { summaryLimits } from '#engine/base/partition-limits.ts';
 import { summaryFileName } from '#engine/log/files/summary-file.ts';
 import { strayMessages } from '#engine/log/recovery/stray-log.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
@@ -24,7 +25,7 @@ const claims = /only copy|stray|lost|damaged|another history/;
 export const summaryPaths = [
   ...endings,
   ...Object.keys(changes),
-  ...[dataTopic, compactedTopic].flatMap((topic) => [1, 3].map((count) => stayedClosed(`${topic}-0`, count))),
+  ...[dataTopic, compactedTopic].flatMap((topic) => [1, 2, 3].map((count) => stayedClosed(`${topic}-0`, count))),
 ];
 
 export class SummarySimulation {
@@ -41,7 +42,11 @@ export class SummarySimulation {
     this.#world = world;
     this.#random = world.chance();
     const setup = drawLossSetup(world.chance());
-    const properties = new Map([...setup.properties, ['millrace.partition.idle.ms', '400']]);
+    const properties = new Map([
+      ...setup.properties,
+      ['millrace.partition.idle.ms', '400'],
+      ['log.segment.delete.delay.ms', '1200'],
+    ]);
     this.#cluster = new Cluster({ ...setup, properties }, world);
     this.#workload = new LossWorkload(this.#cluster, this.#models);
     world.losses = { alarm: (id, what) => this.#warned(id, what), refused: () => false };
@@ -67,7 +72,9 @@ export class SummarySimulation {
     const { nodes } = this.#cluster;
     const [victim, ending] = [pick(random, nodes), pick(random, [...endings, 'kill -9', 'a clean stop'] as const)];
     const isPowerFailure = ending.startsWith('a power failure');
-    const stopped = !isPowerFailure && random.oneIn(2) ? nodes : [victim];
+    const others = nodes.filter((node) => node !== victim);
+    // Without a quorum nobody is fenced, so two killed nodes go on leading followers that have not restarted.
+    const stopped = [victim, ...others.slice(0, isPowerFailure ? 0 : pick(random, [0, 0, 1, others.length]))];
     this.#world.coverage.count(ending);
     await workload.work(1 + random.below(20));
     await this.#sleep();
@@ -82,8 +89,10 @@ export class SummarySimulation {
     else await workload.pass(random.below(4_000));
     for (const node of stopped) node.start();
     await workload.until('all replicas are in sync', () => this.#cluster.isWhole && workload.isInSync);
-    await workload.pass(2_500);
-    if (!isChanged && !isWritten && !isPowerFailure) this.#checkClosed(stopped.length);
+    const staysClosed = !isChanged && !isWritten && !isPowerFailure;
+    // A leader that has not heard of all summaries opens its log only after a while.
+    await workload.pass(2_500 + (staysClosed ? summaryLimits.peersMs : 0));
+    if (staysClosed) this.#checkClosed(stopped.length);
     await this.#checkRecords(victim);
   }
 

@@ -51,6 +51,15 @@ export class IdleTopic {
     }, `${this.name} is in sync`);
   }
 
+  async assertEnds(): Promise<void> {
+    const requests = this.values.map((_, partition) => ({ topic: this.name, partition, at: 'latest' as const }));
+    const ends = await this.client.admin.offsets(requests, 'read_committed');
+    assert.deepEqual(
+      ends.map(({ offset }) => offset),
+      this.values.map(({ length }) => length),
+    );
+  }
+
   async assertReadable(cluster: TestCluster): Promise<void> {
     for (const [partition, values] of this.values.entries()) {
       const read = await eventually(async () => {
@@ -62,16 +71,20 @@ export class IdleTopic {
   }
 }
 
+async function gaugesOf(metricsPort: number, wanted: string): Promise<number[]> {
+  return (await scrape(metricsPort)).samples.flatMap(({ name, value }) => (name === wanted ? value : []));
+}
+
+export async function areAllClosed(metricsPort: number): Promise<boolean> {
+  const counts = await gaugesOf(metricsPort, 'millrace_open_partitions');
+  return counts.length > 0 && counts.every((count) => count === 0);
+}
+
 /** A shard writes its gauges together with its idle time. Until it has, they may miss the logs that were just opened. */
 export async function untilAllClosed(metricsPort: number): Promise<void> {
-  const gauges = async (wanted: string) =>
-    (await scrape(metricsPort)).samples.flatMap(({ name, value }) => (name === wanted ? value : []));
-  const idleTimes = () => gauges('millrace_shard_idle_seconds_total');
+  const idleTimes = () => gaugesOf(metricsPort, 'millrace_shard_idle_seconds_total');
   const before = await eventually(idleTimes);
   assert.notEqual(before.length, 0);
   await until(async () => (await idleTimes()).every((value, shard) => value !== before[shard]), 'the gauges are fresh');
-  await eventually(async () => {
-    const counts = await gauges('millrace_open_partitions');
-    return counts.length > 0 && counts.every((count) => count === 0);
-  }, 'no partition is open');
+  await eventually(() => areAllClosed(metricsPort), 'no partition is open');
 }

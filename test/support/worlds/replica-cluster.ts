@@ -34,6 +34,8 @@ export interface ReplicaClusterOptions {
   readonly acls?: readonly StandardAcl[];
   /** Whether each Fetch response is compared with a full scan of its session, as it is by default. */
   readonly checksFetches?: boolean;
+  /** Closed logs have summaries, which every start trusts as it does after a kill. */
+  readonly keepsSummaries?: boolean;
   readonly topicConfigs?: ReadonlyMap<string, string>;
   readonly properties?: ReadonlyMap<string, string>;
   /** Cluster-wide dynamic configs. */
@@ -112,6 +114,7 @@ export class ReplicaCluster {
       leader: 0,
       acls: [],
       checksFetches: true,
+      keepsSummaries: false,
     };
     this.#options = { seed: 1, nodes: 3, shards: 2, partitions: 2, directories: 1, diskMs: 0, ...plain, ...options };
     this.random = new SeededRandom(this.#options.seed);
@@ -174,7 +177,7 @@ export class ReplicaCluster {
   }
 
   async startNode(id: number, predecessor?: ReplicaNode, lastStop?: LastStop): Promise<ReplicaNode> {
-    const { shards, topicConfigs, properties, brokerConfigs, acls, checksFetches } = this.#options;
+    const { shards, topicConfigs, properties, brokerConfigs, acls, checksFetches, keepsSummaries } = this.#options;
     const disk = this.disks.get(id)!;
     const scoped = this.directoryNames.map((name, at) => new ScopedDisk(disk, name, () => this.#loseDirectory(id, at)));
     this.#scoped.set(id, scoped);
@@ -190,6 +193,7 @@ export class ReplicaCluster {
       brokerConfigs,
       acls,
       checksFetches,
+      keepsSummaries,
       predecessor,
       lastStop,
       crash: this.lastCrash,

@@ -16,16 +16,18 @@ import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
 import { alterLogDirectory } from '#engine/replica/alter-log-directory.ts';
 import type { CheckpointFiles } from '#engine/replica/host.ts';
-import type { LogDirectory } from '#engine/replica/log-directory.ts';
+import { directoryWord, type LogDirectory } from '#engine/replica/log-directory.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import type { LastStop } from '#engine/replica/recovery/unclean-recovery.ts';
 import { Shard } from '#engine/shard/shard.ts';
 import { ProcessMemory } from '#engine/threads/thread-memory.ts';
+import { checksum } from '#native/checksum.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { jobsOver } from './cleaning-jobs.ts';
 import type { FakeNetwork } from './fake-network.ts';
 import { FullScan } from './full-scan.ts';
 import type { MemoryLogger } from './memory-logger.ts';
+import { firstDirectory } from './partition-state.ts';
 import type { ModelTopic } from './replica-controller.ts';
 import { codecsOfShard, sharedByShards, startCoordinatorEnd } from './shard-surroundings.ts';
 
@@ -47,6 +49,7 @@ export interface ReplicaNodeOptions {
   readonly properties: ReadonlyMap<string, string>;
   readonly acls: readonly StandardAcl[];
   readonly checksFetches: boolean;
+  readonly keepsSummaries: boolean;
   readonly crash?: LogDirectory['crash'];
   /** The same process before its shards died. Its shared columns are kept. */
   readonly predecessor?: ReplicaNode | undefined;
@@ -109,8 +112,11 @@ export class ReplicaNode {
       );
     }
     this.#metadata = new SharedMetadata(this.#writer.describe());
-    this.#directories = options.disks.map((disk) => {
-      const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(4)];
+    this.#directories = options.disks.map((disk, index) => {
+      const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(8)];
+      // The slots of the summary file outlive the shards.
+      const slots = predecessor && new Int32Array(predecessor.#directories[index].logsWord)[directoryWord.summarySlots];
+      new Int32Array(logsWord)[directoryWord.summarySlots] = slots ?? 0;
       return { path: disk.root, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 };
     });
     this.#checkpoints = new LogCheckpoints(this.#directories, this.#metadata, options.logger);
@@ -127,6 +133,9 @@ export class ReplicaNode {
       checkpoints: node.#checkpoints,
       logger: options.logger,
       randomHex: hex,
+      summaries: options.keepsSummaries
+        ? { checksum, directoryIds: options.disks.map(() => firstDirectory), brokerEpoch: 1, intactEpoch: 1 }
+        : undefined,
     });
     if (options.predecessor === undefined) await finder.find();
     node.#makeShards();

@@ -1,11 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasAllOf, type LogSummary, mayNeedCleaning, mayNeedRetention } from '#engine/base/log-summary.ts';
+import {
+  hasAllOf,
+  type LogSummary,
+  mayNeedCleaning,
+  mayNeedRetention,
+  oldestTime,
+  withOldestTime,
+} from '#engine/base/log-summary.ts';
 import { completed } from '#engine/base/promised.ts';
 import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { decodeSummaryEntry, encodeSummaryEntry, slotBytes } from '#engine/log/files/summary-file.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { checksum } from '#native/checksum.ts';
+import { until } from '../../../../support/nodes/until.ts';
 import { appendTo, testTopicId } from '../../../../support/worlds/log-fixture.ts';
 import { batchBytes, openStored, pathOf, storedLog, without } from '../stored-log.ts';
 
@@ -86,7 +94,15 @@ test('retention and the cleaner open a closed log only if the present config may
     [false, true],
   );
   assert.equal(isDue({ retentionMs: 1, cleanupDelete: false }), false);
-  assert.ok(isDue({ isTiered: true }) && isDue({}, 3999) && isDue({}, 5000, { ...known, oldestMs: 0 }));
+  assert.ok(isDue({ isTiered: true }) && isDue({}, 5000, { ...known, oldestMs: oldestTime.belowStart }));
+  // A time that is unknown or lies in the future matters only to retention by time.
+  for (const oldestMs of [oldestTime.unknown, 5001]) {
+    const configs = [{ retentionMs: 9000 }, {}, { retentionMs: 9000, cleanupDelete: false }];
+    assert.deepEqual(
+      configs.map((config) => isDue(config, 5000, { ...known, oldestMs })),
+      [true, false, false],
+    );
+  }
   assert.deepEqual(
     [4, 8].map((cleanedOffset) => mayNeedCleaning({ ...known, cleanedOffset })),
     [true, false],
@@ -98,6 +114,35 @@ test('a segment below the log start offset keeps retention due', async () => {
   const log = await open(files, { cleanShutdown: false, recoveryPoint: 0 });
   log.deleteRecordsBefore(4);
   assert.ok(mayNeedRetention(log.summary!, { ...defaultLogConfig, retentionMs: -1 }, 5000));
+});
+
+test('a log that was only read keeps the time of its oldest segment, unless that segment is another one', () => {
+  assert.equal(summary.oldestMs, oldestTime.unknown);
+  const former = { ...summary, oldestMs: 4000 };
+  const timeAfter = (change: object) => withOldestTime({ ...summary, ...change }, former).oldestMs;
+  assert.deepEqual([{}, { oldestMs: 7000 }, { logStartOffset: 4 }, { oldestBytes: 1 }].map(timeAfter), [
+    4000,
+    7000,
+    oldestTime.unknown,
+    oldestTime.unknown,
+  ]);
+});
+
+test('a log keeps its summary when it notes an unclean epoch', async () => {
+  const log = await open();
+  await completed((done) => log.setUncleanEpochs({ unclean: 2, unverified: 3 }, done));
+  assert.deepEqual(log.summary, { ...summary, uncleanEpoch: 2, unverifiedEpoch: 3, closedMs: log.summary?.closedMs });
+});
+
+test('a log has no summary until the files of its deleted segments are removed, and retention is due then', async () => {
+  const { log, disk, clock } = await openStored(files, { config: { retentionMs: -1, fileDeleteDelayMs: 500 } });
+  const hasDeletedFiles = () => Object.keys(disk.contents()).some((path) => path.endsWith('.deleted'));
+  log.deleteRecordsBefore(4);
+  await new Promise((done) => log.applyRetention(clock.wallMs(), done));
+  assert.deepEqual([hasDeletedFiles(), log.summary, log.nextRetentionMs], [true, null, clock.wallMs() + 500]);
+  clock.advance(500);
+  await until(() => !hasDeletedFiles() && log.summary !== null);
+  assert.deepEqual([log.summary!.logStartOffset, log.nextRetentionMs], [4, Number.MAX_SAFE_INTEGER]);
 });
 
 test('a slot is read back, unless it is unused, cut or has any flipped bit', () => {

@@ -34,6 +34,7 @@ export interface ReplicaClusterOptions {
   readonly acls?: readonly StandardAcl[];
   /** Whether each Fetch response is compared with a full scan of its session, as it is by default. */
   readonly checksFetches?: boolean;
+  /** Closed logs have summaries, which every start trusts as it does after a kill. */
   readonly keepsSummaries?: boolean;
   readonly topicConfigs?: ReadonlyMap<string, string>;
   readonly properties?: ReadonlyMap<string, string>;

@@ -16,7 +16,7 @@ import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
 import { alterLogDirectory } from '#engine/replica/alter-log-directory.ts';
 import type { CheckpointFiles } from '#engine/replica/host.ts';
-import type { LogDirectory } from '#engine/replica/log-directory.ts';
+import { directoryWord, type LogDirectory } from '#engine/replica/log-directory.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import type { LastStop } from '#engine/replica/recovery/unclean-recovery.ts';
 import { Shard } from '#engine/shard/shard.ts';
@@ -113,8 +113,11 @@ export class ReplicaNode {
       );
     }
     this.#metadata = new SharedMetadata(this.#writer.describe());
-    this.#directories = options.disks.map((disk) => {
+    this.#directories = options.disks.map((disk, index) => {
       const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(8)];
+      // The slots of the summary file outlive the shards.
+      const slots = predecessor && new Int32Array(predecessor.#directories[index].logsWord)[directoryWord.summarySlots];
+      new Int32Array(logsWord)[directoryWord.summarySlots] = slots ?? 0;
       return { path: disk.root, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 };
     });
     this.#checkpoints = new LogCheckpoints(this.#directories, this.#metadata, options.logger);

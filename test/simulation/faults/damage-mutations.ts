@@ -4,8 +4,8 @@ export const damageMutations: readonly Mutation[] = [
   {
     name: 'a log that lost records while it was closed is still served',
     file: 'engine/replica/damaged-logs.ts',
-    from: 'if (missing === null) return mayCompare ?',
-    to: 'if (missing !== undefined) return false ?',
+    from: 'const missing = loss ?? (',
+    to: 'const missing = null && (',
     seeds: 100,
     withDamage: true,
   },

@@ -44,7 +44,7 @@ test('idle logs lose nothing on the way back to 0.8.0 and forward again, with wr
     await Promise.all(ports.map(untilAllClosed));
     await cluster.node(id)[ending]();
     await topic.write(`while ${step}`, 4);
-    const isForward = readlinkSync(members[id - 1].program) === released && target === current;
+    const isForward: boolean = readlinkSync(members[id - 1].program) === released && target === current;
     rmSync(members[id - 1].program);
     symlinkSync(target, members[id - 1].program);
     await cluster.node(id).start();

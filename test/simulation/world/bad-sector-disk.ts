@@ -2,6 +2,8 @@ import { type Disk, DiskError, type DiskFile, type Done } from '#engine/base/dis
 import { type ForwardedOperation, ForwardingDisk } from '../../support/worlds/forwarding-disk.ts';
 import type { SimulatedNode as StoredNode } from '../../support/worlds/simulated-files.ts';
 
+const pageBytes = 4096;
+
 export interface BadSector {
   readonly startBytes: number;
   readonly endBytes: number;
@@ -28,7 +30,10 @@ export class BadSectorDisk extends ForwardingDisk {
         if (sector.startBytes >= operation.sizeBytes) sector.failuresLeft = 0;
     } else if (operation.kind === 'write') {
       const bytes = operation.buffers.reduce((sum, { length }) => sum + length, 0);
-      for (const sector of this.#within(operation.path, operation.positionBytes, bytes)) sector.failuresLeft = 0;
+      // The kernel writes whole pages, so an append to a partly filled one replaces its sectors too.
+      const pageStart = operation.positionBytes - (operation.positionBytes % pageBytes);
+      const written = bytes === 0 ? 0 : operation.positionBytes + bytes - pageStart;
+      for (const sector of this.#within(operation.path, pageStart, written)) sector.failuresLeft = 0;
     }
     run();
   }

@@ -3,7 +3,7 @@ import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
 import type { Timer } from '../base/clock.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
-import { batchBaseOffset, batchIdentity } from '../protocol/records/batch-view.ts';
+import { batchBaseOffset, batchIdentity, batchLastOffset } from '../protocol/records/batch-view.ts';
 import { Raft } from '../raft/raft.ts';
 import type {
   KraftUpgradeRejection,
@@ -262,7 +262,7 @@ export class RaftDriver implements MetadataLog {
 
   #appendBatch(bytes: Uint8Array): void {
     this.#log.append(bytes);
-    this.#storage.sampler.appended(batchBaseOffset(bytes, 0), batchIdentity(bytes, 0));
+    this.#storage.sampler.appended(batchBaseOffset(bytes, 0), batchLastOffset(bytes, 0), batchIdentity(bytes, 0));
   }
 
   #requireLeadership(epoch: LeaderEpoch): void {

@@ -70,7 +70,7 @@ export async function openRaftStorage(
   if (latest !== null) sampler.reset(latest, control.lastTimestampMs);
   await readLog(log, latest?.offset ?? 0, checksum, logger, (bytes, at) => {
     if (batchIsControl(bytes, at)) control.take(bytes, at, (index) => batchBaseOffset(bytes, at) + index);
-    sampler.appended(batchBaseOffset(bytes, at), batchIdentity(bytes, at));
+    sampler.appended(batchBaseOffset(bytes, at), batchLastOffset(bytes, at), batchIdentity(bytes, at));
   });
   return {
     disk,

@@ -101,8 +101,13 @@ function omitsCommittedRecords(sample: ComparedSample, { snapshot, diverging, ba
   return snapshot === null && diverging === null && batches.length === 0 && highWatermark > sample.before.offset;
 }
 
+/** A snapshot ends between two batches. The replica would otherwise continue its log right after the other history's. */
+function endsInside(sample: ComparedSample, { offset, epoch }: OffsetAndEpoch): boolean {
+  return 'crc' in sample && epoch === sample.epoch && sample.before.offset < offset && offset <= sample.lastOffset;
+}
+
 function matchOf(sample: ComparedSample, { snapshot, batches, epoch }: FetchResponse): BatchMatch {
-  if (snapshot !== null) return 'unknown';
+  if (snapshot !== null) return endsInside(sample, snapshot) ? 'forked' : 'unknown';
   // A leader has all records of its own epoch.
   if (batches.length === 0) return sample.epoch === epoch ? 'forked' : 'absent';
   if ('crc' in sample) return compareBatches(sample, batches[0]);

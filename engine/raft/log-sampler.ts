@@ -29,9 +29,9 @@ export class LogSampler {
     return this.#recent.findLast(({ before }) => before.offset < offset);
   }
 
-  appended(baseOffset: Offset, { epoch, crc }: BatchIdentity): void {
+  appended(baseOffset: Offset, lastOffset: Offset, { epoch, crc }: BatchIdentity): void {
     const before = { offset: baseOffset, epoch: this.#epoch };
-    const sample = { before, epoch, crc, isFirstOfEpoch: epoch !== before.epoch };
+    const sample = { before, lastOffset, epoch, crc, isFirstOfEpoch: epoch !== before.epoch };
     this.#epoch = epoch;
     this.#last = epoch === this.#firsts.at(-1)?.epoch ? sample : undefined;
     if (this.#last === undefined) this.#firsts.push(sample);

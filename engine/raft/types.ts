@@ -111,6 +111,7 @@ export interface ReplicatedBatch extends BatchIdentity {
 export interface LogSample extends BatchIdentity, EpochSample {
   /** The end of the log before the batch. */
   readonly before: OffsetAndEpoch;
+  readonly lastOffset: Offset;
 }
 
 /** The last batch of a snapshot, of which the snapshot's header has only the timestamp. */

@@ -430,3 +430,14 @@ test("a fork is found at the end of an earlier epoch if the leader's snapshot hi
   write('later', 2);
   assert.deepEqual([broker.obstacle?.kind, contentOf(broker)], ['leader-lacks-records', before]);
 });
+
+test("a fork is found if the leader's snapshot ends inside the replica's last batch", () => {
+  const { write, controller, broker, endOffset } = withEqualEnds(true);
+  broker.log.batches.pop();
+  broker.log.batches.push({ ...broker.log.batches.pop()!, lastOffset: endOffset - 1 });
+  const before = contentOf(broker);
+  controller.log.takeSnapshot(endOffset - 1);
+  startWithCheckpoint(broker, endOffset);
+  write('later', 2);
+  assert.deepEqual([broker.obstacle?.kind, contentOf(broker)], ['leader-lacks-records', before]);
+});

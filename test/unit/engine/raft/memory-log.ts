@@ -42,7 +42,7 @@ export class MemoryLog implements RaftLogView {
   private sampler(): LogSampler {
     const sampler = new LogSampler();
     sampler.reset(this.base, this.snapshot?.batches.at(-1)?.timestampMs ?? 0);
-    for (const batch of this.batches) sampler.appended(batch.baseOffset, batch);
+    for (const batch of this.batches) sampler.appended(batch.baseOffset, batch.lastOffset, batch);
     return sampler;
   }
 

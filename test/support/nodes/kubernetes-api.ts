@@ -35,6 +35,7 @@ export async function installerOver(
     '/apis/apps/v1': resources('apps/v1', 'StatefulSet'),
     '/apis/policy/v1': resources('policy/v1', 'PodDisruptionBudget'),
     [`/api/v1/namespaces/${namespace}/configmaps/${configMap.metadata.name}`]: configMap,
+    [`/api/v1/namespaces/${namespace}/configmaps`]: { apiVersion: 'v1', kind: 'ConfigMapList', items: [configMap] },
   };
   const server = createServer((request, response) => {
     const page = pages[request.url!.split('?')[0]];

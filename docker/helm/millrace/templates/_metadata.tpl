@@ -26,6 +26,26 @@
 {{- dig "metadata" "annotations" "millrace/voters" "" $map }}
 {{- end }}
 
+{{/* The name under which this cluster was installed, if the values now give it another one. */}}
+{{- define "millrace.formerName" -}}
+{{- $former := "" }}
+{{- if not (include "millrace.storedVoters" (list . (include "millrace.name" .))) }}
+  {{- if and (not (contains "/charts/" .Template.BasePath)) (include "millrace.storedVoters" (list . .Release.Name)) }}
+    {{- $former = .Release.Name }}
+  {{- else if .Release.IsUpgrade }}
+    {{- range (lookup "v1" "ConfigMap" .Release.Namespace "").items }}
+      {{- $notes := .metadata.annotations | default dict }}
+      {{- /* A parent may have this chart several times, under different aliases. */}}
+      {{- $isOfChart := eq (get $notes "millrace/chart" | default $.Chart.Name) $.Chart.Name }}
+      {{- if and (hasKey $notes "millrace/voters") (eq (get $notes "meta.helm.sh/release-name") $.Release.Name) $isOfChart }}
+        {{- $former = trimSuffix "-cluster" .metadata.name }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- $former }}
+{{- end }}
+
 {{/* The content of a resource's `metadata`. Takes a dict with root and name, and optionally app, labels and annotations. */}}
 {{- define "millrace.metadata" -}}
 {{- $own := dict "app.kubernetes.io/name" (.app | default (include "millrace.name" .root)) -}}

@@ -27,9 +27,8 @@
     {{- if not (has (int .) $ids) }}{{ fail (printf "maintenance names node %d, which the cluster does not have." (int .)) }}{{ end }}
   {{- end }}
 {{- end }}
-{{- $isRenamed := and (ne $name .Release.Name) (not (include "millrace.storedVoters" (list . $name))) }}
-{{- if and $isRenamed (not (contains "/charts/" .Template.BasePath)) (include "millrace.storedVoters" (list . .Release.Name)) }}
-  {{- fail (printf "This cluster is called %[1]s, and as %[2]s it would start on empty volumes. Remove nameOverride and fullnameOverride. For a new cluster, uninstall this one, and delete its volumes and the ConfigMap %[1]s-cluster." .Release.Name $name) }}
+{{- with include "millrace.formerName" . }}
+  {{- fail (printf "This cluster is called %[1]s, and as %[2]s it would start on empty volumes. Set fullnameOverride=%[1]s. For a new cluster, uninstall this one, and delete its volumes and the ConfigMap %[1]s-cluster." . $name) }}
 {{- end }}
 {{- $own := list "node.id" "broker.id" "process.roles" "log.dir" "log.dirs" "metadata.log.dir" "millrace.metrics.listener" }}
 {{- $own = concat $own (list "listeners" "advertised.listeners" "listener.security.protocol.map") }}

@@ -7,7 +7,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- $annotations := dict "helm.sh/resource-policy" "keep" "millrace/voters" (include "millrace.voters" .) }}
+  {{- $annotations := dict "helm.sh/resource-policy" "keep" "millrace/chart" .Chart.Name "millrace/voters" (include "millrace.voters" .) }}
   {{- include "millrace.metadata" (dict "root" . "name" $name "annotations" $annotations) | nindent 2 }}
 immutable: true
 data:

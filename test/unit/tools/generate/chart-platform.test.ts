@@ -38,9 +38,9 @@ function copyOfChart(folder: string): string {
   return folder;
 }
 
-function parentChart(t: TestContext): string {
+function parentChart(t: TestContext, alias?: string): string {
   const folder = tempDirFor(t);
-  const dependencies = [{ name: 'millrace', version: '*', condition: 'millrace.enabled' }];
+  const dependencies = [{ name: 'millrace', alias, version: '*', condition: 'millrace.enabled' }];
   const chart = { apiVersion: 'v2', name: 'shop', version: '1.0.0', dependencies };
   writeFileSync(join(folder, 'Chart.yaml'), JSON.stringify(chart));
   copyOfChart(join(folder, 'charts/millrace'));
@@ -173,4 +173,22 @@ test('an installed dependency keeps its name', async (t) => {
       [name],
     );
   }
+});
+
+test('an upgrade cannot change the name, whichever value has set it', async (t) => {
+  if (!requireHelm(t)) return;
+  const stored = (owner: string): KubernetesObject => {
+    const map = only(renderChart({ fullnameOverride: 'events' }, owner), 'ConfigMap');
+    const annotations = { ...map.metadata.annotations, 'meta.helm.sh/release-name': owner };
+    return { ...map, metadata: { ...map.metadata, annotations } };
+  };
+  const upgrade = async (owner: string, chart: string, ...flags: string[]) =>
+    (await installerOver(t, stored(owner), 'shop', chart))('--is-upgrade', ...flags);
+  await upgrade('shop', chartFolder, '--set=fullnameOverride=events');
+  await assert.rejects(upgrade('shop', chartFolder), /is called events, and as shop it would start on empty volumes/);
+  await assert.rejects(upgrade('shop', chartFolder, '--set=fullnameOverride=kafka'), /Set fullnameOverride=events/);
+  await assert.rejects(upgrade('shop', parentChart(t)), /is called events, and as shop-millrace/);
+  // The cluster belongs to another release, or to another dependency of this one.
+  await upgrade('other', parentChart(t));
+  await upgrade('shop', parentChart(t, 'second'));
 });

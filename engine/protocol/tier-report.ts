@@ -71,6 +71,14 @@ export interface TierStatus {
   readonly problems: readonly TierProblem[];
   /** Tiered bytes of the partitions that the broker leads, for topics that have some. Absent in release f2bcebd7. */
   readonly topics?: readonly TieredSize[];
+  /** What the properties file asks of `__remote_log_metadata`, which DescribeConfigs hides. Absent up to release 0.8.0. */
+  readonly topicProperties?: readonly TopicProperty[];
+}
+
+export interface TopicProperty {
+  /** Without the prefix `rlmm.config.`. */
+  readonly name: string;
+  readonly value: number;
 }
 
 export interface TieredSize {
@@ -105,6 +113,7 @@ const tierStatusShape = shape.fields<TierStatus>({
     }),
   ),
   topics: shape.optional(shape.listOf(shape.fields<TieredSize>({ topic: shape.text, sizeBytes: shape.number }))),
+  topicProperties: shape.optional(shape.listOf(shape.fields<TopicProperty>({ name: shape.text, value: shape.number }))),
 });
 
 export const tierStatusResponseShape: shape.Shape<TierStatusResponse> = (value) =>

@@ -1,6 +1,7 @@
 /** The properties of Apache Kafka's TopicBasedRemoteLogMetadataManager, which take the prefix `rlmm.config.`. */
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { ConfigError } from '../metadata/config/types.ts';
+import type { TopicProperty } from '../protocol/tier-report.ts';
 import type { MetadataTopicShape } from './metadata-topic.ts';
 
 export interface MetadataSettings {
@@ -8,6 +9,8 @@ export interface MetadataSettings {
   readonly retryMs: number;
   /** The topic's creation settings for a cluster of this size. */
   readonly shape: (brokerCount: number) => MetadataTopicShape;
+  /** Those of them that the properties file has. */
+  readonly topicProperties: readonly TopicProperty[];
 }
 
 /** Only whole segments can be deleted, so this topic uses small ones. */
@@ -22,10 +25,17 @@ export function metadataSettings({ values, originals }: BrokerConfig): MetadataS
     if (/^-?\d{1,15}$/.test(text) && Number(text) >= min) return Number(text);
     throw new ConfigError(`Invalid value ${text} for configuration ${key}: Value must be a number, at least ${min}`);
   };
-  const partitionCount = whole('topic.num.partitions', 1) ?? 50;
-  const givenFactor = whole('topic.replication.factor', 1);
-  const givenInSync = whole('topic.min.isr', 1);
+  const topicProperties: TopicProperty[] = [];
+  const ofTopic = (name: string): number | undefined => {
+    const value = whole(`topic.${name}`, 1);
+    if (value !== undefined) topicProperties.push({ name: `remote.log.metadata.topic.${name}`, value });
+    return value;
+  };
+  const partitionCount = ofTopic('num.partitions') ?? 50;
+  const givenFactor = ofTopic('replication.factor');
+  const givenInSync = ofTopic('min.isr');
   return {
+    topicProperties,
     waitMs: whole('consume.wait.ms', 0) ?? 120_000,
     retryMs: whole('initialization.retry.interval.ms', 0) ?? 100,
     shape: (brokerCount) => {

@@ -108,7 +108,9 @@ export class Tier {
     const { total, problems, topics: figures } = this.report();
     const topics = figures.flatMap(([topic, { sizeBytes }]) => (sizeBytes > 0 ? { topic, sizeBytes } : []));
     const { prefix, layout } = store;
-    return { address: store.objects.address, prefix, layout, isLoaded: metadata.isReady, total, problems, topics };
+    const { address } = store.objects;
+    const { topicProperties } = this.metadataSettings;
+    return { address, prefix, layout, isLoaded: metadata.isReady, total, problems, topics, topicProperties };
   }
 
   private scheduleSurvey(delayMs: number): void {

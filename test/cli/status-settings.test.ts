@@ -9,6 +9,8 @@ import { repositoryRoot } from '#tools/source-files.ts';
 import { InProcessCli } from '../support/clients/in-process-cli.ts';
 import { ClusterNode, freeNodePorts, startAll, TestCluster } from '../support/nodes/cluster.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
+import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
 import { eventually, until } from '../support/nodes/until.ts';
 
 async function warningsOf(server: string, about: RegExp): Promise<{ what: string; advice: string }[]> {
@@ -87,4 +89,33 @@ test('after a cluster has grown from one broker to three, the commands of status
     execFileSync(join(repositoryRoot, 'bin', program), words);
   }
   await until(async () => (await warningsOf(server, /apply/)).length === 0);
+});
+
+test('the properties of __remote_log_metadata are reported if they were changed after its creation', async (t) => {
+  const [place] = await freeNodePorts(1);
+  const tiering = { ...tieringProperties(tempDirFor(t)), 'num.io.threads': '1' };
+  const first = new ClusterNode(place, [place], { properties: tiering });
+  await startAll(t, [first]);
+  const server = first.running.bootstrap;
+  {
+    await using client = await connect({ bootstrap: server });
+    await client.admin.createTopic({ name: 'orders', configs: tieredAtOnce });
+    await eventually(() => client.admin.findTopic('__remote_log_metadata'));
+  }
+  assert.deepEqual(await warningsOf(server, /apply/), []);
+  await first.stop();
+
+  const changed = ['num.partitions=4', 'replication.factor=3', 'min.isr=2'].map(
+    (each) => `remote.log.metadata.topic.${each}`,
+  );
+  const lines = Object.fromEntries(changed.map((each) => `rlmm.config.${each}`.split('=')));
+  const properties = { ...tiering, ...lines, 'log.dirs': first.directory };
+  await startAll(t, [new ClusterNode(place, [place], { properties })]);
+  const reported = async () => (await warningsOf(server, /apply/)).map(({ what }) => what.split(' ')[3]);
+  await until(async () => (await reported()).length > 0);
+  assert.deepEqual(await reported(), changed);
+  const [, , { advice }] = await warningsOf(server, /apply/);
+  const [program, ...words] = advice.match(/kafka-configs\.sh .*/)![0].split(' ');
+  execFileSync(join(repositoryRoot, 'bin', program), words);
+  await until(async () => (await reported()).length === 2);
 });

@@ -1,8 +1,10 @@
 /** Finds the settings that do not apply, because the cluster's metadata has other values. */
 import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
-import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { readTierStatus } from '#client/tier-status.ts';
 import { type QuorumMember, votersIn } from '#engine/base/quorum-members.ts';
+import { remoteMetadataTopic } from '#engine/metadata/image/states.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Diagnostic } from '../../common/diagnostic.ts';
 import type { HealthFacts } from '../facts.ts';
@@ -17,7 +19,7 @@ export async function unappliedSettings(client: Client, facts: HealthFacts): Pro
   const nodes = await client.admin.nodes();
   const reasons: string[] = [];
   // A topic that the user may not describe must not hide the other findings.
-  const unknown = (error: unknown): CreatedTopic[] => {
+  const unknown = (error: unknown): never[] => {
     if (!isError(error)) throw error;
     reasons.push(error.message);
     return [];
@@ -29,11 +31,14 @@ export async function unappliedSettings(client: Client, facts: HealthFacts): Pro
     facts.members(),
     facts.controllerProperties(),
   ]);
+  const isTiered = topics.flat().some(({ name }) => name === remoteMetadataTopic);
+  const tiers = isTiered ? await Promise.all(nodes.map((node) => readTier(client, node).catch(unknown))) : [];
+  const files = [...brokers, ...tiers.flat()];
   const voters = new Set(votersIn(members).map(({ id }) => id));
   const found = warningsOf([
     ...brokers.flatMap((broker) => overriddenOnBroker(broker, server)),
     ...properties.flatMap((own) => (voters.has(own.id) ? overriddenOnController(own, defaults, server) : [])),
-    ...topics.flat().flatMap((topic) => brokers.flatMap((broker) => fixedAtCreation(broker, topic, server))),
+    ...topics.flat().flatMap((topic) => files.flatMap((file) => fixedAtCreation(file, topic, server))),
     ...brokers.flatMap((broker) => outdatedVoters(broker, members, server)),
   ]);
   const [reason] = reasons.sort();
@@ -46,6 +51,15 @@ async function readBroker(client: Client, node: number): Promise<BrokerSettings>
     client.call(apiKey.DescribeLogDirs, { topics: [], includeBuild: true }, { node }),
   ]);
   return { node, settings, isMillrace: build !== undefined };
+}
+
+/** The properties of `__remote_log_metadata`, whose values a broker reports only with its tiered storage. */
+async function readTier(client: Client, node: number): Promise<BrokerSettings[]> {
+  const properties = (await readTierStatus(client, node))?.topicProperties;
+  if (properties === undefined) return [];
+  const inFile = { configSource: configSource.file, isSensitive: false, synonyms: [] };
+  const settings = properties.map(({ name, value }) => ({ ...inFile, name, value: String(value) }));
+  return [{ node, settings, isMillrace: true }];
 }
 
 async function readTopic(client: Client, name: string): Promise<CreatedTopic[]> {

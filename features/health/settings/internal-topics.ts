@@ -1,5 +1,6 @@
 /** Finds the settings of internal topics that were changed after the topic had been created from them. */
 import { configSource } from '#client/describe-configs.ts';
+import { remoteMetadataTopic } from '#engine/metadata/image/states.ts';
 import { alterCommand, type BrokerSettings, type UnappliedSetting } from './unapplied.ts';
 
 /** The prefix of each topic's keys in the properties file. */
@@ -7,6 +8,7 @@ export const prefixOfTopic: ReadonlyMap<string, string> = new Map([
   ['__consumer_offsets', 'offsets.topic'],
   ['__transaction_state', 'transaction.state.log'],
   ['__share_group_state', 'share.coordinator.state.topic'],
+  [remoteMetadataTopic, 'remote.log.metadata.topic'],
 ]);
 
 export interface CreatedTopic {

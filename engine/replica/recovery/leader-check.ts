@@ -40,6 +40,20 @@ export async function checkAgainstLeader(peers: PeerLogs, leader: NodeId, follow
   return false;
 }
 
+/**
+ * An empty log has no batch to compare. If the partition has ever gone on without some records, it may have done so below
+ * this log's start offset, and the replica would never fetch the new records there. So it begins at the leader's start
+ * offset, which its first fetch finds. Resolves with false if the follower no longer follows this leader.
+ */
+export async function rewindEmptyLog(follower: FollowedPartition): Promise<boolean> {
+  const { log, logConfig, mirror, host } = follower.partition;
+  const mayBeAhead = follower.knowsUncleanEpochs && log.uncleanEpochs.unclean >= 0 && log.logStartOffset > 0;
+  if (!mayBeAhead || log.logEndOffset > log.logStartOffset || logConfig.isTiered || mirror !== undefined) return true;
+  while (follower.isCurrent && (await new Promise((done) => follower.beginAt(0, done))) !== 'ok')
+    await pause(host.clock, maxRetryMs);
+  return follower.isCurrent;
+}
+
 async function removeUnshared(
   follower: FollowedPartition,
   leader: NodeId,

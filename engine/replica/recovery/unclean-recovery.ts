@@ -9,7 +9,7 @@ import type { FollowedPartition } from '../follower.ts';
 import type { Assignment } from '../leadership.ts';
 import type { Partition } from '../partition.ts';
 import { EpochRaises } from './epoch-raises.ts';
-import { awaitUncleanEpochs, checkAgainstLeader } from './leader-check.ts';
+import { awaitUncleanEpochs, checkAgainstLeader, rewindEmptyLog } from './leader-check.ts';
 import { LogComparison } from './log-comparison.ts';
 import { type PeerCalls, PeerLogs } from './peer-logs.ts';
 import { raiseUncleanEpochs } from './unclean-history.ts';
@@ -108,9 +108,11 @@ export class UncleanRecovery {
    * Calls `agreed` once the follower has its leader's unclean epochs, and its log has no fork from the leader's, unless it
    * stops following before that.
    */
-  checkFollower(follower: FollowedPartition, leader: NodeId, mayHaveForked: boolean, agreed: () => void): void {
+  checkFollower(follower: FollowedPartition, leader: NodeId, isInIsr: boolean, agreed: () => void): void {
+    const mayHaveForked = !isInIsr && follower.lastEpoch >= 0;
     awaitUncleanEpochs(this.peers, leader, follower)
       .then((isCurrent) => isCurrent && (!mayHaveForked || checkAgainstLeader(this.peers, leader, follower)))
+      .then((isCurrent) => isCurrent && (isInIsr || rewindEmptyLog(follower)))
       .then((mayFetch) => mayFetch && agreed())
       .catch(this.options.fatal);
   }

@@ -140,7 +140,7 @@ export class ReplicaFetchers implements Followers {
     if (isSettled || host.uncleanRecovery === undefined) this.fetch(following);
     else if (!this.isClosed && log.isCurrent) {
       this.comparingSinceMs.set(identity.row, this.options.clock.monotonicMs());
-      host.uncleanRecovery.checkFollower(log, leader, !isInIsr && log.lastEpoch >= 0, () => this.fetch(following));
+      host.uncleanRecovery.checkFollower(log, leader, isInIsr, () => this.fetch(following));
     }
   }
 

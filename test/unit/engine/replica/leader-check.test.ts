@@ -4,7 +4,7 @@ import { noUncleanEpochs, type UncleanEpochs } from '#engine/log/evidence/unclea
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { FollowedPartition } from '#engine/replica/follower.ts';
 import { ForkCheck, maxFailedAttempts } from '#engine/replica/recovery/fork-check.ts';
-import { awaitUncleanEpochs, checkAgainstLeader } from '#engine/replica/recovery/leader-check.ts';
+import { awaitUncleanEpochs, checkAgainstLeader, rewindEmptyLog } from '#engine/replica/recovery/leader-check.ts';
 import type { PeerLogs } from '#engine/replica/recovery/peer-logs.ts';
 
 test("a follower without a fork is truncated only to drop an empty epoch above its leader's", async (t) => {
@@ -61,4 +61,22 @@ test('a follower stops asking for the unclean epochs once it has another leader'
     requests: 2,
     pauses: 2,
   });
+});
+
+test('an empty log begins again only if the partition may have gone on below its start offset', async () => {
+  const beginsOf = async (own: object, rest: object = {}, knowsUncleanEpochs = true) => {
+    const offsets: number[] = [];
+    const log = { uncleanEpochs: { unclean: 0 }, logStartOffset: 9, logEndOffset: 9, ...own };
+    const host = { clock: { schedule: (_delayMs: number, fire: () => void) => fire() } };
+    const beginAt: FollowedPartition['beginAt'] = (offset, done) => done(offsets.push(offset) === 1 ? 'later' : 'ok');
+    const partition = { log, host, logConfig: { isTiered: false }, ...rest };
+    assert.ok(await rewindEmptyLog({ partition, isCurrent: true, knowsUncleanEpochs, beginAt } as never));
+    return offsets;
+  };
+  assert.deepEqual(await beginsOf({}), [0, 0]);
+  for (const own of [{ logEndOffset: 10 }, { logStartOffset: 0, logEndOffset: 0 }, { uncleanEpochs: noUncleanEpochs }])
+    assert.deepEqual(await beginsOf(own), []);
+  for (const rest of [{ logConfig: { isTiered: true } }, { mirror: {} }])
+    assert.deepEqual(await beginsOf({}, rest), []);
+  assert.deepEqual(await beginsOf({}, {}, false), []);
 });

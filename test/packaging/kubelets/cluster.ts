@@ -30,6 +30,10 @@ const needed =
 
 /** Whether this machine can run the cluster; skips the test if not. */
 export function requireKubernetes(t: TestContext): boolean {
+  if (!existsSync(programs)) {
+    t.skip(`Kubernetes is not installed in ${programs}: nothing was checked on it`);
+    return false;
+  }
   if (!requireHelm(t) || !requireImage(t)) return false;
   if (ownCgroups() === null) return skipForDevice(t, 'a cgroup hierarchy of version 1 for each controller');
   const isMissing = (name: string) =>

@@ -17,14 +17,14 @@ test('a directory that has vanished gets no shared flush, so that each operation
 test('an operation that has flushed alone has freed its place, or later flushes would wait for ever', {
   skip,
 }, async (t) => {
-  const freed = t.mock.fn();
-  t.mock.method(SharedFlushes.prototype, 'run', (operation: FlushingOperation) => operation.runAlone(freed));
+  const freed = new Set<FlushingOperation>();
+  t.mock.method(SharedFlushes.prototype, 'run', (each: FlushingOperation) => each.runAlone(() => freed.add(each)));
   const calls = new DiskCalls(realDisk(tempDirFor(t)));
   await calls.makeDirectory('log');
-  assert.equal(freed.mock.callCount(), 1);
+  assert.equal(freed.size, 1);
   const file = calls.disk.file('log/segment');
   await calls.write(file, 0, Buffer.from('records'));
   await calls.sync(file);
   await calls.close(file);
-  assert.equal(freed.mock.callCount(), 2);
+  assert.equal(freed.size, 2);
 });

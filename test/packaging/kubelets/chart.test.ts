@@ -1,4 +1,4 @@
-/** `npm run test:kubernetes`: the chart under real kubelets. It is too slow for the rotation, and is run for a release. */
+/** `npm run test:kubernetes`: the chart under real kubelets. CI does not install them, so it is run for a release. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';

@@ -294,9 +294,11 @@ export class LogLoader {
       const at = segmentIndexFor(segments, offset);
       if (at >= first && at + 1 < segments.length) segments[at].knownEndOffset = offset + 1;
     }
-    const hadIndex = ({ baseOffset }: Segment) =>
-      this.#files.names.has(offsetFileName(baseOffset, fileSuffix.offsetIndex));
-    recoverSegments(this.#state, first, this.#writer, { ...this.#options, hadIndex }, done);
+    const { names } = this.#files;
+    const isOurs = this.#writer === 'node' || names.has(compactionFileName);
+    const isUnindexed = ({ baseOffset }: Segment) =>
+      isOurs && !names.has(offsetFileName(baseOffset, fileSuffix.offsetIndex));
+    recoverSegments(this.#state, first, this.#writer, { ...this.#options, isUnindexed }, done);
   }
 
   #findMissingSegments(done: Finished): void {

@@ -39,8 +39,8 @@ export interface RecoveryOptions {
   /** The machine has crashed, which explains holes from `recoveryPoint` on. */
   readonly isAfterSystemCrash?: boolean;
   readonly recoveryPoint: number;
-  /** Whether a segment had an offset index when the log was opened. */
-  readonly hadIndex?: (segment: Segment) => boolean;
+  /** Whether this node wrote the segment, and had not given it an index yet. */
+  readonly isUnindexed?: (segment: Segment) => boolean;
 }
 
 interface Recovery {
@@ -58,7 +58,7 @@ export function recoverSegments(
   state: LogState,
   first: number,
   writer: LogWriter,
-  { replicaCount = 0, isAfterSystemCrash = false, recoveryPoint, hadIndex }: RecoveryOptions,
+  { replicaCount = 0, isAfterSystemCrash = false, recoveryPoint, isUnindexed }: RecoveryOptions,
   done: Finished,
 ): void {
   const mayWait = replicaCount > 1 && state.recoveredStrays.value.length < maxRecoveredStrays;
@@ -73,8 +73,7 @@ export function recoverSegments(
     later !== undefined &&
     later.baseOffset > Math.max(state.offsets.logEndOffset, recoveryPoint, state.offsets.cleanedOffset) &&
     isAfterSystemCrash &&
-    writer === 'node' &&
-    hadIndex?.(segment) === false;
+    isUnindexed?.(segment) === true;
   let at = first;
   state.epochs.truncateFromEnd(state.segments[first].baseOffset);
   repeat((again) => {

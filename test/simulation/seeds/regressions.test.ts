@@ -92,7 +92,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withOperators: true }, [980_743], 'the model does not confuse the cleaning of a log with that of its stray log'],
   [{ withLosses: true }, [1_154_371], 'a returning replica fetches new records below its own log start offset'],
   [{ withLosses: true }, [1_195_366], 'an empty replica fetches new records below its own log start offset'],
-  [{ withLosses: true }, [1_180_710], 'a compacted replica ends at the gap that a power failure has left'],
+  [{ withLosses: true }, [1_180_710, 1_222_071], 'a compacted replica ends at the gap that a power failure has left'],
   [{ withLosses: true }, [1_180_900], 'a bad sector just below the log start offset is repaired'],
   [{ withLosses: true }, [1_190_049], 'the model lets an append replace the bad sectors of its page'],
   [

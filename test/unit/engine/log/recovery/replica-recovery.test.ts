@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
+import { checksum } from '#native/checksum.ts';
 import { appendTo, testBatch } from '../../../../support/worlds/log-fixture.ts';
 import type { SimulatedDiskOptions } from '../../../../support/worlds/simulated-disk.ts';
 import { batchBytes, type Files, openStored, pathOf, storedLog, without } from '../stored-log.ts';
@@ -44,6 +45,16 @@ test('after a system crash, a compacted replica ends at a gap behind a segment t
     };
     assert.deepEqual(await endsOf(cleaned, afterCrash), kept);
   }
+});
+
+test('without a recovery point, only a log that Millrace has compacted ends at such a gap', async () => {
+  const unindexed = [pathOf(4, '.index'), pathOf(4, '.timeindex'), 'topic-0/partition.metadata'];
+  const files = without(shortened(await storedLog(), 4, 2), ...unindexed);
+  const options = { ...compacted, isAfterSystemCrash: true, recoveryPoint: 0 };
+  assert.equal((await endsOf(files, options)).end, 10);
+  const state = Buffer.from('0\n0 0 0 0 0 -1 0 0\n');
+  const checkpoint = Buffer.concat([state, Buffer.from(`${checksum.crc32c(state, 0, 0, state.length)}\n`)]);
+  assert.equal((await endsOf({ ...files, 'topic-0/compaction-checkpoint': checkpoint }, options)).end, 6);
 });
 
 test('a compacted replica ends at a gap that its indexes contradict, unless it is the only replica', async () => {

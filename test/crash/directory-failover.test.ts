@@ -12,7 +12,7 @@ import { freePorts } from '../support/nodes/free-port.ts';
 import { type Millrace, type MillraceDidNotServe, startMillrace } from '../support/nodes/millrace.ts';
 import { getPage, scrape } from '../support/nodes/read-metrics.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
-import { until } from '../support/nodes/until.ts';
+import { eventually, until } from '../support/nodes/until.ts';
 import { bundleFaultyDiskNode } from './bundled.ts';
 
 const faultyNode = await bundleFaultyDiskNode();
@@ -103,6 +103,8 @@ async function loseOneLog(t: TestContext, cluster: TestCluster, file: string): P
   await cluster.node(broken).start();
   await until(async () => (await described('alone', 0)).leaderId === broken, 'the log is led again');
   const atBroken = await NodeClient.connect(cluster.portOf(broken), t);
+  // Until the partition has its new role, it serves consumers as a follower, up to its checkpointed high watermark.
+  assert.equal(await eventually(() => atBroken.offset('alone', 0, -1)), 1);
   assert.equal((await atBroken.read('alone')).length, 1);
 }
 

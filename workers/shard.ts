@@ -20,6 +20,7 @@ import { DirectoryState } from '#engine/io/disk/directory-state.ts';
 import { RealDisk } from '#engine/io/disk/real-disk.ts';
 import { SpeedPolicy } from '#engine/io/disk/speed-policy.ts';
 import { volumeSpace } from '#engine/io/disk/volume-space.ts';
+import { threadWriterWaits } from '#engine/io/disk/writer-waits.ts';
 import { jsonLogs } from '#engine/io/json-log.ts';
 import { tokenChecker } from '#engine/io/jwt.ts';
 import { kerberos } from '#engine/io/kerberos.ts';
@@ -80,7 +81,7 @@ export async function runShardWith(task: ShardTask, overrides: ShardOverrides): 
   await new Promise<void>((resolve, reject) => new ShardThread(task, overrides, tiering?.tier, resolve, reject));
 }
 
-const saturation = new SaturationTimer(() => performance.nodeTiming.idleTime);
+const saturation = new SaturationTimer(() => threadWriterWaits.idleMs);
 
 function loopTimes(): LoopTimes {
   const { active, idle } = performance.eventLoopUtilization();

@@ -15,6 +15,7 @@ import { markWritten, type RealFile, shortWriteError } from './real-file.ts';
 import type { SpeedPolicy } from './speed-policy.ts';
 import { readNow, totalBytes, writeNow } from './transfer.ts';
 import type { FileWrite } from './write-table.ts';
+import { threadWriterWaits } from './writer-waits.ts';
 
 interface DirectParts {
   readonly root: string;
@@ -200,6 +201,7 @@ export class DirectTransfers {
     return new GatheredWrites(writer, {
       clock: this.clock,
       watch: this.watch,
+      waits: threadWriterWaits,
       waitMs,
       openWriter,
       writeHere: (table, bytes) => this.writeHere(table, bytes),

@@ -3,11 +3,13 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 import type { OperationWatch } from '../../base/operation-watch.ts';
 import { type FileWrite, resultOf, type TableMemory, tableOf } from './write-table.ts';
+import type { WriterWaits } from './writer-waits.ts';
 
 /** The settings and callbacks that the disk supplies. */
 export interface WriterOptions<Write> {
   readonly clock: Clock;
   readonly watch: OperationWatch;
+  readonly waits?: WriterWaits;
   /** How long this thread waits for a batch before it continues with other work. */
   readonly waitMs: number;
   /** Null if no further thread can be started. */
@@ -44,6 +46,10 @@ export class GatheredWrites<Write extends FileWrite> {
   #spare: TableMemory | undefined;
   #progressCheck: Timer | undefined;
   #stalledCount = 0;
+  /** Ends the wait for the current batch. */
+  #endWait: (() => void) | undefined;
+  /** The last batch has waited for the disk, which more shards would not make faster. */
+  #wasBlocked = false;
   #isFlushing = false;
 
   constructor(writer: WriterThread, options: WriterOptions<Write>) {
@@ -89,7 +95,7 @@ export class GatheredWrites<Write extends FileWrite> {
       leaveWatch();
       if (batch !== this.#current) this.#stalledCount--;
       else {
-        this.#current = null;
+        this.#leaveCurrent();
         this.#progressCheck?.cancel();
       }
       this.#written(batch, writer);
@@ -99,12 +105,21 @@ export class GatheredWrites<Write extends FileWrite> {
     if (isWritten) this.#written(batch, writer);
     else {
       this.#current = batch;
+      if (!this.#wasBlocked) this.#endWait = this.#options.waits?.begin();
       this.#watchProgress(batch, writer, firstRow);
     }
   }
 
+  #leaveCurrent(): void {
+    this.#endWait?.();
+    this.#endWait = undefined;
+    this.#current = null;
+  }
+
   #written(batch: Batch<Write>, writer: WriterThread): void {
-    this.#options.timed(writer.blockedMs(), batch.bytes);
+    const blockedMs = writer.blockedMs();
+    this.#wasBlocked = blockedMs >= diskLimits.speed.slowMs;
+    this.#options.timed(blockedMs, batch.bytes);
     this.#idleWriters.push(writer);
     this.#complete(batch, batch.to);
   }
@@ -128,7 +143,7 @@ export class GatheredWrites<Write extends FileWrite> {
   #leaveStalledWrite(batch: Batch<Write>, writer: WriterThread): void {
     batch.to = writer.takeBack();
     this.#gathering = [...batch.writes.slice(batch.to), ...this.#gathering];
-    this.#current = null;
+    this.#leaveCurrent();
     this.#stalledCount++;
     this.#complete(batch, batch.to - 1);
     this.flush();

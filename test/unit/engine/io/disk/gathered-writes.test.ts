@@ -5,6 +5,7 @@ import { diskLimits } from '#engine/base/io-limits.ts';
 import { OperationWatch, watchCell } from '#engine/base/operation-watch.ts';
 import { GatheredWrites } from '#engine/io/disk/gathered-writes.ts';
 import type { FileWrite } from '#engine/io/disk/write-table.ts';
+import { WriterWaits } from '#engine/io/disk/writer-waits.ts';
 import { rangeColumns, type WriterThread, type WriteTable, writeColumn, writeColumns } from '#native/writes.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { freshSeeds } from '../../../../support/samples/seeds.ts';
@@ -62,7 +63,7 @@ class PlainWriter implements WriterThread {
   }
 
   blockedMs(): number {
-    return 0;
+    return this.disk.blockedMs;
   }
 }
 
@@ -71,6 +72,9 @@ class Fixture {
   readonly held = new Set<number>();
   readonly batches: number[] = [];
   readonly timed: number[] = [];
+  blockedMs = 0;
+  /** The event loop sleeps whenever time passes. */
+  readonly waits = new WriterWaits(() => this.clock.monotonicMs());
   readonly writers = [new PlainWriter(this)];
   readonly writes: GatheredWrites<FileWrite & { done: WriteCallback }>;
   private readonly cells = new Int32Array(3);
@@ -80,6 +84,7 @@ class Fixture {
     this.writes = new GatheredWrites(this.writers[0], {
       clock: this.clock,
       watch: new OperationWatch(this.cells),
+      waits: this.waits,
       waitMs: 0,
       openWriter: () => this.writers[this.writers.push(new PlainWriter(this)) - 1],
       writeHere: (table) => {
@@ -122,6 +127,26 @@ it('submits the writes of a turn as one batch, and also flushes writes added by 
   assert.deepEqual(disk.batches, [41, 1]);
   assert.deepEqual(told, [...Array.from({ length: 40 }, (_, index) => index + 2), 7]);
   assert.deepEqual(disk.timed, [860, 7]);
+});
+
+it('does not count a wait for a writer thread as idle time, unless that thread waits for the disk', () => {
+  const disk = new Fixture();
+  const idleMsOfWrite = (blockedMs: number): number[] => {
+    const before = disk.waits.idleMs;
+    disk.held.add(5);
+    disk.add([5], () => {});
+    disk.writes.flush();
+    disk.clock.advance(3);
+    const meanwhile = disk.waits.idleMs - before;
+    disk.blockedMs = blockedMs;
+    disk.release(5);
+    disk.clock.advance(1);
+    return [meanwhile, disk.waits.idleMs - before];
+  };
+  assert.deepEqual(idleMsOfWrite(0), [0, 1]);
+  assert.deepEqual(idleMsOfWrite(diskLimits.speed.slowMs), [0, 1]);
+  assert.deepEqual(idleMsOfWrite(0), [3, 4]);
+  assert.deepEqual(idleMsOfWrite(0), [0, 1]);
 });
 
 it('flushes queued writes automatically at the end of the current event', async () => {

@@ -264,7 +264,7 @@ millrace_ring_credits_outstanding | gauge | shard | The shard's outstanding requ
 millrace_ring_fill | gauge | shard | How full the fullest of the shard's outbound rings is, from 0 to 1.
 millrace_requests_in_flight | gauge | shard | In-flight requests beyond the first of each connection, limited by queued.max.requests.
 millrace_requests_waiting | gauge | shard | Requests waiting for a credit, for memory or for a request slot.
-millrace_heap_request_bytes | gauge | shard | Bytes of requests and responses outside the arena.
+millrace_heap_request_bytes | gauge | shard | Bytes of requests and responses that are above 4 MB, or found no room in the arena.
 millrace_journal_sync_duration_seconds | histogram | shard | The synchronous writes of the journals, each of which makes a group of appends durable.
 millrace_journal_size_bytes | gauge | shard | The size of the shard's journals; 0 until a topic with flush.messages=1 is written to.
 millrace_journal_used_bytes | gauge | shard | The part of the journals that recovery would replay. Under load it stays between a half and three quarters.

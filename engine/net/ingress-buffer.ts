@@ -8,7 +8,8 @@ import { IngressBlock, type IngressMemory } from './ingress-memory.ts';
  * An idle connection reads into the thread's shared receive buffer, from which the bytes are copied to a chunk of
  * matching size. Once it fills that buffer, it reads into its own chunk. Each filled chunk allows a larger one, so no
  * allocation depends on a frame's declared size. An incomplete frame at the end of a chunk moves to the next chunk. A
- * frame that exceeds the largest chunk, or finds no free chunk, moves to a heap block that doubles as bytes arrive.
+ * frame that exceeds the largest chunk moves to a span of the arena. If it finds no free memory there, it moves to a heap
+ * block that doubles as bytes arrive.
  *
  * After each read, `planReceive` decides where the next one goes, and `receiveBuffer` later allocates the chunk. Native
  * sockets call it only when data is available, so idle connections hold no memory. Node's streams call it right after
@@ -87,7 +88,10 @@ export class IngressBuffer {
    */
   private receiveEnd(): number {
     const { end } = this.block!;
-    const frameBytes = this.available < 4 ? this.largestFrameBytes : this.frameSize() + 4;
+    const isUnknown = this.available < 4;
+    // The start of the frame is copied if it turns out to need a span.
+    if (isUnknown && this.hasEarnedSpan) return Math.min(end, this.end + this.memory.landingBytes);
+    const frameBytes = isUnknown ? this.largestFrameBytes : this.frameSize() + 4;
     const frameEnd = this.start + frameBytes;
     return frameBytes >= limits.largeFrameBytes && frameEnd > this.end ? Math.min(end, frameEnd) : end;
   }
@@ -120,6 +124,7 @@ export class IngressBuffer {
       this.releaseBlock();
       return true;
     }
+    if (!blocked && this.hasEarnedSpan) this.moveLargeFrame();
     const room = this.block!.end - this.end;
     if (room >= limits.smallestLandingBytes) {
       this.receivesIntoBlock = true;
@@ -139,6 +144,20 @@ export class IngressBuffer {
     const fits = this.available + limits.smallestLandingBytes <= largestChunkBytes;
     this.receivesIntoBlock = this.moveTo(fits ? Math.min(wanted, largestChunkBytes) : wanted, false);
     return this.receivesIntoBlock;
+  }
+
+  private get hasEarnedSpan(): boolean {
+    return this.memory.allocateSpan !== undefined && this.largestFrameBytes > this.memory.largestChunkBytes;
+  }
+
+  /**
+   * Moves a frame that exceeds the largest chunk before most of it has arrived. It may be only twice as large as one that
+   * the peer has sent, or a declared size alone could take the whole budget. Without memory, the frame grows as usual.
+   */
+  private moveLargeFrame(): void {
+    const frameBytes = this.available < 4 ? 0 : this.frameSize() + 4;
+    const isEarned = frameBytes > this.memory.largestChunkBytes && frameBytes <= 2 * this.largestFrameBytes;
+    if (isEarned && this.start + frameBytes > this.block!.end) this.moveTo(frameBytes, false);
   }
 
   /** Makes room for a full shared buffer before reading resumes after a memory pause. Returns false if it cannot. */
@@ -182,23 +201,23 @@ export class IngressBuffer {
     this.nextChunkBytes = Math.max(this.nextChunkBytes, Math.min(bytes, useful, limits.earnedChunkBytes));
   }
 
-  private allocateOnHeap(minBytes: number, force: boolean): IngressBlock | undefined {
+  private allocateBudgeted(minBytes: number, force: boolean): IngressBlock | undefined {
     const { memory, available } = this;
     if (force) {
       // Double the size, or a trickling peer would cause a full copy on every read.
       const doubled = Math.max(minBytes, available * 2);
-      return IngressBlock.onHeap(memory, doubled, doubled, this.block, true);
+      return IngressBlock.budgeted(memory, doubled, doubled, this.block, true);
     }
     const frameBytes = available >= 4 ? Math.max(this.frameSize() + 4, available) : minBytes;
     // Doubling stops at the frame's end, plus the room that a read needs.
     const bytes = Math.min(minBytes, Math.max(frameBytes, available + memory.landingBytes));
-    return IngressBlock.onHeap(memory, bytes, Math.max(frameBytes, bytes), this.block, false);
+    return IngressBlock.budgeted(memory, bytes, Math.max(frameBytes, bytes), this.block, false);
   }
 
   /** Moves the remaining bytes to a block of at least `minBytes`. False: there is no memory for it. */
   private moveTo(minBytes: number, force: boolean): boolean {
     const { memory } = this;
-    const next = IngressBlock.inArena(memory, minBytes) ?? this.allocateOnHeap(minBytes, force);
+    const next = IngressBlock.inArena(memory, minBytes) ?? this.allocateBudgeted(minBytes, force);
     if (next === undefined) return false;
     const left = this.available;
     const old = this.block;

@@ -1,4 +1,4 @@
-import type { SpareBuffers } from './spare-buffers.ts';
+import { assert } from '../base/assert.ts';
 
 /**
  * The memory that a thread's connections read into: its arena, with the heap as overflow. Chunks are reference-counted,
@@ -14,21 +14,20 @@ export interface IngressMemory {
   readonly receiveStart: number;
   readonly landingBytes: number;
   readonly largestChunkBytes: number;
-  /** Absent if blocks on the heap are not recycled. */
-  readonly spares?: SpareBuffers;
   /**
    * Allocates a chunk of at least `minBytes`, with one reference for the caller. Returns -1 if client memory is
    * exhausted.
    */
   allocate(minBytes: number): number;
-  hold(chunk: number): void;
+  /** Like `allocate`, for more than the largest chunk. Absent if there is no arena. */
+  allocateSpan?(minBytes: number): number;
   release(chunk: number): void;
   /** Whether the chunk's reference count is one. */
   isExclusive(chunk: number): boolean;
   startOf(chunk: number): number;
   sizeOf(chunk: number): number;
   /**
-   * Reserves a part of the node-wide budget of request bytes outside the arena (`queued.max.request.bytes`). False:
+   * Reserves a part of the node-wide budget of bytes of requests that get no ordinary chunk (`queued.max.request.bytes`). False:
    * nothing is left.
    */
   reserveHeap(bytes: number): boolean;
@@ -42,7 +41,7 @@ export interface IngressMemory {
 /** The unit in which the heap budget is counted. */
 export const budgetUnitBytes = 1024;
 
-/** A piece of memory for requests: a chunk of the arena or, for frames beyond the largest chunk, of the heap. */
+/** A piece of memory for requests: a chunk of the arena or, if there is none for a frame, a buffer on the heap. */
 export class IngressBlock {
   readonly memory: IngressMemory;
   /** The bytes that `start` and `end` refer to. */
@@ -51,7 +50,7 @@ export class IngressBlock {
   readonly chunk: number;
   readonly start: number;
   readonly end: number;
-  private heapRefCount = 1;
+  private refCount = 1;
 
   private constructor(memory: IngressMemory, bytes: Uint8Array, chunk: number, start: number, end: number) {
     this.memory = memory;
@@ -74,7 +73,7 @@ export class IngressBlock {
    * budget could deadlock. A larger block inherits the previous block's reservation. `force` is for bytes that have
    * already arrived and must be stored.
    */
-  static onHeap(
+  static budgeted(
     memory: IngressMemory,
     bytes: number,
     wantedBytes: number,
@@ -92,16 +91,15 @@ export class IngressBlock {
       else if (!force && !isSlack) return undefined;
     }
     if (before !== undefined) before.grantedBytes = 0;
-    // A spare buffer for the whole frame also saves the copies that growing would take.
-    const whole = grantedBytes >= budgetBytes ? memory.spares?.take(wantedBytes + memory.landingBytes) : undefined;
-    const buffer = whole ?? memory.spares?.take(bytes) ?? new Uint8Array(bytes);
-    const block = new IngressBlock(
-      memory,
-      buffer,
-      -1,
-      0,
-      whole === undefined ? bytes : wantedBytes + memory.landingBytes,
-    );
+    // A span for the whole frame saves the copies that growing would take, and a few array buffers of this size make V8
+    // run a major collection.
+    const wholeBytes = wantedBytes + memory.landingBytes;
+    const isLarge = grantedBytes >= budgetBytes && wholeBytes > memory.largestChunkBytes;
+    const span = (isLarge ? memory.allocateSpan?.(wholeBytes) : undefined) ?? -1;
+    const block =
+      span === -1
+        ? new IngressBlock(memory, new Uint8Array(bytes), -1, 0, bytes)
+        : new IngressBlock(memory, memory.bytes, span, memory.startOf(span), memory.startOf(span) + wholeBytes);
     block.grantedBytes = grantedBytes;
     return block;
   }
@@ -113,23 +111,19 @@ export class IngressBlock {
     return this.end - this.start;
   }
 
+  /** The block keeps one reference to its chunk for all of its own. */
   hold(): void {
-    if (this.chunk === -1) this.heapRefCount += 1;
-    else this.memory.hold(this.chunk);
+    this.refCount += 1;
   }
 
   release(): void {
-    if (this.chunk !== -1) {
-      this.memory.release(this.chunk);
-      return;
-    }
-    this.heapRefCount -= 1;
-    if (this.heapRefCount > 0) return;
+    assert(this.refCount > 0, 'ingress: a block is released too often');
+    if (--this.refCount > 0) return;
     if (this.grantedBytes > 0) this.memory.unreserveHeap(this.grantedBytes);
-    this.memory.spares?.give(this.bytes);
+    if (this.chunk !== -1) this.memory.release(this.chunk);
   }
 
   isExclusive(): boolean {
-    return this.chunk === -1 ? this.heapRefCount === 1 : this.memory.isExclusive(this.chunk);
+    return this.refCount === 1 && (this.chunk === -1 || this.memory.isExclusive(this.chunk));
   }
 }

@@ -58,7 +58,7 @@ export function allocateArena(limits: ArenaLimits): ArenaDescription {
  * One thread's allocator for shared memory, which all threads may read, and write when asked to. Only the owner uses
  * this class. Other threads have an ArenaView, and release references by descriptor. A slab belongs to one class, is
  * split into chunks of one size, and returns to the pool when its last chunk is freed. Reuse is LIFO, so that few pages
- * are ever touched.
+ * are ever touched. A *span* is a chunk that consists of several adjacent slabs.
  */
 export class Arena {
   readonly bytes: Uint8Array;
@@ -70,6 +70,8 @@ export class Arena {
   private readonly unitsPerSlab: number;
   private readonly sizes: number;
   private readonly slabSizeShared: Int32Array;
+  /** For the first slab of a span, the number of its slabs; otherwise 0. */
+  private readonly spanSlabs: Int32Array;
   private readonly lists: SlabLists;
   private readonly counts: ChunkCounts;
   private readonly slabsOf = new Int32Array(classCount);
@@ -90,6 +92,7 @@ export class Arena {
     this.description = { buffer, slabs, smallestBytes, largestBytes };
     this.bytes = bytesOfArena(buffer);
     this.slabSizeShared = new Int32Array(buffer, arenaStartBytes + slabs * largestBytes, slabs).fill(slabUnused);
+    this.spanSlabs = new Int32Array(slabs);
     this.lists = new SlabLists(slabs, this.unitsPerSlab, classCount, this.sizes);
     this.counts = new ChunkCounts(slabs * this.unitsPerSlab, options.holders);
   }
@@ -116,6 +119,23 @@ export class Arena {
     this.usedBytesOf[klass] += this.smallestBytes << (2 * size);
     this.liveChunks++;
     return this.counts.first(index, this.self);
+  }
+
+  /**
+   * Like `alloc`, for more than the largest chunk. Other threads can read a span only through its offset. It must leave
+   * a slab for the small chunks that list its batches, or a request could not be passed on in place.
+   */
+  allocSpan(minBytes: number, klass: ArenaClass): ChunkRef {
+    const { largestBytes } = this.options;
+    assert(minBytes > largestBytes, 'arena: a span has several slabs');
+    const count = Math.ceil(minBytes / largestBytes);
+    const first = count < this.grantableSlabs(klass) ? this.lists.assignSpan(klass, count) : -1;
+    if (first < 0) return -1;
+    this.spanSlabs[first] = count;
+    this.slabsOf[klass] += count;
+    this.usedBytesOf[klass] += count * largestBytes;
+    this.liveChunks++;
+    return this.counts.first(first * this.unitsPerSlab, this.self);
   }
 
   /** Adds `n` references for `holder`. Call this before passing the chunk to a descriptor, an operation or a write. */
@@ -151,8 +171,7 @@ export class Arena {
   /** The size of the chunk, which may be more than was asked for. */
   sizeOf(ref: ChunkRef): number {
     assert(ref >= 0, 'arena: no chunk');
-    const slab = Math.floor((ref & chunkRef.indexMask) / this.unitsPerSlab);
-    return this.smallestBytes << (2 * this.lists.sizeOf(slab));
+    return this.chunkBytesOf(Math.floor((ref & chunkRef.indexMask) / this.unitsPerSlab));
   }
 
   /** Bytes [from, to) of the chunk. */
@@ -185,6 +204,10 @@ export class Arena {
     };
   }
 
+  private chunkBytesOf(slab: number): number {
+    return this.spanSlabs[slab] * this.options.largestBytes || this.smallestBytes << (2 * this.lists.sizeOf(slab));
+  }
+
   private sizeClassOf(minBytes: number): number {
     let bytes = this.smallestBytes;
     let size = 0;
@@ -215,14 +238,18 @@ export class Arena {
   private free(index: number): void {
     const slab = Math.floor(index / this.unitsPerSlab);
     const klass = this.lists.classOf(slab);
-    const bytes = this.smallestBytes << (2 * this.lists.sizeOf(slab));
+    const bytes = this.chunkBytesOf(slab);
     this.usedBytesOf[klass] -= bytes;
     this.liveChunks--;
     if (this.options.poison === true) {
       const offset = index * this.smallestBytes;
       this.bytes.fill(0xdb, offset, offset + bytes);
     }
-    if (this.lists.give(slab, index)) {
+    if (this.spanSlabs[slab] > 0) {
+      this.lists.giveSpan(slab, this.spanSlabs[slab]);
+      this.slabsOf[klass] -= this.spanSlabs[slab];
+      this.spanSlabs[slab] = 0;
+    } else if (this.lists.give(slab, index)) {
       this.slabsOf[klass]--;
       Atomics.store(this.slabSizeShared, slab, slabUnused);
     }

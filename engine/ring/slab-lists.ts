@@ -71,6 +71,30 @@ export class SlabLists {
     return slab;
   }
 
+  /**
+   * Takes `count` adjacent slabs from the pool, and returns the first, or -1. They come from the end of the arena, because
+   * long-lived small chunks gather at its start and would leave no such run there.
+   */
+  assignSpan(klass: number, count: number): number {
+    let first = this.slabSize.length;
+    for (let found = 0; found < count; found = this.isFree(first) ? found + 1 : 0) if (--first < 0) return none;
+    const others = this.pool.subarray(0, this.freeSlabs).filter((slab) => slab < first || slab >= first + count);
+    this.pool.set(others);
+    this.freeSlabs -= count;
+    this.slabClass.fill(klass, first, first + count);
+    this.slabSize.fill(this.sizes - 1, first, first + count);
+    return first;
+  }
+
+  /** Puts the slabs at the bottom of the pool, so that they are the last to be split. */
+  giveSpan(first: number, count: number): void {
+    this.slabClass.fill(none, first, first + count);
+    this.slabSize.fill(none, first, first + count);
+    this.pool.copyWithin(count, 0, this.freeSlabs);
+    for (let at = 0; at < count; at++) this.pool[at] = first + count - 1 - at;
+    this.freeSlabs += count;
+  }
+
   /** Takes a chunk from a slab that is not full. */
   take(slab: number, klass: number, size: number): number {
     assert(this.slabClass[slab] === klass && this.slabSize[slab] === size, 'arena: slab of another class');

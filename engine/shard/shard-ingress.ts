@@ -3,14 +3,13 @@ import type { ThreadIndex } from '../base/brands.ts';
 import { limits } from '../base/limits.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { budgetUnitBytes, type IngressMemory } from '../net/ingress-memory.ts';
-import { SpareBuffers } from '../net/spare-buffers.ts';
 import { type Arena, arenaClass } from '../ring/arena.ts';
 import type { MemoryShortage } from '../threads/memory-shortage.ts';
 import type { Waiters } from '../threads/waiters.ts';
 import type { ShardStats } from './shard-stats.ts';
 
 /**
- * The budget for request bytes outside the arenas, for all threads of the process, in one shared word (KiB). Each
+ * The budget for requests in spans or on the heap, for all threads of the process, in one shared word (KiB). Each
  * shard's part is counted too, and is released when the shard dies.
  */
 export class HeapBudget {
@@ -70,7 +69,6 @@ export class HeapBudget {
 
 /** A shard's arena as the receive memory of its connections. When it is exhausted, they stop reading (backpressure). */
 export class ShardIngress implements IngressMemory {
-  readonly spares = new SpareBuffers();
   readonly bytes: Uint8Array;
   readonly receiveStart: number;
   readonly landingBytes: number = limits.sharedLandingBytes;
@@ -98,8 +96,8 @@ export class ShardIngress implements IngressMemory {
     return this.arena.alloc(minBytes, arenaClass.ingress);
   }
 
-  hold(chunk: number): void {
-    this.arena.hold(chunk, this.self);
+  allocateSpan(minBytes: number): number {
+    return this.arena.allocSpan(minBytes, arenaClass.ingress);
   }
 
   release(chunk: number): void {

@@ -14,7 +14,6 @@ function requestParts(shard: Shard, clock: Clock): ShardPart[] {
   const { shortage, heapBudget, waiters, connections, fetch, fetchSessions, replicas, config } = shard;
   return [
     { tick: () => shortage.look(), gauges: () => ({ heapBytes: heapBudget.ownBytes, waiting: waiters.size }) },
-    { tick: () => shard.ingress.spares.tick() },
     { gauges: () => ({ schemaTopicRefused: Number(config.isSchemaTopicRefused) }) },
     {
       tick: () => connections.tick(),

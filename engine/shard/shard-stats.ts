@@ -23,7 +23,7 @@ export interface ShardStats {
   readonly fetchGuests: number;
   /** Requests that wait for a credit, for memory, or for their turn. */
   readonly waiting: number;
-  /** Request and response bytes outside the arena. */
+  /** Request and response bytes in spans or on the heap. */
   readonly heapBytes: number;
   /** `heapBytes` summed over all shards. */
   readonly heapBytesOfAll: number;

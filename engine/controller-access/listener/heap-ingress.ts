@@ -37,8 +37,6 @@ export class HeapIngress implements IngressMemory {
     return noChunk;
   }
 
-  hold(): void {}
-
   release(): void {}
 
   isExclusive(): boolean {

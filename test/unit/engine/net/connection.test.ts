@@ -59,20 +59,44 @@ test('frames arrive intact and in order for any frame and read sizes, without le
   );
 });
 
-test('a frame larger than any chunk is stored on the heap within the budget, and then released', async () => {
-  const fixture = new ConnectionFixture();
-  const frame = requestFrame(7, 9 * mib);
-  for (let at = 0; at < frame.length; at += 100_000) fixture.transport.deliver(frame.subarray(at, at + 100_000));
-  await fixture.turn();
-  assert.deepEqual(bodies(fixture), [[7, 9 * mib]]);
-  assert.ok(fixture.requests[0]!.every((byte) => byte === 7));
-  assert.ok(fixture.heapKib >= 9 * 1024);
-  const [exchange] = fixture.started;
-  assert.equal(exchange!.chunk, -1);
-  exchange!.respond([Buffer.from('done')]);
-  await fixture.turn();
+for (const [place, slabs] of [
+  ['in a span', 12],
+  ['on the heap', 6],
+] as const) {
+  test(`a frame larger than any chunk is stored ${place} within the budget, and then released`, async () => {
+    const fixture = new ConnectionFixture({ slabs });
+    const frame = requestFrame(7, 9 * mib);
+    for (let at = 0; at < frame.length; at += 100_000) fixture.transport.deliver(frame.subarray(at, at + 100_000));
+    await fixture.turn();
+    assert.deepEqual(bodies(fixture), [[7, 9 * mib]]);
+    assert.ok(fixture.requests[0]!.every((byte) => byte === 7));
+    assert.ok(fixture.heapKib >= 9 * 1024);
+    const [exchange] = fixture.started;
+    assert.equal(exchange!.chunk === -1, place === 'on the heap');
+    exchange!.respond([Buffer.from('done')]);
+    await fixture.turn();
+    fixture.transport.destroy();
+    assert.deepEqual([fixture.heapKib, fixture.heldCounts], [0, 0]);
+  });
+}
+
+test('only the start of a large frame is copied, once its peer has sent one of half its size', async (t) => {
+  const fixture = new ConnectionFixture({ echoes: true, slabs: 24 });
+  let copiedBytes = 0;
+  t.mock.method(fixture.memory, 'countCopied', (bytes: number) => void (copiedBytes += bytes));
+  const copiesOf = async (bytes: number): Promise<number> => {
+    const [frame, before] = [requestFrame(7, bytes), copiedBytes];
+    for (let at = 0; at < frame.length; at += mib) fixture.transport.deliver(frame.subarray(at, at + mib));
+    await fixture.turn();
+    assert.deepEqual(bodies(fixture).at(-1), [7, bytes]);
+    return copiedBytes - before;
+  };
+  assert.ok((await copiesOf(5 * mib)) > 3 * mib);
+  assert.ok((await copiesOf(10 * mib)) <= 2 * fixture.memory.landingBytes);
+  fixture.transport.deliver(requestFrame(7, 21 * mib).subarray(0, mib));
+  assert.equal(fixture.heapKib, 0, 'a declared size alone reserves nothing');
   fixture.transport.destroy();
-  assert.deepEqual([fixture.heapKib, fixture.heldCounts], [0, 0]);
+  assert.equal(fixture.heldCounts, 0);
 });
 
 test('frames near the largest chunk size arrive, for any read size and preceding data', async () => {

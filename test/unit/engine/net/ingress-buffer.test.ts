@@ -93,15 +93,15 @@ test('a complete frame that is waiting gets no more buffer space', () => {
 
 test('heap blocks count against the budget until their last reference is released', () => {
   const { fixture, memory } = setUp(1024);
-  const block = IngressBlock.onHeap(memory, 10_000, 10_000, undefined, false)!;
+  const block = IngressBlock.budgeted(memory, 10_000, 10_000, undefined, false)!;
   assert.equal(fixture.heapKib, 10);
   assert.equal(block.isExclusive(), true);
   block.hold();
   assert.equal(block.isExclusive(), false);
   block.release();
   assert.equal(fixture.heapKib, 10);
-  assert.equal(IngressBlock.onHeap(memory, 5000, 5000, undefined, false), undefined);
-  const forced = IngressBlock.onHeap(memory, 5000, 5000, undefined, true)!;
+  assert.equal(IngressBlock.budgeted(memory, 5000, 5000, undefined, false), undefined);
+  const forced = IngressBlock.budgeted(memory, 5000, 5000, undefined, true)!;
   assert.equal(fixture.heapKib, 10);
   forced.release();
   block.release();

@@ -124,6 +124,32 @@ test('chunks are allocated from the start of few slabs, so few pages are touched
   assert.ok(highest <= 3 * 65_536);
 });
 
+test('a span takes adjacent slabs from the end, and leaves the reserves and one slab for small chunks', () => {
+  const made = arena(12);
+  const before = made.stats();
+  const slabOf = (ref: number) => made.offsetOf(ref) / 65_536;
+  const [first, second] = [made.allocSpan(65_537, ingress), made.allocSpan(3 * 65_536, ingress)];
+  assert.deepEqual([slabOf(first), slabOf(second), made.sizeOf(second)], [10, 7, 3 * 65_536]);
+  assert.equal(made.allocSpan(3 * 65_536, ingress), -1);
+  assert.equal(made.availableBytes(ingress), 3 * 65_536);
+  made.release(first, 0);
+  const small = made.alloc(65_536, ingress);
+  assert.equal(slabOf(small), 0, 'the slabs of a span are the last to be split');
+  const third = made.allocSpan(3 * 65_536, ingress);
+  assert.equal(slabOf(third), 4, 'two free slabs are too few');
+  for (const ref of [second, small, third]) made.release(ref, 0);
+  assert.deepEqual(made.stats(), before);
+});
+
+test('a span is refused if the free slabs are not adjacent', () => {
+  const made = arena(8, []);
+  const chunks = Array.from({ length: 8 }, () => made.alloc(65_536, ingress));
+  for (const at of [0, 2, 4, 6]) made.release(chunks[at], 0);
+  assert.equal(made.allocSpan(65_537, ingress), -1);
+  made.release(chunks[1], 0);
+  assert.equal(made.offsetOf(made.allocSpan(3 * 65_536, ingress)), 0);
+});
+
 test('sweeping a dead holder frees only the chunks that it held alone', () => {
   const made = arena();
   const [mine, theirs, both] = [1, 2000, 20_000].map((bytes) => made.alloc(bytes, ingress));
@@ -163,21 +189,22 @@ test('another thread sees the same bytes, and bounds are checked', () => {
 test('any sequence of allocations, holds and releases matches a model, and leaks nothing', () => {
   const step = fc.record({
     what: fc.constantFrom('alloc', 'alloc', 'hold', 'release', 'release', 'sweep'),
-    bytes: fc.constantFrom(100, 1024, 3000, 16_000, 65_536),
+    bytes: fc.constantFrom(100, 1024, 3000, 16_000, 65_536, 65_537, 150_000),
     klass: fc.constantFrom(...Object.values(arenaClass)),
     holder: fc.integer({ min: 1, max: 3 }),
     pick: fc.nat(),
   });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-      const made = arena(6, [1, 0, 1, 1]);
+      const made = arena(9, [1, 0, 1, 1]);
       const live = new Map<number, number[]>();
       const gone = (ref: number) => live.get(ref)!.every((n) => n === 0) && live.delete(ref);
       for (const { what, bytes, klass, holder, pick } of steps) {
         const refs = [...live.keys()];
         const ref = refs[pick % refs.length];
         if (what === 'alloc') {
-          const fresh = made.alloc(bytes, klass);
+          const fresh = bytes > 65_536 ? made.allocSpan(bytes, klass) : made.alloc(bytes, klass);
+          assert.ok(fresh < 0 || made.sizeOf(fresh) >= bytes);
           if (fresh >= 0) live.set(fresh, [1, 0, 0, 0]);
         } else if (what === 'sweep') {
           made.sweep(holder);
@@ -198,7 +225,7 @@ test('any sequence of allocations, holds and releases matches a model, and leaks
         assert.deepEqual([made.stats().liveChunks, made.stats().heldCounts], [live.size, held]);
       }
       for (let holder = 0; holder < 4; holder++) made.sweep(holder);
-      assert.deepEqual(made.stats(), arena(6, [1, 0, 1, 1]).stats());
+      assert.deepEqual(made.stats(), arena(9, [1, 0, 1, 1]).stats());
     }),
     { numRuns: 60 },
   );

@@ -5,6 +5,7 @@ import { batchLimits } from '#engine/base/limits.ts';
 import type { Logger } from '#engine/base/logger.ts';
 import { cleanerLimits } from '#engine/base/partition-limits.ts';
 import { payloadLimits } from '#engine/base/payload-limits.ts';
+import { RateLimiter } from '#engine/base/rate-limiter.ts';
 import type { AssignedPartitions, AssignmentTask } from '#engine/groups/consumer/assign/types.ts';
 import type { TaskAssignment, TaskTargets } from '#engine/groups/streams/sticky.ts';
 import { systemClock } from '#engine/io/clock.ts';
@@ -46,6 +47,7 @@ export interface NodeThreads {
 
 /** Short tasks on separate threads, which are started when first needed and stop when idle. */
 export class BackgroundPool implements BatchJobs, CleaningJobs {
+  readonly inlineRate: RateLimiter | undefined;
   private readonly logger: Logger;
   /** The shared state words of the log directories, by path. */
   private readonly directoryStates: ReadonlyMap<string, SharedArrayBuffer>;
@@ -71,6 +73,8 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     this.payloads = new SharedPool(count, new NodeTotal(totals, 'payloadJobs', shard), {
       resourceLimits: { maxOldGenerationSizeMb: payloadLimits.heapMb },
     });
+    const { inlineCostPerSecond, inlineBurstMs } = batchLimits;
+    this.inlineRate = count > 1 ? new RateLimiter(systemClock, () => inlineCostPerSecond, inlineBurstMs) : undefined;
     this.logger = logger;
     this.directoryStates = directoryStates;
     this.logLevel = logLevel;

@@ -49,6 +49,6 @@ export class BatchGroups<Task, Result> {
 }
 
 function fitsInJob(isSmall: boolean, sizeBytes: number, cost: number): boolean {
-  if (isSmall) return sizeBytes <= batchLimits.smallJobBytes;
-  return sizeBytes <= batchLimits.sharedJobBytes && cost <= batchLimits.sharedJobCost;
+  const maxBytes = isSmall ? batchLimits.smallJobBytes : batchLimits.sharedJobBytes;
+  return sizeBytes <= maxBytes && cost <= batchLimits.sharedJobCost;
 }

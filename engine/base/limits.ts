@@ -183,7 +183,7 @@ export const limits = {
   connectionShareOfBrokers: 1 / 8,
   /** How long max.connection.creation.rate may delay a connection. Clients eventually time out. */
   connectionWaitMs: 10_000,
-  /** Request bytes outside the arenas, across all shards, unless `queued.max.request.bytes` is set. */
+  /** The bytes of requests in spans or on the heap, across all shards, unless `queued.max.request.bytes` is set. */
   requestHeapBytes: 64 * mib,
   /** How often a throttled connection is marked as active, so that it does not count as idle. */
   throttledAtOnceMs: 5000,
@@ -315,11 +315,20 @@ export const batchLimits = {
   inlineCompressionCost: 320 * kib,
   compressionCostPerTurn: mib,
   /**
-   * Batches that are not small share a job in the background pool up to this inflated size, and up to this
+   * What a shard spends on recompression over a longer time, if other cores can take the rest. That does not apply to
+   * batches below `minOffloadedCost`, which cost less than passing them to another thread.
+   */
+  inlineCostPerSecond: 64 * mib,
+  inlineBurstMs: 32,
+  minOffloadedCost: 32 * kib,
+  /** How many batches of one partition the background pool checks at once. */
+  checksPerPartition: 16,
+  /**
+   * Batches share a job in the background pool up to this inflated size, unless they are small, and up to this
    * `Compression.costOf`. Beyond that, a second thread gains more than its two hops cost.
    */
   sharedJobBytes: 512 * kib,
-  sharedJobCost: 2 * mib,
+  sharedJobCost: mib,
   /** A batch that inflates to at most this size does not queue behind larger ones in the background pool. */
   smallJobBytes: 64 * kib,
   /** The largest batch that a share partition inflates on the shard. */
@@ -446,6 +455,8 @@ export const rpcLimits = {
   pendingRequests: 1000,
   /** The size of each connection's receive buffer. */
   landingBytes: 64 * kib,
+  /** The part of it that is used while responses are large. */
+  headBytes: 2 * kib,
   /** Responses up to this size may reuse one buffer per connection. It covers `replica.fetch.response.max.bytes`. */
   keptResponseBytes: 12 * 1024 * kib,
   /** The reconnect backoff, which doubles with each consecutive failure. These are Kafka's defaults. */

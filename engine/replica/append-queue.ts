@@ -16,6 +16,7 @@ import { type ValidationConfig, ValidationResult, type ValidationStatus } from '
 import { batchHeaderBytes, batchLayout } from '../protocol/batch-layout.ts';
 import { errorCode } from '../protocol/errors.ts';
 import {
+  batchCodec,
   batchIsControl,
   batchIsTransactional,
   batchMaxTimestamp,
@@ -23,6 +24,7 @@ import {
   batchSizeBytes,
 } from '../protocol/records/batch-view.ts';
 import type { Append } from './append.ts';
+import { BackgroundChecks } from './background-checks.ts';
 import type { ReplicaHost } from './host.ts';
 import { mayOvertakeLostBatch, RejectedProducers } from './rejected-producers.ts';
 import { SchemaWait } from './schema-wait.ts';
@@ -66,8 +68,9 @@ let compressionCost = 0;
 
 /**
  * A partition's pending appends, in arrival order. While the first batch is being decompressed, recompressed or
- * schema-validated in the background, the rest wait. Other partitions are unaffected. While the log is searched for
- * the original of a retried batch, only the later batches of that producer wait.
+ * schema-validated in the background, the rest wait, and those that need recompression get it meanwhile. Other partitions
+ * are unaffected. While the log is searched for the original of a retried batch, only the later batches of that producer
+ * wait.
  */
 export class AppendQueue {
   private readonly target: AppendTarget;
@@ -76,6 +79,9 @@ export class AppendQueue {
   readonly refusedProducers: RejectedProducers;
   private schemaWait: SchemaWait | undefined;
   private isOffloaded = false;
+  private checks: BackgroundChecks | undefined = undefined;
+  /** How many batches at the front of `waiting` have been given to the background pool. */
+  private checkedAheadCount = 0;
   /** By producer, a retry that needs a search of the log, followed by that producer's later batches. */
   private readonly searches = new Map<ProducerKey, Append[]>();
   private isSearching = false;
@@ -100,8 +106,10 @@ export class AppendQueue {
   }
 
   push(append: Append): void {
-    if (this.isOffloaded) this.waiting.push(append);
-    else this.process(append);
+    if (this.isOffloaded) {
+      this.waiting.push(append);
+      this.checkAhead();
+    } else this.process(append);
   }
 
   /** Stages a broker-generated batch immediately. If it were queued, the leader could change meanwhile. */
@@ -130,6 +138,10 @@ export class AppendQueue {
       earlier.push(append);
       return;
     }
+    if (this.checks?.has(append) === true) {
+      this.finishCheck(append, this.checks);
+      return;
+    }
     const refused = append.verificationError || this.target.appendError(append);
     if (refused !== 0) {
       this.rejectWithCode(append, refused, this.target.appendErrorDetail?.(refused));
@@ -146,7 +158,10 @@ export class AppendQueue {
     }
     if (status === 'ok') this.stage(append);
     else if (status === 'rejected') this.reject(append, result);
-    else this.offload(append, nowMs);
+    else {
+      this.finishCheck(append, this.beginCheck(append, nowMs));
+      this.checkAhead();
+    }
   }
 
   /** Validation has no side effects, so if it throws, only this batch fails and the shard continues. */
@@ -183,17 +198,23 @@ export class AppendQueue {
     const { validation } = this.target;
     const expectedBytes = result.batchBytes * this.inflationRatio;
     if (validation.schemas?.ofPayloads === true) return false;
-    if (!keepsCodec(validation, result.codec) && !isAffordable(this.costOf(expectedBytes))) return false;
+    if (!keepsCodec(validation, result.codec) && !this.isAffordable(this.costOf(expectedBytes))) return false;
     return expectedBytes <= batchLimits.nativeInlineInflateBytes && inflatedBytes < batchLimits.inflatedBytesPerTurn;
   }
 
   /** The status stays `needs-recompress` if the batch is too expensive for the shard. */
   private recompressHere(bytes: Uint8Array, from: number, records: Uint8Array): ValidationStatus {
     const cost = this.costOf(records.length);
-    if (!isAffordable(cost)) return 'needs-recompress';
+    if (!this.isAffordable(cost)) return 'needs-recompress';
     compressionCost += cost;
+    if (cost >= batchLimits.minOffloadedCost) this.host.jobs.inlineRate?.record(cost);
     const { checksum, compression } = this.host;
     return recompressBatch(bytes.subarray(from), records, this.target.validation, checksum, compression, result);
+  }
+
+  private isAffordable(cost: number): boolean {
+    if (cost > batchLimits.inlineCompressionCost || compressionCost >= batchLimits.compressionCostPerTurn) return false;
+    return cost < batchLimits.minOffloadedCost || (this.host.jobs.inlineRate?.waitMs() ?? 0) === 0;
   }
 
   private costOf(recordBytes: number): number {
@@ -205,21 +226,49 @@ export class AppendQueue {
     if (bytes > 0) this.inflationRatio = bytes / batchBytes;
   }
 
-  private offload(append: Append, nowMs: number): void {
-    this.isOffloaded = true;
-    const batch = append.bytes.subarray(append.from, append.from + append.length);
-    const expectedBytes = batch.length * (result.codec === compressionCodec.none ? 1 : this.inflationRatio);
-    const checked = (outcome: CompletedBatch): void => {
-      this.isOffloaded = false;
-      this.updateInflationRatio(outcome.inflatedBytes ?? 0, batch.length);
-      this.onValidated(append, outcome);
+  private beginCheck(append: Append, nowMs: number): BackgroundChecks {
+    const isCompressed = batchCodec(append.bytes, append.from) !== compressionCodec.none;
+    this.checks ??= new BackgroundChecks(this.host.jobs);
+    this.checks.begin(append, this.target.validation, nowMs, append.length * (isCompressed ? this.inflationRatio : 1));
+    return this.checks;
+  }
+
+  private finishCheck(append: Append, checks: BackgroundChecks): void {
+    this.isOffloaded = checks.mustAwait(append, () => {
+      this.finishCheck(append, checks);
       this.processWaiting();
-    };
-    this.host.jobs.checkBatch(batch, this.target.validation, nowMs, checked, expectedBytes);
+    });
+    if (this.isOffloaded) return;
+    const outcome = checks.take(append)!;
+    this.updateInflationRatio(outcome.inflatedBytes ?? 0, append.length);
+    this.onValidated(append, outcome);
+  }
+
+  /**
+   * Starts the recompression of waiting batches, or one partition could use only one thread. It skips none, because
+   * that batch would get a later LogAppendTime than its successors.
+   */
+  private checkAhead(): void {
+    const { checks, waiting, target } = this;
+    while (checks !== undefined && !checks.isFull && this.checkedAheadCount < waiting.length) {
+      const append = waiting.newest(waiting.length - 1 - this.checkedAheadCount)!;
+      const isValidatable = append.length >= batchHeaderBytes && append.verificationError === 0 && !isMarker(append);
+      if (!isValidatable || keepsCodec(target.validation, batchCodec(append.bytes, append.from))) return;
+      // A schema may arrive while an earlier batch waits for it, and the result would then be outdated.
+      if (target.validation.schemas !== null || target.appendError(append) !== 0) return;
+      this.checkedAheadCount++;
+      if (checks.has(append)) continue;
+      this.stagedMs = this.host.clock.wallMs();
+      this.beginCheck(append, this.stagedMs);
+    }
   }
 
   private processWaiting(): void {
-    while (!this.isOffloaded && this.waiting.length > 0) this.process(this.waiting.shift()!);
+    while (!this.isOffloaded && this.waiting.length > 0) {
+      this.checkedAheadCount = Math.max(0, this.checkedAheadCount - 1);
+      this.process(this.waiting.shift()!);
+    }
+    this.checkAhead();
   }
 
   private onValidated(append: Append, outcome: CompletedBatch): void {
@@ -299,6 +348,7 @@ export class AppendQueue {
         // The producer's batches that waited for the search arrived before any of its batches in the queue.
         while (this.waiting.length > 0) appends.push(this.waiting.shift()!);
         for (const append of appends.slice(1)) this.waiting.push(append);
+        this.checkedAheadCount = 0;
         this.processWaiting();
         again();
       });
@@ -391,10 +441,6 @@ export class AppendQueue {
     this.refusedProducers.refused(append, code, this.target.hasLog ? this.target.log.producers : null);
     append.fail(code, detail);
   }
-}
-
-function isAffordable(cost: number): boolean {
-  return cost <= batchLimits.inlineCompressionCost && compressionCost < batchLimits.compressionCostPerTurn;
 }
 
 /** -1 if the batch has no producer, or is too short to name one. */

@@ -5,6 +5,7 @@ import type { VolumeSpace } from '../base/disk.ts';
 import type { LogConfig } from '../base/log-config.ts';
 import type { Logger } from '../base/logger.ts';
 import type { PartitionLogBatcher } from '../base/partition-log-batcher.ts';
+import type { RateLimiter } from '../base/rate-limiter.ts';
 import type { RecordWalk } from '../base/record-walk.ts';
 import type { OffsetSpan } from '../log/segments/corrupt-ranges.ts';
 import type { CompletedBatch } from '../log/validation/complete-batch.ts';
@@ -48,6 +49,8 @@ export interface ReplicationQuota {
 
 /** Work on single batches that would hold up a shard. It is done in the background pool. */
 export interface BatchJobs {
+  /** Limits the `Compression.costOf` that the shard spends itself. Absent if no other core could take the work. */
+  readonly inlineRate?: Pick<RateLimiter, 'record' | 'waitMs'> | undefined;
   /**
    * Decompresses and validates a batch, checks its schemas if the topic requires that, and recompresses it if the topic
    * uses another codec. `expectedBytes` estimates its decompressed size.

@@ -60,6 +60,7 @@ test('batches that are expensive to recompress get jobs of their own, so that se
     return run.mock.calls.map(({ arguments: [tasks] }) => (tasks as ValidateDeepTask[]).length);
   };
   assert.deepEqual(await jobSizesFor(compressionCodec.gzip, 100), [1, 1, 1, 1]);
-  assert.deepEqual(await jobSizesFor(compressionCodec.gzip, 16), [4], 'small batches still share a job');
+  assert.deepEqual(await jobSizesFor(compressionCodec.gzip, 4), [4], 'cheaper batches still share a job');
+  assert.deepEqual(await jobSizesFor(compressionCodec.gzip, 16), [2, 2], 'small batches are divided by their cost');
   assert.deepEqual(await jobSizesFor(compressionCodec.none, 100), [4], 'the batches keep their codec');
 });

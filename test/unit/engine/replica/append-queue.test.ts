@@ -97,10 +97,8 @@ test('a turn decompresses a limited number of bytes, and offloads further batche
 test('batches queued behind an offloaded batch are processed in linear time', async () => {
   const batch = testBatch();
   await assertProportional(4000, (count) => {
-    let onValidated: (outcome: Partial<CompletedBatch>) => void = () => assert.fail('nothing is away');
-    const jobs = {
-      checkBatch: (_: unknown, __: unknown, ___: unknown, done: typeof onValidated) => (onValidated = done),
-    };
+    const checks: ((outcome: Partial<CompletedBatch>) => void)[] = [];
+    const jobs = { checkBatch: (_: unknown, __: unknown, ___: unknown, done: (typeof checks)[0]) => checks.push(done) };
     const host = { clock: new SteppedClock(), checksum, compression, recordWalk: plainRecordWalk, jobs };
     let code = 0;
     const validation = validationConfig({ targetCodec: compressionCodec.zstd, targetLevel: 19 });
@@ -111,7 +109,9 @@ test('batches queued behind an offloaded batch are processed in linear time', as
     for (let tag = 0; tag <= count; tag++) queue.push(new Append(batch, 0, batch.length, -1, sink, tag));
     assert.equal(responded, 0);
     code = errorCode.NOT_LEADER_OR_FOLLOWER;
-    onValidated({ status: 'rejected', errorCode: errorCode.CORRUPT_MESSAGE, errorMessage: null, recordErrors: [] });
+    assert.equal(checks.length, batchLimits.checksPerPartition);
+    for (const done of checks)
+      done({ status: 'rejected', errorCode: errorCode.CORRUPT_MESSAGE, errorMessage: null, recordErrors: [] });
     assert.deepEqual([responded, queue.isIdle], [count + 1, true]);
   });
 });

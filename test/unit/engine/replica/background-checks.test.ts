@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { compressionCodec } from '#engine/base/codec.ts';
+import { batchLimits } from '#engine/base/limits.ts';
+import { RateLimiter } from '#engine/base/rate-limiter.ts';
+import { completeBatch } from '#engine/log/validation/complete-batch.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
+import { batchCodec, batchMaxTimestamp, batchRecordCount } from '#engine/protocol/records/batch-view.ts';
+import { Append } from '#engine/replica/append.ts';
+import { AppendQueue, type AppendTarget } from '#engine/replica/append-queue.ts';
+import type { BatchJobs, ReplicaHost } from '#engine/replica/host.ts';
+import { checksum } from '#native/checksum.ts';
+import { compression } from '#native/compression.ts';
+import { builderWith, plainRecords } from '../../../support/samples/record-samples.ts';
+import { SeededRandom } from '../../../support/samples/seeded-random.ts';
+import { validationConfig } from '../../../support/samples/validation-config.ts';
+import { appendSink } from '../../../support/worlds/append-sink.ts';
+
+const { none, gzip } = compressionCodec;
+
+/** A partition with `compression.type=gzip`, whose jobs end when the test says so. */
+function recompressingPartition(cost: number, rate?: number) {
+  const state = {
+    nowMs: 1_700_000_000_000,
+    error: 0,
+    running: [] as (() => Promise<void>)[],
+    staged: [] as { recordCount: number; timestampMs: number }[],
+    rejected: [] as number[],
+  };
+  const clock = { wallMs: () => state.nowMs, monotonicMs: () => state.nowMs };
+  const jobs: BatchJobs = {
+    inlineRate: rate === undefined ? undefined : new RateLimiter(clock, () => rate),
+    checkBatch: (batch, config, nowMs, done) =>
+      void state.running.push(async () => done(await completeBatch(batch, config, nowMs, checksum, compression))),
+  };
+  const stage = (bytes: Uint8Array, from: number): void => {
+    assert.equal(batchCodec(bytes, from), gzip);
+    state.staged.push({ recordCount: batchRecordCount(bytes, from), timestampMs: batchMaxTimestamp(bytes, from) });
+  };
+  const target = {
+    log: { checkProducer: () => 'ok', nextOffset: 0, stage, write() {} },
+    leaderEpoch: 0,
+    validation: validationConfig({ targetCodec: gzip, isLogAppendTime: true }),
+    appendError: () => state.error,
+    countAppended() {},
+  };
+  const host = { clock, checksum, compression: { ...compression, costOf: () => cost }, jobs, needsSubmit() {} };
+  const queue = new AppendQueue(target as unknown as AppendTarget, host as unknown as ReplicaHost);
+  const sink = appendSink((tag) => state.rejected.push(tag));
+  /** The number of records identifies a batch. */
+  const push = async (count: number, codec: 0 | 1 = none, isCorrupt = false): Promise<void> => {
+    const batch = await builderWith(plainRecords(count)).buildCompressed(checksum, compression, codec);
+    if (isCorrupt) batch[batch.length - 1] ^= 1;
+    queue.push(new Append(batch, 0, batch.length, -1, sink, count));
+    queue.submit();
+  };
+  return { state, queue, push };
+}
+
+test('batches of one partition are recompressed at once, and appended in order with rising timestamps', async () => {
+  let maxRunning = 0;
+  for (let seed = 1; seed <= 20; seed++) {
+    const random = new SeededRandom(seed);
+    const { state, queue, push } = recompressingPartition(Number.POSITIVE_INFINITY);
+    const finishOne = () => state.running.splice(random.below(state.running.length), 1)[0]();
+    const [valid, corrupt]: number[][] = [[], []];
+    for (let count = 1; count <= 60; count++) {
+      const isCorrupt = random.below(10) === 0;
+      (isCorrupt ? corrupt : valid).push(count);
+      await push(count, random.below(25) === 0 ? gzip : none, isCorrupt);
+      state.nowMs += 1;
+      maxRunning = Math.max(maxRunning, state.running.length);
+      while (state.running.length > 0 && random.below(seed % 4 === 0 ? 20 : 2) === 0) await finishOne();
+    }
+    while (state.running.length > 0) await finishOne();
+    queue.submit();
+    const timestamps = state.staged.map(({ timestampMs }) => timestampMs);
+    assert.deepEqual([state.staged.map(({ recordCount }) => recordCount), state.rejected], [valid, corrupt]);
+    assert.deepEqual(
+      timestamps,
+      timestamps.toSorted((a, b) => a - b),
+    );
+    assert.equal(queue.isIdle, true);
+  }
+  assert.equal(maxRunning, batchLimits.checksPerPartition);
+});
+
+test('a batch is not rejected while a job still reads its memory', async () => {
+  const { state, push } = recompressingPartition(Number.POSITIVE_INFINITY);
+  for (const count of [1, 2, 3]) await push(count);
+  state.error = errorCode.NOT_LEADER_OR_FOLLOWER;
+  await push(4);
+  assert.equal(state.running.length, 3);
+  await state.running[0]();
+  await state.running[2]();
+  assert.deepEqual(state.rejected, [1]);
+  await state.running[1]();
+  assert.deepEqual([state.rejected, state.staged], [[1, 2, 3, 4], []]);
+});
+
+test('a shard that has spent its share on recompression leaves all but the cheapest batches to the pool', async () => {
+  const outcomeOf = async (cost: number, pauseMs: number, rate?: number): Promise<number[]> => {
+    const { state, push } = recompressingPartition(cost, rate);
+    await push(1);
+    state.nowMs += pauseMs;
+    await push(2);
+    return [state.staged.length, state.running.length];
+  };
+  const cost = batchLimits.minOffloadedCost;
+  assert.deepEqual(await outcomeOf(cost, 999, cost), [1, 1]);
+  assert.deepEqual(await outcomeOf(cost, 1000, cost), [2, 0]);
+  assert.deepEqual(await outcomeOf(cost - 1, 0, cost), [2, 0]);
+  assert.deepEqual(await outcomeOf(cost, 0), [2, 0], 'there is no other core');
+});

@@ -11,6 +11,8 @@ export interface FetchReader {
   readonly exposesControlRecords: boolean;
   /** The consumer is another cluster's mirror, which also gets delayed records and their marks. */
   readonly isMirror?: boolean;
+  /** The follower notices uncommitted records that a truncation has changed while their pages were in the socket. */
+  readonly detectsOverwrites?: boolean;
   /** The consumer's rack (see `rackHash`) if it should fetch from a replica there, otherwise 0. */
   readonly rack: number;
 }
@@ -36,6 +38,7 @@ export function isSameReader(a: FetchReader, b: FetchReader): boolean {
     a.requiresLeader === b.requiresLeader &&
     a.exposesControlRecords === b.exposesControlRecords &&
     a.isMirror === b.isMirror &&
+    a.detectsOverwrites === b.detectsOverwrites &&
     a.rack === b.rack
   );
 }

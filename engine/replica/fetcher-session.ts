@@ -1,7 +1,7 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
 import { TopicPartitionMap } from '../base/topic-partition-map.ts';
 import { errorCode } from '../protocol/errors.ts';
-import { awaitsCommitTag } from '../protocol/views/fetch-request-view.ts';
+import { awaitsCommitTag, detectsOverwritesTag } from '../protocol/views/fetch-request-view.ts';
 import { Writer } from '../protocol/writer.ts';
 import type { FetcherSettings } from './fetcher.ts';
 import type { FetcherPartitions, FollowedEntry } from './fetcher-partitions.ts';
@@ -21,6 +21,10 @@ const replicaStateTag = 1;
 export class FetcherSession {
   /** The number of partitions in the session. */
   size = 0;
+  /** Whether the last request has allowed the leader to send uncommitted records with sendfile. */
+  hasAllowedSendfile = false;
+  /** These partitions have received records that may have been overwritten, and need a copy from the leader's memory. */
+  readonly doubtful = new Set<FollowedEntry>();
   private readonly nodeId: NodeId;
   private readonly partitions: FetcherPartitions;
   private id = 0;
@@ -82,14 +86,17 @@ export class FetcherSession {
     writeTopics(writer, listed, settings, writePosition);
     writeTopics(writer, isRestarted ? [] : leaving, settings, writeIndex);
     if (!isRestarted) this.forget(leaving);
-    // There is no rack, and one tagged field.
+    for (const entry of this.doubtful) if (entry.isRemoved) this.doubtful.delete(entry);
+    this.hasAllowedSendfile = this.doubtful.size === 0;
+    // There is no rack.
     writer.string('', true);
-    writer.uvarint(1);
+    writer.uvarint(this.hasAllowedSendfile ? 2 : 1);
     const tag = writer.beginTag(replicaStateTag);
     writer.int32(this.nodeId);
     writer.int64Number(brokerEpoch);
     writer.uvarint(0);
     writer.endTag(tag);
+    if (this.hasAllowedSendfile) writer.endTag(writer.beginTag(detectsOverwritesTag));
     return writer.toBytes();
   }
 

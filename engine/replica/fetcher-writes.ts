@@ -7,7 +7,9 @@ type OnOutcome = (outcome: ReplicationOutcome) => void;
 type Changes = Set<{ readonly entry: FollowedEntry }>;
 
 interface WriteEvents {
-  /** Stalled logs need the memory of the last response until the returned function is called. */
+  /** Returns the function that releases the response's memory, unless that is the connection's shared buffer. */
+  takeResponse(): (() => void) | undefined;
+  /** Stalled logs need the shared buffer until the returned function is called. */
   keepResponse(): (() => void) | undefined;
   /** The next request may be sent. */
   ended(): void;
@@ -27,6 +29,7 @@ export class FetcherWrites {
   private readonly events: WriteEvents;
   /** The changes of the last response, until they have ended or stalled. */
   private pending: Changes | undefined;
+  private release: (() => void) | undefined = undefined;
   /** Set once the whole response has been handled. */
   private timer: Timer | undefined;
 
@@ -43,6 +46,7 @@ export class FetcherWrites {
   /** `handle` reads a response, and calls `track` for each change that it begins. */
   begin(responseBytes: number, handle: () => void): void {
     this.pending = new Set();
+    this.release = this.events.takeResponse();
     handle();
     if (this.pending.size === 0) this.end();
     else this.wait(fetcherWriteLimits.waitMs + Math.floor(responseBytes / fetcherWriteLimits.bytesPerMs));
@@ -72,14 +76,16 @@ export class FetcherWrites {
     this.timer = this.clock.schedule(ms, () => {
       if (this.stalled.size >= fetcherWriteLimits.stalledResponses) return this.wait(fetcherWriteLimits.waitMs);
       for (const { entry } of this.pending!) this.partitions.backOff(entry, Number.POSITIVE_INFINITY);
-      this.stalled.set(this.pending!, this.events.keepResponse());
+      this.stalled.set(this.pending!, this.release ?? this.events.keepResponse());
+      this.release = undefined;
       return this.end();
     });
   }
 
   private end(): void {
     this.timer?.cancel();
-    this.timer = this.pending = undefined;
+    this.release?.();
+    this.timer = this.pending = this.release = undefined;
     this.events.ended();
   }
 }

@@ -34,6 +34,8 @@ export interface LeaderConnection extends RequestSender {
   completeEarly?(): boolean;
   /** Keeps the last response valid until the returned function is called. Absent if responses share no memory. */
   keepResponse?(): (() => void) | undefined;
+  /** Takes over the arena memory of the response that is being handled, if it has any. The function releases it. */
+  takeResponse?(): (() => void) | undefined;
 }
 
 export interface FetcherSettings {
@@ -82,8 +84,12 @@ const quietRejections = 4;
 /** A replica counts as stalled when its fetches have failed for this long, which a change of leader does not cause. */
 export const stalledAfterMs = 10_000;
 
+class LeaderResponse extends FetchResponseView {
+  mayBeOverwritten = false;
+}
+
 /** The response that is being handled. */
-const view = new FetchResponseView();
+const view = new LeaderResponse();
 
 /** A failed connection is tried again sooner than a partition: usually the broker is just starting. */
 export function failureDelayMs(earlierFailures: number, backoffMs: number): number {
@@ -123,6 +129,7 @@ export class Fetcher {
     this.lines = new PartitionLogBatcher(options.logger, options.clock);
     this.writes = new FetcherWrites(options.clock, this.partitions, {
       keepResponse: () => options.connection.keepResponse?.(),
+      takeResponse: () => options.connection.takeResponse?.(),
       ended: () => {
         this.inFlight = 'nothing';
         this.pump();
@@ -323,6 +330,7 @@ export class Fetcher {
   }
 
   private processPartitions(): void {
+    view.mayBeOverwritten = this.session.hasAllowedSendfile;
     while (view.nextTopic()) {
       const topicId = uuidFromBytes(view.bytes, view.topicIdStart);
       while (view.nextPartition()) {
@@ -338,6 +346,7 @@ export class Fetcher {
   private processPartition(entry: FollowedEntry): void {
     const { log } = entry.followed;
     const code = view.partitionErrorCode;
+    if (!view.mayBeOverwritten) this.session.doubtful.delete(entry);
     if (code === errorCode.OFFSET_MOVED_TO_TIERED_STORAGE) requestTierStart(entry, view.logStartOffset);
     else if (code !== 0) this.partitionFailed(entry, code);
     else if (view.divergingEpoch >= 0) this.truncate(entry, view.divergingEpoch, view.divergingEndOffset);
@@ -372,8 +381,18 @@ export class Fetcher {
 
   private replicated(entry: FollowedEntry, outcome: ReplicationOutcome): void {
     if (outcome === 'ok') return;
-    if (outcome === 'corrupt' || outcome === 'later') this.delay(entry);
+    if (outcome === 'doubtful') this.fetchAgain(entry);
+    else if (outcome === 'corrupt' || outcome === 'later') this.delay(entry);
     else this.partitions.drop(entry);
+  }
+
+  private fetchAgain(entry: FollowedEntry): void {
+    const { topic, partition } = entry.followed;
+    const message = 'records are fetched again, because their leader may have truncated them while it sent them';
+    // The copy shows whether a batch is corrupt, and that is then logged once, however often it is retried.
+    if (!this.delayedSinceMs.has(entry))
+      this.lines.info(`${topic}-${partition}`, { leader: this.options.leader }, message);
+    this.session.doubtful.add(entry);
   }
 
   private partitionFailed(entry: FollowedEntry, code: number): void {

@@ -16,14 +16,21 @@ import { followerLacksSpace, leadingMarkers } from './disk-admission.ts';
 import type { FetchWaiter } from './fetch-waiters.ts';
 import type { Partition } from './partition.ts';
 import { reasonToKeep } from './recovery/unclean-history.ts';
-import { beginsBefore, followsGap, isUnconfirmed, isValidBatch, truncationOffsetFor } from './replicated-batches.ts';
+import {
+  beginsBefore,
+  continuesEpoch,
+  followsGap,
+  isUnconfirmed,
+  isValidBatch,
+  truncationOffsetFor,
+} from './replicated-batches.ts';
 import { checkpointLogStart, restartLog } from './restart-log.ts';
 
 /**
  * The outcome of a replication step. `gone`: this node is no longer a follower in this epoch. `later`: the step must be
- * retried.
+ * retried. `doubtful`: the records may have been overwritten in the socket, so only a copy of them can show corruption.
  */
-export type ReplicationOutcome = 'ok' | 'corrupt' | 'later' | 'failed' | 'gone';
+export type ReplicationOutcome = 'ok' | 'corrupt' | 'doubtful' | 'later' | 'failed' | 'gone';
 
 /** The position of a follower's log, as it reports it to its leader. */
 export interface FollowerPosition {
@@ -51,6 +58,8 @@ export interface LeaderRecords {
   readonly highWatermark: number;
   readonly logStartOffset: number;
   readonly compaction?: SourceCompaction | undefined;
+  /** The leader was allowed to send uncommitted records with sendfile, and may since have truncated them. */
+  readonly mayBeOverwritten?: boolean | undefined;
 }
 
 /** The log of one partition as its fetcher sees it, in one epoch of the leader. */
@@ -100,8 +109,8 @@ export interface FollowedLeader {
 const walk = walkStored(emptyBytes);
 
 function copyOf(records: LeaderRecords): LeaderRecords {
-  const { bytes, recordsStart, recordsEnd, highWatermark, logStartOffset, compaction } = records;
-  return { bytes, recordsStart, recordsEnd, highWatermark, logStartOffset, compaction };
+  const { bytes, recordsStart, recordsEnd, highWatermark, logStartOffset, compaction, mayBeOverwritten } = records;
+  return { bytes, recordsStart, recordsEnd, highWatermark, logStartOffset, compaction, mayBeOverwritten };
 }
 
 /**
@@ -262,14 +271,14 @@ export class FollowedPartition implements FollowedLog {
   private submit(records: LeaderRecords, done: (outcome: ReplicationOutcome) => void): void {
     const { partition } = this;
     const offsets = { highWatermark: records.highWatermark, logStartOffset: records.logStartOffset };
-    const isSound = this.stage(records);
-    if (!isSound) this.reportCorruption();
+    const outcome = this.stage(records) ? 'ok' : records.mayBeOverwritten === true ? 'doubtful' : 'corrupt';
+    if (outcome === 'corrupt') this.reportCorruption();
     partition.replicationBegan();
     partition.log.submit((error) => {
       if (error !== null) partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
       else this.adoptOffsets(offsets, false);
       partition.replicationEnded();
-      done(error !== null ? 'failed' : isSound ? 'ok' : 'corrupt');
+      done(error !== null ? 'failed' : outcome);
     });
   }
 
@@ -293,13 +302,17 @@ export class FollowedPartition implements FollowedLog {
   }
 
   /** Stages whole batches up to the first invalid one. Returns false if there was one. */
-  private stage({ bytes, recordsStart, recordsEnd }: LeaderRecords): boolean {
-    const { log } = this.partition;
+  private stage({ bytes, recordsStart, recordsEnd, highWatermark, mayBeOverwritten }: LeaderRecords): boolean {
+    const { log, mirror } = this.partition;
+    const isExposed = mayBeOverwritten === true && log.latestEpoch === this.leaderEpoch && mirror === undefined;
     let hasGap = false;
     walk.reset(bytes, recordsStart, recordsEnd);
     while (walk.next()) {
       const { at, sizeBytes } = walk;
       if (!isValidBatch(log, this.checksum, bytes, at, recordsEnd)) return false;
+      // No checksum covers the offset and the epoch, so a page with the start of another history's batch could precede
+      // the rest of this one. The replica would then never find that it has diverged.
+      if (isExposed && log.nextOffset >= highWatermark && !continuesEpoch(log, bytes, at)) return false;
       // Leave the batch for the next response, which starts with it and so has room for the batch that confirms its
       // offset.
       if (at > recordsStart && isUnconfirmed(log, bytes, at, recordsEnd)) return true;

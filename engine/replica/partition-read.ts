@@ -76,7 +76,8 @@ export class PartitionReads {
     // A batch that is too large to be copied may still be sent with sendfile.
     if (lengthBytes === 0) return range.firstBatchBytes > wanted;
     const prefersFile = this.supportsSendfile && lengthBytes >= logLimits.sentFromFileBytes;
-    if (prefersFile && range.nextOffset <= log.highWatermark && partition.delays === null) return false;
+    const isPinnable = range.nextOffset <= log.highWatermark || this.maySendUncommitted(at, partition);
+    if (prefersFile && isPinnable && partition.delays === null) return false;
     const chunk = this.allocate(lengthBytes, minOneBatch);
     if (chunk === -1) return true;
     range.copyTo(memory.bytesOf(chunk), memory.startOf(chunk));
@@ -85,6 +86,16 @@ export class PartitionReads {
     if (this.repeatsOnlyIfRejected(at)) partition.readFailures.fetched(reader.replicaId, fetchOffset);
     if (this.isFromFollower) partition.throttle.sent(lengthBytes);
     return true;
+  }
+
+  /**
+   * A truncation changes pages that are still in a socket, even in a closed one. A follower notices that only if it
+   * checks for it, and already has a batch of this epoch: then any other epoch shows that the bytes were overwritten.
+   * The leader of a mirrored partition may be truncated within its epoch.
+   */
+  private maySendUncommitted(at: number, { leaderEpoch, mirror }: Partition): boolean {
+    const isInEpoch = this.words[at + fetchEntry.lastFetchedEpoch] === leaderEpoch;
+    return this.reader.detectsOverwrites === true && isInEpoch && mirror === undefined;
   }
 
   /** A follower whose disk is full also fetches the same offset again, but with a limit that shows it. */
@@ -126,12 +137,10 @@ export class PartitionReads {
     const isReplicating = this.repeatsOnlyIfRejected(at);
     if (isReplicating) partition.readFailures.fetched(this.reader.replicaId, fetchOffset);
     const bound = readBound(partition, this.reader);
-    // Uncommitted records may be truncated and replaced while their pages wait in a socket, so they are not sent with
-    // sendfile.
-    const committed = Math.min(bound, log.highWatermark);
-    const isCommitted = committed === bound || log.bytesBetween(fetchOffset, committed) >= Math.max(wanted, 1);
-    const maySendFile = this.supportsSendfile && isCommitted && partition.delays === null;
-    log.locate(fetchOffset, wanted, maySendFile ? committed : bound, minOneBatch, (error, location) => {
+    const pinnable = this.maySendUncommitted(at, partition) ? bound : Math.min(bound, log.highWatermark);
+    const isPinnable = pinnable === bound || log.bytesBetween(fetchOffset, pinnable) >= Math.max(wanted, 1);
+    const maySendFile = this.supportsSendfile && isPinnable && partition.delays === null;
+    log.locate(fetchOffset, wanted, maySendFile ? pinnable : bound, minOneBatch, (error, location) => {
       if (error !== null && tries > 1 && partition.hasLeft(log, error)) {
         this.readFromFile(at, partition, finished, tries - 1);
       } else if (error !== null) {

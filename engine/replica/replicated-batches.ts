@@ -6,6 +6,7 @@ import {
   batchLastOffset,
   batchLastOffsetDelta,
   batchOffsetsAreSafe,
+  batchPartitionLeaderEpoch,
   batchSizeBytes,
 } from '../protocol/records/batch-view.ts';
 import { hasBatchHeader, isIntactStoredBatch, isLegacyBatch, StoredHeader } from '../protocol/records/old-batches.ts';
@@ -31,6 +32,11 @@ export function isValidBatch(
 
 export function followsGap(log: PartitionLog, bytes: Uint8Array, at: number): boolean {
   return !isLegacyBatch(bytes, at) && batchBaseOffset(bytes, at) !== log.nextOffset;
+}
+
+/** Whether the batch begins at the end of the log, in the epoch of the log's last batch. */
+export function continuesEpoch(log: PartitionLog, bytes: Uint8Array, at: number): boolean {
+  return batchBaseOffset(bytes, at) === log.nextOffset && batchPartitionLeaderEpoch(bytes, at) === log.latestEpoch;
 }
 
 /** Whether the batch follows a gap, and `bytes` lacks the next header, which is needed to confirm its base offset. */

@@ -4,7 +4,7 @@ import { type FailureLog, reasonOf } from '../base/failure-log.ts';
 import { rpcLimits } from '../base/limits.ts';
 import type { Transport, TransportEvents } from '../base/transport.ts';
 import { apiRow, apiKey as keys } from '../protocol/api-table.ts';
-import { FrameAssembler } from '../protocol/frame-assembler.ts';
+import { type AllocateFrame, FrameAssembler } from '../protocol/frame-assembler.ts';
 import {
   identityCheckVersion,
   identityOutcome,
@@ -29,6 +29,8 @@ export interface RpcClientOptions {
    * send a request only when they are done with the last response. Default 0: each response has a buffer of its own.
    */
   readonly keptResponseBytes?: number;
+  /** A response in such memory is valid only during its callback, unless that calls `takeResponse`. */
+  readonly allocateResponse?: AllocateFrame | undefined;
   /** For nodes that require SASL authentication. */
   readonly authentication?: RpcAuthentication | undefined;
   /** The host that `connect` connects to. It is part of the node's Kerberos principal. */
@@ -71,6 +73,9 @@ export class PeerConnection implements TransportEvents {
   readonly #options: RpcClientOptions;
   readonly #events: ConnectionEvents;
   readonly #receiveBuffer = new Uint8Array(rpcLimits.landingBytes);
+  /** After a large response, the next one is probably large too, and only this much of it is read before its size is known. */
+  readonly #headBuffer = this.#receiveBuffer.subarray(0, rpcLimits.headBytes);
+  #isLastLarge = false;
   readonly #frames: FrameAssembler;
   #receivesIntoFrame = false;
   /** Oldest first. Their correlation IDs are consecutive, and end before `#correlation`. */
@@ -90,8 +95,9 @@ export class PeerConnection implements TransportEvents {
     this.#events = events;
     this.#frames = new FrameAssembler(options.maxResponseBytes, (frame) => this.#received(frame), {
       keptBytes: options.keptResponseBytes,
+      allocate: options.allocateResponse,
       // Without a request in flight, incoming bytes are not a response, and the last response may still be in use.
-      isExpected: () => this.#pending.length > 0,
+      isExpected: () => this.#pending.length > 0 && !this.#isDropped,
     });
   }
 
@@ -206,11 +212,16 @@ export class PeerConnection implements TransportEvents {
     return this.#frames.keepBuffer();
   }
 
+  takeResponse(): (() => void) | undefined {
+    return this.#frames.takeAllocated();
+  }
+
   /** Ends the connection without calling back. */
   drop(): void {
     this.#isDropped = true;
     this.#renewal?.cancel();
     this.#transport?.destroy();
+    this.#frames.close();
   }
 
   takePending(): Call[] {
@@ -219,6 +230,7 @@ export class PeerConnection implements TransportEvents {
 
   #received(frame: Uint8Array) {
     if (this.#isDropped) return;
+    this.#isLastLarge = frame.length >= rpcLimits.landingBytes / 2;
     const call = this.#pending.at(0);
     const reader = new Reader(frame);
     const expectedId = (this.#correlation - this.#pending.length) & 0x7fffffff;
@@ -250,9 +262,9 @@ export class PeerConnection implements TransportEvents {
 
   /** A large response is received in its final buffer; everything else in the connection's own. */
   receiveBuffer(): Uint8Array {
-    const inFrame = this.#frames.receiveBuffer(rpcLimits.landingBytes);
+    const inFrame = this.#isDropped ? null : this.#frames.receiveBuffer(rpcLimits.landingBytes);
     this.#receivesIntoFrame = inFrame !== null;
-    return inFrame ?? this.#receiveBuffer;
+    return inFrame ?? (this.#isLastLarge ? this.#headBuffer : this.#receiveBuffer);
   }
 
   received(length: number): void {

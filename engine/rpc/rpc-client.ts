@@ -66,6 +66,11 @@ export class RpcClient implements RequestSender {
     return this.#connection?.keepResponse();
   }
 
+  /** Takes over the allocated memory of the response that is being handled. The returned function releases it. */
+  takeResponse(): (() => void) | undefined {
+    return this.#connection?.takeResponse();
+  }
+
   /** Requests in flight complete with null. */
   close(): void {
     if (this.#isClosed) return;

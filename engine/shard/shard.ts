@@ -43,6 +43,7 @@ import { LogCleaner } from './partitions/log-cleaner.ts';
 import { LogMemory } from './partitions/log-memory.ts';
 import { PartitionMaintenance } from './partitions/partition-maintenance.ts';
 import { respondToPartitionRequest } from './partitions/partition-requests.ts';
+import { replicaResponses } from './partitions/replica-responses.ts';
 import { ShardJournals } from './partitions/shard-journals.ts';
 import { ShardReplication } from './partitions/shard-replication.ts';
 import { ProduceRouter } from './produce/produce-router.ts';
@@ -325,7 +326,9 @@ export class Shard {
     const cluster = (): ClusterView => this.cluster;
     const forwarder = (): Forwarder => this.forwarder;
     const { expansions } = this.metadata;
-    return new ShardReplication({ start, environment, config, metrics, expansions, cluster, forwarder, shard: this });
+    const allocateResponse = replicaResponses(this.mesh.arena, start.memory.mesh.self, () => this.waiters.freed());
+    const parts = { start, environment, config, metrics, expansions, cluster, forwarder, allocateResponse };
+    return new ShardReplication({ ...parts, shard: this });
   }
 
   private createBrokerCallsFactory(): OpenBrokerCalls {

@@ -124,6 +124,7 @@ function readerOf(request: Request, services: BrokerServices): FetchReader {
     requiresLeader: replicaId >= 0 || (isConsumer && request.version < followersSince),
     exposesControlRecords: mayExposeControlRecords(request),
     isMirror: view.replicaId === readerId.mirror,
+    detectsOverwrites: replicaId >= 0 && view.detectsOverwrites,
     rack: isAware ? rackHash(decodeInterned(bytes, view.rackIdStart, view.rackIdStart + view.rackIdBytes)) : 0,
   };
 }

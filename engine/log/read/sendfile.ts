@@ -33,6 +33,7 @@ export function pinRecords(
   const recent = isRecent(state, segment, positionBytes);
   const range = state.disk.pin?.(segment.file, positionBytes, lengthBytes, recent) ?? null;
   if (range === null) return done(null, -1);
+  state.tail.wasPinned();
   if (endOffset >= 0) {
     state.positions.remember(endOffset, segment, positionBytes + lengthBytes);
     return done(range, endOffset);

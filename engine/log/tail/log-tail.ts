@@ -96,6 +96,11 @@ export class LogTail implements TailChain {
     this.wasRead();
   }
 
+  /** A reader is served by sendfile, so large batches need not be kept, whatever an earlier one has missed. */
+  wasPinned(): void {
+    this.keptBatchBytes = Math.min(this.keptBatchBytes, logLimits.sentFromFileBytes);
+  }
+
   wasRead(): void {
     this.unreadCount = 0;
     this.unreadBytes = 0;

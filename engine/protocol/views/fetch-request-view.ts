@@ -6,8 +6,9 @@ export const lowestFetchVersion = 4;
 export const highestFetchVersion = 18;
 const sessionsFrom = 7;
 const rackFrom = 11;
-/** The tag of the extension `awaitsCommit`, which is written and read here without the generated codec. */
+/** The tags of the extensions, which are written and read without the generated codec. */
 export const awaitsCommitTag = 0x4d52;
+export const detectsOverwritesTag = 0x4d52;
 
 const flexibleFrom = 12;
 const topicIdsFrom = 13;
@@ -40,6 +41,7 @@ export class FetchRequestView {
   /** -1 is null. */
   clusterIdBytes = -1;
   clusterIdStart = 0;
+  detectsOverwrites = false;
   topicCount = 0;
   partitionCount = 0;
   forgottenTopicCount = 0;
@@ -175,6 +177,7 @@ export class FetchRequestView {
     this.rackIdBytes = this.#version >= rackFrom ? reader.skipString(this.#compact, false) : 0;
     this.rackIdStart = reader.position - this.rackIdBytes;
     this.clusterIdBytes = -1;
+    this.detectsOverwrites = false;
     if (this.#compact) this.#requestTags();
   }
 
@@ -194,6 +197,7 @@ export class FetchRequestView {
         reader.skipTags();
         reader.closeTag(end);
       } else {
+        this.detectsOverwrites ||= tag === detectsOverwritesTag;
         reader.position = end;
       }
     }

@@ -23,7 +23,8 @@ export function putReader(words: Int32Array, position: number, reader: FetchRead
     (reader.readCommitted ? 1 : 0) |
     (reader.requiresLeader ? 2 : 0) |
     (reader.exposesControlRecords ? 4 : 0) |
-    (reader.isMirror ? 8 : 0);
+    (reader.isMirror ? 8 : 0) |
+    (reader.detectsOverwrites ? 16 : 0);
   words[position + fetchArgument.replicaId] = reader.replicaId;
   putWide(words, position + fetchArgument.brokerEpoch, reader.brokerEpoch);
   words[position + fetchArgument.rack] = reader.rack;
@@ -36,6 +37,7 @@ export function readerIn(words: Int32Array, position: number): FetchReader {
     requiresLeader: (bits & 2) !== 0,
     exposesControlRecords: (bits & 4) !== 0,
     isMirror: (bits & 8) !== 0,
+    detectsOverwrites: (bits & 16) !== 0,
     replicaId: words[position + fetchArgument.replicaId]!,
     brokerEpoch: getWide(words, position + fetchArgument.brokerEpoch),
     rack: words[position + fetchArgument.rack]!,

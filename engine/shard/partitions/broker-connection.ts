@@ -4,6 +4,7 @@ import type { PeerFailures } from '../../base/failure-log.ts';
 import { limits, rpcLimits } from '../../base/limits.ts';
 import type { Transport, TransportEvents } from '../../base/transport.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
+import type { AllocateFrame } from '../../protocol/frame-assembler.ts';
 import { apiKey as keys } from '../../protocol/generated/api-rows.js';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { LeaderConnection } from '../../replica/fetcher.ts';
@@ -28,6 +29,7 @@ export interface BrokerConnectionOptions {
 export interface ConnectionUse {
   /** The next request is sent only when the last response is no longer needed, so all responses share one buffer. */
   readonly sharesBuffer: boolean;
+  readonly allocateResponse?: AllocateFrame | undefined;
   canInterruptFetch?(): boolean;
 }
 
@@ -56,7 +58,7 @@ export class BrokerConnection implements LeaderConnection {
   private port = -1;
   /** The timeout of the last request. */
   private timeoutMs = 0;
-  /** Set once a request has been sent to end the waiting fetch. Its response will reuse the same buffer. */
+  /** Set once a request has been sent to end the waiting fetch. Its response will reuse the same buffer on the heap. */
   private isInterrupting = false;
 
   constructor(options: BrokerConnectionOptions, leader: NodeId, use: ConnectionUse) {
@@ -92,13 +94,15 @@ export class BrokerConnection implements LeaderConnection {
       clientId: `broker-${nodeId}-fetcher`,
       maxResponseBytes: maxBrokerResponseBytes,
       keptResponseBytes: this.use.sharesBuffer ? rpcLimits.keptResponseBytes : 0,
+      allocateResponse: this.use.allocateResponse,
       authentication,
       host,
       expectedPeer: { clusterId: cluster().clusterId, nodeId: this.leader, softwareVersion },
       failures: this.options.failures?.ofNode(this.leader, host, port),
     });
     this.client.send(apiKey, version, body, timeoutMs, (response) => {
-      onResponse(this.isInterrupting && response !== null ? new Uint8Array(response) : response);
+      const isOverwritten = this.isInterrupting && response?.buffer instanceof ArrayBuffer;
+      onResponse(isOverwritten ? new Uint8Array(response) : response);
     });
   }
 
@@ -112,6 +116,10 @@ export class BrokerConnection implements LeaderConnection {
 
   keepResponse(): (() => void) | undefined {
     return this.client?.keepResponse();
+  }
+
+  takeResponse(): (() => void) | undefined {
+    return this.client?.takeResponse();
   }
 
   interrupt(): void {

@@ -2,6 +2,7 @@ import type { NodeId, Offset, PartitionRow } from '../../base/brands.ts';
 import type { Checksum } from '../../base/codec.ts';
 import { isDurable } from '../../base/log-config.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { AllocateFrame } from '../../protocol/frame-assembler.ts';
 import { confirmEnd } from '../../replica/damaged-logs.ts';
 import { Fetcher, type FetcherSettings, stalledAfterMs } from '../../replica/fetcher.ts';
 import { FollowedPartition } from '../../replica/follower.ts';
@@ -19,6 +20,7 @@ export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   brokerEpoch(): Offset;
   settings(): FetcherSettings;
   readonly quota: ReplicationQuota;
+  readonly allocateResponse?: AllocateFrame | undefined;
   /** The number of fetchers per leader on this thread. More are added if a fetcher would get too many partitions. */
   fetchersPerLeader(): number;
   /** Whether the broker responds to a waiting fetch at once when another request follows it. */
@@ -255,6 +257,7 @@ export class ReplicaFetchers implements Followers {
       quota,
       connection: new BrokerConnection(this.options, leader, {
         sharesBuffer: true,
+        allocateResponse: this.options.allocateResponse,
         canInterruptFetch: () => this.options.canInterruptFetch(leader),
       }),
     });

@@ -9,6 +9,7 @@ import type { ClusterView } from '../../metadata/delta.ts';
 import { brokerEpochOf } from '../../metadata/queries/broker-epoch.ts';
 import { rackHash } from '../../metadata/queries/rack-hash.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
+import type { AllocateFrame } from '../../protocol/frame-assembler.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import type { ReplicationHost } from '../../replica/host.ts';
 import { IsrChanges } from '../../replica/isr-changes.ts';
@@ -32,6 +33,7 @@ export interface ReplicationParts {
   /** These parts of the shard are created later. */
   readonly shard: { readonly replicas: ShardReplicas; readonly slices: Slices };
   readonly expansions: ReplicationHost['expansions'];
+  readonly allocateResponse: AllocateFrame;
   forwarder(): Forwarder;
   cluster(): ClusterView;
 }
@@ -147,6 +149,7 @@ export class ShardReplication {
       brokerEpoch,
       settings,
       quota: followerQuota,
+      allocateResponse: parts.allocateResponse,
       fetchersPerLeader: () =>
         Math.max(
           1,

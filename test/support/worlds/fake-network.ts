@@ -1,5 +1,6 @@
 import type { Clock } from '#engine/base/clock.ts';
-import type { Transport, TransportEvents } from '#engine/base/transport.ts';
+import type { FileRange, Transport, TransportEvents } from '#engine/base/transport.ts';
+import { type SentPages, sentPages } from './sent-pages.ts';
 
 /** Accepts a connection, or returns null to refuse it. */
 type Accept = (transport: Transport) => TransportEvents | null;
@@ -36,6 +37,15 @@ export class FakeNetwork {
 
   heal(): void {
     this.#cut.clear();
+  }
+
+  /** The host stops reading from the connections that it has made, until the returned function is called. */
+  stall(host: string): () => void {
+    const ends = [...this.#streams].filter((stream) => stream.isFrom(host)).map(({ client }) => client);
+    for (const end of ends) end.pauseReading();
+    return () => {
+      for (const end of ends) end.resumeReading();
+    };
   }
 
   connect(from: string, to: string, events: TransportEvents, connected: () => void): Transport {
@@ -81,6 +91,10 @@ class FakeStream {
     return this.#hosts.includes(host);
   }
 
+  isFrom(host: string): boolean {
+    return this.#hosts[0] === host;
+  }
+
   break(): void {
     if (this.isBroken) return;
     this.isBroken = true;
@@ -103,7 +117,7 @@ class FakeEnd implements Transport {
   #receiveBuffer: Uint8Array | undefined;
   #isPaused = false;
   /** Data that has arrived but has not been read. */
-  #arrived: Uint8Array[] = [];
+  #arrived: (Uint8Array | SentPages)[] = [];
   #dueMs = 0;
   #isClosed = false;
 
@@ -128,18 +142,25 @@ class FakeEnd implements Transport {
   }
 
   write(bytes: Uint8Array, done?: (failed: boolean) => void): void {
+    this.#send(Uint8Array.from(bytes), done);
+  }
+
+  /** Only a disk from `enableSendfile` has regions. */
+  readonly writeFile = (range: FileRange, done?: (failed: boolean) => void): void =>
+    this.#send(sentPages[range.fd], done);
+
+  #send(part: Uint8Array | SentPages, done?: (failed: boolean) => void): void {
     if (this.#isClosed || this.#stream.isBroken) {
       done?.(true);
       return;
     }
-    const copy = Uint8Array.from(bytes);
     // A stream keeps its order, whatever the latency of each piece.
     this.#dueMs = Math.max(this.#dueMs, this.#clock.monotonicMs() + this.#latencyMs());
-    this.#clock.schedule(this.#dueMs - this.#clock.monotonicMs(), () => this.peer.#arrive(copy));
+    this.#clock.schedule(this.#dueMs - this.#clock.monotonicMs(), () => this.peer.#arrive(part));
     done?.(false);
   }
 
-  #arrive(bytes: Uint8Array): void {
+  #arrive(bytes: Uint8Array | SentPages): void {
     if (this.#isClosed || this.#stream.isBroken) return;
     this.#arrived.push(bytes);
     this.#read();
@@ -147,7 +168,8 @@ class FakeEnd implements Transport {
 
   #read(): void {
     while (this.#receiveBuffer !== undefined && !this.#isPaused && !this.#isClosed && this.#arrived.length > 0) {
-      const next = this.#arrived[0]!;
+      const [first] = this.#arrived;
+      const next = first instanceof Uint8Array ? first : first.read();
       const length = Math.min(next.length, this.#receiveBuffer.length);
       this.#receiveBuffer.set(next.subarray(0, length));
       if (length === next.length) this.#arrived.shift();

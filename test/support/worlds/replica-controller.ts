@@ -94,6 +94,10 @@ export class ReplicaController {
   }
 
   /** Elects a replica from outside the ISR. */
+  elect(leader: number): void {
+    this.change(this.topics[0]!, 0, { leader });
+  }
+
   electUnclean(topic: ModelTopic, partition: number, leader: number): void {
     this.change(topic, partition, { leader, isr: [leader] });
   }

@@ -84,6 +84,8 @@ export class Script {
   readonly fetcher: Fetcher;
   interrupts = 0;
   keptResponses = 0;
+  /** The responses whose arena memory the fetcher holds; undefined: responses use the heap. */
+  takenResponses: number | undefined;
   canInterruptFetch = false;
   readonly logger = new MemoryLogger();
   readonly quota = { isOver: false, recordedBytes: 0 };
@@ -121,6 +123,11 @@ export class Script {
           this.keptResponses += 1;
           return () => (this.keptResponses -= 1);
         },
+        takeResponse: () => {
+          if (this.takenResponses === undefined) return undefined;
+          this.takenResponses += 1;
+          return () => (this.takenResponses! -= 1);
+        },
         interrupt: () => {
           this.interrupts += 1;
           this.sent = undefined;
@@ -132,6 +139,10 @@ export class Script {
   add(partition: number, log = new ScriptedLog()): ScriptedLog {
     this.fetcher.add({ row: partition, topicId, topic: 'orders', partition, leaderEpoch: 4, log });
     return log;
+  }
+
+  allowsSendfile(): boolean {
+    return decodeFetchRequest(new Reader(this.sent!.body), fetchVersion).detectsOverwrites === true;
   }
 
   /** A summary of the fetch: the session ID and epoch, `partition@offset`, and `-partition` for forgotten ones. */

@@ -325,6 +325,29 @@ test('a partition whose write stalls leaves the session, and rejoins it with its
   assert.deepEqual([script.asked(), script.maxWaitMs(), script.keptResponses], ['5/3 0@13', 500, 0]);
 });
 
+test('a response in the arena is held until its last write has ended, also if that stalls or the fetcher closes', () => {
+  const records = new Uint8Array(3);
+  for (const event of ['nothing', 'stall', 'close']) {
+    const script = new Script();
+    script.takenResponses = 0;
+    const slow = new StalledLog();
+    script.add(0, slow);
+    script.add(1);
+    script.fetcher.pump();
+    script.respondToPartitions({ partitionIndex: 1, records });
+    assert.equal(script.takenResponses, 0);
+    script.respondToPartitions({ partitionIndex: 0, records }, { partitionIndex: 1, records });
+    if (event === 'close') script.fetcher.close();
+    if (event === 'stall') {
+      script.clock.advance(fetcherWriteLimits.waitMs);
+      script.respondToPartitions({ partitionIndex: 1, records });
+    }
+    assert.deepEqual([script.takenResponses, script.keptResponses], [1, 0], event);
+    slow.resume();
+    assert.equal(script.takenResponses, 0, event);
+  }
+});
+
 test('a fetcher keeps only a few responses for stalled writes, and then waits', () => {
   const script = new Script();
   const { stalledResponses, waitMs } = fetcherWriteLimits;
@@ -339,4 +362,26 @@ test('a fetcher keeps only a few responses for stalled writes, and then waits', 
   logs[0].resume();
   script.clock.advance(waitMs);
   assert.match(script.asked(), new RegExp(` 0@13 -${stalledResponses}$`));
+});
+
+test('doubtful records are fetched again at once, without sendfile until a copy of them has arrived', (t) => {
+  const script = new Script();
+  const [log] = [script.add(0), script.add(1)];
+  const exposures: unknown[] = [];
+  t.mock.method(log, 'append', (records: LeaderRecords, done: (outcome: ReplicationOutcome) => void) => {
+    exposures.push(records.mayBeOverwritten);
+    done(log.outcome);
+  });
+  const respond = (partitionIndex: number, outcome: ReplicationOutcome): boolean => {
+    log.outcome = outcome;
+    script.respondToPartitions({ partitionIndex, highWatermark: 10n, records: new Uint8Array(4) });
+    return script.allowsSendfile();
+  };
+  script.fetcher.changed();
+  assert.ok(script.allowsSendfile());
+  assert.deepEqual([respond(0, 'doubtful'), script.asked()], [false, '5/1']);
+  assert.deepEqual([respond(1, 'ok'), respond(0, 'ok'), respond(0, 'doubtful')], [false, true, false]);
+  assert.deepEqual(exposures, [true, false, true]);
+  script.fetcher.remove(0);
+  assert.ok(respond(1, 'ok'), 'a partition that has left needs no copy');
 });

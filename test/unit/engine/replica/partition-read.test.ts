@@ -22,6 +22,7 @@ interface Read {
   readonly sender?: ResponseSender;
   readonly offset?: number;
   readonly budget?: number;
+  readonly lastEpoch?: number;
 }
 
 /** A leader with four batches, of which three are committed. Its disk is synchronous. */
@@ -29,7 +30,14 @@ async function leader() {
   const { partition } = await leaderInEpoch(1);
   for (let count = 0; count < 4; count++) await appendTo(partition.log, { partitionLeaderEpoch: 1 });
   partition.log.setHighWatermark(3);
-  const read = ({ reader, memory, sender = 'thisThreadWithoutFiles', offset = 0, budget = 10_000 }: Read = {}) => {
+  const read = ({
+    reader,
+    memory,
+    sender = 'thisThreadWithoutFiles',
+    offset = 0,
+    budget = 10_000,
+    lastEpoch = -1,
+  }: Read = {}) => {
     const chunks = new Map<number, Uint8Array>();
     let nextChunk = 0;
     const arena = {
@@ -47,6 +55,7 @@ async function leader() {
     words[fetchEntry.maxBytes] = 10_000;
     words[fetchEntry.budget] = budget;
     words[fetchEntry.length] = 0;
+    words[fetchEntry.lastFetchedEpoch] = lastEpoch;
     putWide(words, fetchEntry.fetchOffset, offset);
     const consumer = { readCommitted: false, replicaId: readerId.consumer, brokerEpoch: -1, rack: 0 };
     const reads = new PartitionReads(arena, words, { ...consumer, ...reader } as FetchReader, sender);
@@ -83,7 +92,7 @@ test('a first batch beyond the budget is read only for the first partition, and 
   assert.deepEqual([starved.batches, starved.code, starved.reads.isStarved], [0, 0, true]);
 });
 
-test('only committed records are sent with sendfile, because the others may be truncated in the socket', async (t) => {
+test('uncommitted records are sent with sendfile only to a follower that would notice their truncation', async (t) => {
   const { log, read } = await leader();
   let releasedCount = 0;
   let isShared = false;
@@ -97,6 +106,10 @@ test('only committed records are sent with sendfile, because the others may be t
   assert.equal(sent({}), '3 from the file');
   assert.equal(sent({ reader: follower }), '4 copied');
   assert.equal(sent({ reader: follower, budget: 3 * batchBytes }), '3 from the file');
+  const detecting = { ...follower, detectsOverwrites: true };
+  assert.equal(sent({ reader: detecting, offset: 1, lastEpoch: 1 }), '3 from the file');
+  assert.equal(sent({ reader: follower, offset: 1, lastEpoch: 1 }), '3 copied');
+  assert.equal(sent({ reader: detecting }), '4 copied', 'it has no batch of this epoch');
   assert.equal(sent({ sender: 'thisThreadWithoutFiles' }), '3 copied');
   assert.deepEqual([sent({ sender: 'otherThread' }), releasedCount], ['3 copied', 1]);
   isShared = true;

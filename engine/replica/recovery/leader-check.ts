@@ -41,16 +41,26 @@ export async function checkAgainstLeader(peers: PeerLogs, leader: NodeId, follow
 }
 
 /**
- * An empty log has no batch to compare. If the partition has ever gone on without some records, it may have done so below
- * this log's start offset, and the replica would never fetch the new records there. So it begins at the leader's start
- * offset, which its first fetch finds. Resolves with false if the follower no longer follows this leader.
+ * An empty log has no batch to compare. If the partition has gone on without some records since `knownUnclean`, it may
+ * have done so below this log's start offset, and the replica would never fetch the new records there. Any other empty
+ * log keeps its offsets, because it may be elected. Resolves with false if the follower no longer follows this leader.
  */
-export async function rewindEmptyLog(follower: FollowedPartition): Promise<boolean> {
+export async function rewindEmptyLog(
+  peers: PeerLogs,
+  leader: NodeId,
+  follower: FollowedPartition,
+  knownUnclean: number,
+) {
   const { log, logConfig, mirror, host } = follower.partition;
-  const mayBeAhead = follower.knowsUncleanEpochs && log.uncleanEpochs.unclean >= 0 && log.logStartOffset > 0;
+  const mayBeAhead = follower.knowsUncleanEpochs && log.uncleanEpochs.unclean > knownUnclean && log.logStartOffset > 0;
   if (!mayBeAhead || log.logEndOffset > log.logStartOffset || logConfig.isTiered || mirror !== undefined) return true;
-  while (follower.isCurrent && (await new Promise((done) => follower.beginAt(0, done))) !== 'ok')
-    await pause(host.clock, maxRetryMs);
+  const backoff = new Backoff(firstRetryMs, maxRetryMs);
+  while (follower.isCurrent) {
+    const start = await peers.startOf(leader, follower);
+    if (!follower.isCurrent || start >= log.logStartOffset) break;
+    if (start >= 0 && (await new Promise((done) => follower.beginAt(start, done))) === 'ok') break;
+    await pause(host.clock, backoff.nextMs());
+  }
   return follower.isCurrent;
 }
 

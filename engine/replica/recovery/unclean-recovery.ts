@@ -110,9 +110,10 @@ export class UncleanRecovery {
    */
   checkFollower(follower: FollowedPartition, leader: NodeId, isInIsr: boolean, agreed: () => void): void {
     const mayHaveForked = !isInIsr && follower.lastEpoch >= 0;
+    const knownUnclean = follower.partition.log.uncleanEpochs.unclean;
     awaitUncleanEpochs(this.peers, leader, follower)
       .then((isCurrent) => isCurrent && (!mayHaveForked || checkAgainstLeader(this.peers, leader, follower)))
-      .then((isCurrent) => isCurrent && (isInIsr || rewindEmptyLog(follower)))
+      .then((isCurrent) => isCurrent && (isInIsr || rewindEmptyLog(this.peers, leader, follower, knownUnclean)))
       .then((mayFetch) => mayFetch && agreed())
       .catch(this.options.fatal);
   }

@@ -64,17 +64,19 @@ test('a follower stops asking for the unclean epochs once it has another leader'
 });
 
 test('an empty log begins again only if the partition may have gone on below its start offset', async () => {
-  const beginsOf = async (own: object, rest: object = {}, knowsUncleanEpochs = true) => {
+  const beginsOf = async (own: object, rest: object = {}, knowsUncleanEpochs = true, starts = [-1, 2, 2]) => {
     const offsets: number[] = [];
-    const log = { uncleanEpochs: { unclean: 0 }, logStartOffset: 9, logEndOffset: 9, ...own };
+    const log = { uncleanEpochs: { unclean: 4 }, logStartOffset: 9, logEndOffset: 9, ...own };
     const host = { clock: { schedule: (_delayMs: number, fire: () => void) => fire() } };
     const beginAt: FollowedPartition['beginAt'] = (offset, done) => done(offsets.push(offset) === 1 ? 'later' : 'ok');
     const partition = { log, host, logConfig: { isTiered: false }, ...rest };
-    assert.ok(await rewindEmptyLog({ partition, isCurrent: true, knowsUncleanEpochs, beginAt } as never));
+    const follower = { partition, isCurrent: true, knowsUncleanEpochs, beginAt };
+    assert.ok(await rewindEmptyLog({ startOf: async () => starts.shift() } as never, 1, follower as never, 3));
     return offsets;
   };
-  assert.deepEqual(await beginsOf({}), [0, 0]);
-  for (const own of [{ logEndOffset: 10 }, { logStartOffset: 0, logEndOffset: 0 }, { uncleanEpochs: noUncleanEpochs }])
+  assert.deepEqual(await beginsOf({}), [2, 2]);
+  assert.deepEqual(await beginsOf({}, {}, true, [9]), [], 'the leader starts there too');
+  for (const own of [{ logEndOffset: 10 }, { logStartOffset: 0, logEndOffset: 0 }, { uncleanEpochs: { unclean: 3 } }])
     assert.deepEqual(await beginsOf(own), []);
   for (const rest of [{ logConfig: { isTiered: true } }, { mirror: {} }])
     assert.deepEqual(await beginsOf({}, rest), []);

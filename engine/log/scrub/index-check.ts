@@ -51,6 +51,14 @@ export class IndexCheck {
     return this.positions.has(positionBytes);
   }
 
+  /** Where a read of `offset` begins to pass over headers. */
+  searchStart(offset: number): number {
+    const { offsets, segment } = this;
+    let at = 0;
+    while (at < offsets.length && segment.baseOffset + readInt32(offsets, at) <= offset) at += offsetEntryBytes;
+    return at === 0 ? 0 : readInt32(offsets, at - 4);
+  }
+
   get lastEntry(): SegmentFindings['lastIndexed'] {
     const at = this.offsets.length - offsetEntryBytes;
     if (at < 0) return null;

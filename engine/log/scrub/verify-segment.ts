@@ -179,8 +179,10 @@ class SegmentScan {
 
   /** A read from the log start offset passes the headers before it, so deleted records can still make it fail. */
   private isHarmless({ fromBytes, toBytes, nextOffset }: CorruptRange): boolean {
+    const { logStartOffset } = this.segment;
+    if (nextOffset > logStartOffset) return false;
     const canBePassed = fromBytes === toBytes || this.deleted.get(fromBytes) === toBytes;
-    return nextOffset <= this.segment.logStartOffset && canBePassed;
+    return canBePassed || toBytes <= this.indexes.searchStart(logStartOffset);
   }
 
   private isBelowLogStart(position: number): boolean {

@@ -68,9 +68,11 @@ test('corruption below the log start offset needs no repair', async () => {
   assert.ok(isHealthy(await findingsAfter(damage, { logStartOffset: 6 })));
 });
 
-test('a corrupt header below the log start offset is reported, because reads must pass it', async () => {
+test('a corrupt header below the log start offset is reported only if reads must pass it', async () => {
   for (const byte of [7, 11, 26]) {
-    const findings = await findingsAfter(flip('.log', batchBytes + byte, 64), { logStartOffset: 6 });
+    const damage = flip('.log', batchBytes + byte, 64);
+    assert.ok(isHealthy(await findingsAfter(damage, { logStartOffset: 6 })), 'the index points behind it');
+    const findings = await findingsAfter((files) => [damage(files), dropIndexes(files)], { logStartOffset: 6 });
     assert.deepEqual(findings.corrupt, [range(1, 2, 5, 6)], `byte ${byte}`);
   }
 });

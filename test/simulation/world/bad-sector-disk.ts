@@ -30,7 +30,8 @@ export class BadSectorDisk extends ForwardingDisk {
         if (sector.startBytes >= operation.sizeBytes) sector.failuresLeft = 0;
     } else if (operation.kind === 'write') {
       const bytes = operation.buffers.reduce((sum, { length }) => sum + length, 0);
-      // The kernel writes whole pages, so an append to a partly filled one replaces its sectors too.
+      // The kernel writes whole pages, so no readable record can be appended to an unreadable one. A real append would
+      // fail or restore the page from the cache. Here it succeeds, and the rest of the page stays as the fault left it.
       const pageStart = operation.positionBytes - (operation.positionBytes % pageBytes);
       const written = bytes === 0 ? 0 : operation.positionBytes + bytes - pageStart;
       for (const sector of this.#within(operation.path, pageStart, written)) sector.failuresLeft = 0;

@@ -47,26 +47,25 @@ function snapshotEpoch(node: SimulatedNode): number {
   );
 }
 
+function endOf(node: SimulatedNode) {
+  const batches = metadataBatches(node);
+  return {
+    offset: Math.max(snapshotEnd(node), ...batches.map((batch) => batchNextOffset(batch, 0))),
+    epoch: Math.max(snapshotEpoch(node), ...batches.map((batch) => batchPartitionLeaderEpoch(batch, 0))),
+  };
+}
+
 /**
  * Whether the node lacks records that another one has in a snapshot, and so can never give up. A log of the same length
  * lacks some too if it ends in an earlier epoch.
  */
 export function lacksSnapshot(node: SimulatedNode, nodes: readonly SimulatedNode[]): boolean {
-  const batches = metadataBatches(node);
-  const endOffset = Math.max(snapshotEnd(node), ...batches.map((batch) => batchNextOffset(batch, 0)));
-  const epoch = Math.max(snapshotEpoch(node), ...batches.map((batch) => batchPartitionLeaderEpoch(batch, 0)));
+  const { offset: endOffset, epoch } = endOf(node);
   return nodes.some((other) => snapshotEnd(other) > endOffset || snapshotEpoch(other) > epoch);
 }
 
 /** Whether a majority of the voters has a batch beyond the end of this node's log, or in a later epoch. */
 export function lacksCommitted(node: SimulatedNode, voters: readonly SimulatedNode[]): boolean {
-  const endOf = (each: SimulatedNode) => {
-    const batches = metadataBatches(each);
-    return {
-      offset: Math.max(snapshotEnd(each), ...batches.map((batch) => batchNextOffset(batch, 0))),
-      epoch: Math.max(snapshotEpoch(each), ...batches.map((batch) => batchPartitionLeaderEpoch(batch, 0))),
-    };
-  };
   const own = endOf(node);
   const ahead = voters.map(endOf).filter(({ offset, epoch }) => epoch > own.epoch || offset > own.offset);
   return ahead.length > voters.length / 2;

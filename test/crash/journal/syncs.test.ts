@@ -1,5 +1,7 @@
 /** Counts the system calls with which real nodes sync, whichever file they are for. */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { NodeClient } from '../../support/clients/calls.ts';
 import { startIdempotentLoad } from '../../support/clients/loads.ts';
@@ -16,12 +18,17 @@ const requestCount = 40;
 const isOfJournal = (call: string) => call.includes('/millrace-journal-');
 const isOfTopic = (call: string, topic: string) => new RegExp(`/${topic}-\\d+(/|$)`).test(call);
 
-/** A log stores its `durable` marker once, in the background. The sync of its directory comes last. */
-function haveDurableMarkers(calls: readonly string[], { name, partitions }: NumberedTopic): boolean {
+/**
+ * A log stores its `durable` marker once, in the background. If the marker has a sync of its own, the sync of its
+ * directory comes last. Otherwise it shares a flush of the file system, and nothing of the log is synced after the rename.
+ */
+function haveDurableMarkers(switches: SyncSwitches, root: string, { name, partitions }: NumberedTopic): boolean {
+  if (!partitions.every((partition) => existsSync(join(root, `${name}-${partition}`, 'durable')))) return false;
+  const calls = switches.calls('trace');
   const lastIndexes = new Map(calls.map((call, index) => [call.slice(call.lastIndexOf(`/${name}-`) + 1), index]));
   return partitions.every((partition) => {
     const [marker, directory] = ['/durable.tmp', ''].map((file) => lastIndexes.get(`${name}-${partition}${file}`));
-    return marker !== undefined && directory !== undefined && marker < directory;
+    return marker === undefined || (directory !== undefined && marker < directory);
   });
 }
 
@@ -32,7 +39,8 @@ async function countSyncs(client: NodeClient, switches: SyncSwitches, topic: Num
   const calls = switches.calls('trace');
   const journal = calls.filter(isOfJournal).length;
   const partitions = calls.filter((call) => isOfTopic(call, topic.name)).length;
-  return { journal, partitions, other: calls.length - journal - partitions };
+  const shared = calls.filter((call) => call.startsWith('syncfs ')).length;
+  return { journal, partitions, shared, other: calls.length - journal - partitions };
 }
 
 test('the syncs of a request do not grow from 10 to 1,000 partitions', async (t) => {
@@ -45,12 +53,14 @@ test('the syncs of a request do not grow from 10 to 1,000 partitions', async (t)
     switches.turnOn('trace');
     await client.createTopic(topic.name, topic.partitions.length, { configs: durable });
     await topic.writeUntilJournaled(node.bootstrap, [node.directory]);
-    await until(() => haveDurableMarkers(switches.calls('trace'), topic), 'every log has its durable marker');
+    await until(() => haveDurableMarkers(switches, node.directory, topic), 'every log has its durable marker');
     counts.push(await countSyncs(client, switches, topic));
     t.diagnostic(`${requestCount} requests to ${topic.partitions.length} partitions: ${JSON.stringify(counts.at(-1))}`);
   }
   const [few, many] = counts;
   assert.deepEqual([few.partitions, many.partitions], [0, 0]);
+  // The flush that follows the rename of the last markers may still be counted.
+  assert.ok(few.shared <= 1 && many.shared <= 1, 'no request flushes the file system');
   assert.ok(few.journal >= requestCount && many.journal >= requestCount, 'each request waits for a sync');
   // The appends of a request may be spread over a few turns, which then have a write each.
   assert.ok(many.journal <= 3 * few.journal);

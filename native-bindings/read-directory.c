@@ -1,12 +1,14 @@
 /*
  * Reads a directory and its small files as a single task in libuv's pool. Opening a partition's log reads half a dozen
- * tiny files. With node:fs that takes about thirty tasks, each with more overhead than its system call.
+ * tiny files. With node:fs that takes about thirty tasks, each with more overhead than its system call. For the same
+ * reason, many files can be looked up in one task.
  */
 #define _GNU_SOURCE
 #define NAPI_VERSION 8
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <math.h>
 #include <node_api.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,6 +18,10 @@
 #include <unistd.h>
 
 #include "addon.h"
+
+#ifdef __APPLE__
+#define st_mtim st_mtimespec
+#endif
 
 /* The header before each entry's name and contents, in native byte order. */
 struct entry_head {
@@ -32,6 +38,9 @@ struct task {
   napi_async_work work;
   napi_deferred deferred;
   char *path;
+  /* Only for statFiles: paths, each followed by a zero byte. */
+  char *paths;
+  size_t paths_length;
   /* A file's contents are skipped if it is larger than `longest`, or if the output already exceeds `most` bytes. */
   uint32_t longest;
   uint32_t most;
@@ -96,7 +105,7 @@ static int add_entry(struct task *task, int directory, const char *name) {
   return 0;
 }
 
-static void execute(napi_env env, void *data) {
+static void run_read_directory(napi_env env, void *data) {
   (void)env;
   struct task *task = data;
   DIR *directory = opendir(task->path);
@@ -113,8 +122,29 @@ static void execute(napi_env env, void *data) {
   closedir(directory);
 }
 
+static void run_stat_files(napi_env env, void *data) {
+  (void)env;
+  struct task *task = data;
+  for (const char *path = task->paths; path < task->paths + task->paths_length; path += strlen(path) + 1) {
+    struct stat found;
+    double result[2];
+    if (stat(path, &found) < 0) result[0] = result[1] = errno == ENOENT ? -1 : NAN;
+    else {
+      result[0] = (double)found.st_size;
+      result[1] = (double)found.st_mtim.tv_sec * 1000 + (double)(found.st_mtim.tv_nsec / 1000000);
+    }
+    if (!reserve(task, sizeof result)) {
+      task->failure = ENOMEM;
+      return;
+    }
+    memcpy(task->packed + task->length, result, sizeof result);
+    task->length += sizeof result;
+  }
+}
+
 static void release(struct task *task) {
   free(task->path);
+  free(task->paths);
   free(task->packed);
   free(task);
 }
@@ -143,7 +173,7 @@ static napi_value read_directory(napi_env env, napi_callback_info info) {
       napi_get_value_uint32(env, given[1], &task->longest) != napi_ok ||
       napi_get_value_uint32(env, given[2], &task->most) != napi_ok ||
       napi_create_string_utf8(env, "readDirectory", NAPI_AUTO_LENGTH, &name) != napi_ok ||
-      napi_create_async_work(env, NULL, name, execute, complete, task, &task->work) != napi_ok) {
+      napi_create_async_work(env, NULL, name, run_read_directory, complete, task, &task->work) != napi_ok) {
     release(task);
     return refuse(env, "a path and two limits are needed");
   }
@@ -152,6 +182,29 @@ static napi_value read_directory(napi_env env, napi_callback_info info) {
   return promise;
 }
 
+/* statFiles(paths): resolves to an ArrayBuffer with two doubles for each path, or to an errno. */
+static napi_value stat_files(napi_env env, napi_callback_info info) {
+  napi_value given, name;
+  size_t count = 1;
+  void *bytes;
+  struct task *task = calloc(1, sizeof *task);
+  if (task == NULL) return NULL;
+  if (napi_get_cb_info(env, info, &count, &given, NULL, NULL) != napi_ok ||
+      napi_get_typedarray_info(env, given, NULL, &task->paths_length, &bytes, NULL, NULL) != napi_ok ||
+      (task->paths = calloc(1, task->paths_length + 1)) == NULL ||
+      napi_create_string_utf8(env, "statFiles", NAPI_AUTO_LENGTH, &name) != napi_ok ||
+      napi_create_async_work(env, NULL, name, run_stat_files, complete, task, &task->work) != napi_ok) {
+    release(task);
+    return refuse(env, "the bytes of the paths are needed");
+  }
+  if (task->paths_length > 0) memcpy(task->paths, bytes, task->paths_length);
+  napi_value promise = queue_work(env, task->work, &task->deferred);
+  if (promise == NULL) release(task);
+  return promise;
+}
+
 NAPI_MODULE_INIT() {
-  return export_function(env, exports, "readDirectory", read_directory, NULL) ? exports : NULL;
+  bool is_exported = export_function(env, exports, "readDirectory", read_directory, NULL) &&
+                     export_function(env, exports, "statFiles", stat_files, NULL);
+  return is_exported ? exports : NULL;
 }

@@ -1,13 +1,18 @@
 import type { ReadEntry } from '#engine/base/disk.ts';
 import { loadPrebuilt } from './load-native.ts';
 
-/** The function of read-directory.c, one task of libuv's pool. */
+/** The functions of read-directory.c, each one task of libuv's pool. */
 interface DirectoryReader {
   /**
    * The entries of a directory, with the contents of files of up to `longestBytes`, until about `maxBytes` are
    * collected. Returns a number for an error.
    */
   readDirectory(path: string, longestBytes: number, maxBytes: number): Promise<ArrayBuffer | number>;
+  /**
+   * `paths` has a zero byte after each path. The result has two doubles for each: the size, and the modification time in
+   * whole milliseconds. Both are -1 for a missing file, and NaN after any other error.
+   */
+  statFiles(paths: Uint8Array): Promise<ArrayBuffer | number>;
 }
 
 /** Null if there is no binary for this platform: see build.ts. */

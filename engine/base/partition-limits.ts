@@ -157,7 +157,7 @@ export const summaryLimits = {
   /** A file handle has one write in flight, which may take a turn. So each shard has this many of a summary file. */
   writersPerDirectory: 16,
   /** How many logs of a directory a shard compares with their files at a time. */
-  checksAtOnce: 8,
+  checksAtOnce: 256,
   /** How long summaries gather for a request. */
   gatherMs: 20,
   /** The leaders that wait for the summaries of other replicas are opened once no new one has come for this long. */

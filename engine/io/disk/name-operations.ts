@@ -64,6 +64,14 @@ export const readDirectory =
         throw Object.assign(new Error(`${code}: ${getSystemErrorMessage(-response)}, readdir '${path}'`), { code });
       };
 
+/** See `statFiles` in read-directory.ts. The result is empty after an error. Null if this system has no such operation. */
+export const statFiles =
+  directoryReader &&
+  (async (paths: readonly string[]): Promise<Float64Array> => {
+    const response = await directoryReader!.statFiles(Buffer.from(`${paths.join('\0')}\0`));
+    return typeof response === 'number' ? new Float64Array(0) : new Float64Array(response);
+  });
+
 export async function readFile(path: string, maxBytes: number): Promise<Uint8Array> {
   const handle = await fs.open(path, 'r');
   try {

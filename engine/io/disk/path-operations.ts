@@ -2,13 +2,15 @@ import type { BatchStep } from '#native/durable-names.ts';
 import type { DiskError, Done } from '../../base/disk.ts';
 import { runBatch, SyncFailure } from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
-import { checked } from './name-operations.ts';
+import { checked, modifiedMs, size, statFiles } from './name-operations.ts';
 import { lane, type OperationLane } from './operation-queue.ts';
 import type { PooledOperations } from './pooled-operations.ts';
 import { type FlushingOperation, SharedFlushes } from './shared-flushes.ts';
+import { SharedStats, type StatField } from './shared-stats.ts';
 import type { SpaceWait } from './space-wait.ts';
 
 const nothing: never = undefined as never;
+const noValues: Float64Array = new Float64Array(0);
 
 export interface PathParts {
   readonly root: string;
@@ -24,13 +26,25 @@ export interface PathParts {
 export class PathOperations {
   readonly #parts: PathParts;
   readonly #shared: SharedFlushes | null;
+  readonly #stats: SharedStats | null;
 
   constructor(parts: PathParts) {
     this.#parts = parts;
     const batch = (steps: readonly BatchStep[], done: Done<boolean>) =>
       this.run(lane.name, 'flush', '.', false, done, (root) => runBatch!(root, steps));
     this.#shared = runBatch && new SharedFlushes({ dirtyBytes: parts.dirtyBytes, runBatch: batch });
+    const statAll = (paths: readonly string[], done: Done<Float64Array>) =>
+      this.run(lane.read, 'stat', '.', noValues, done, () => statFiles!(paths.map((path) => this.absolute(path))));
+    this.#stats = statFiles && new SharedStats({ runAlone: this.#statAlone, runBatch: statAll });
   }
+
+  stat(field: StatField, path: string, done: Done<number>): void {
+    if (this.#stats === null) this.#statAlone(field, path, done);
+    else this.#stats.run(field, checked(path), done);
+  }
+
+  readonly #statAlone = (field: StatField, path: string, done: Done<number>): void =>
+    this.run(lane.read, field, path, -1, done, field === 'size' ? size : modifiedMs);
 
   absolute(path: string): string {
     const { root } = this.#parts;

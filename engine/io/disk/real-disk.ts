@@ -360,11 +360,11 @@ export class RealDisk implements Disk, DescriptorOwner {
   }
 
   size(path: string, done: Done<number>): void {
-    this.#paths.run(lane.read, 'size', path, -1, done, names.size);
+    this.#paths.stat('size', path, done);
   }
 
   modifiedMs(path: string, done: Done<number>): void {
-    this.#paths.run(lane.read, 'modifiedMs', path, -1, done, names.modifiedMs);
+    this.#paths.stat('modifiedMs', path, done);
   }
 
   list(path: string, done: Done<readonly DirectoryEntry[]>): void {

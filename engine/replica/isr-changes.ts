@@ -34,6 +34,11 @@ interface PendingIsrChange {
 const alterPartitionVersion = 3;
 const retryMs = 50;
 /**
+ * The time from one request to the next. Each costs every node a commit of the metadata log, which would otherwise take
+ * most of the CPU time while thousands of replicas catch up one after the other.
+ */
+const intervalMs = 100;
+/**
  * The maximum number of partitions in one request: each takes some 30 bytes, and a request must fit a chunk between
  * threads.
  */
@@ -58,6 +63,7 @@ export class IsrChanges {
   private pendingChanges: PendingIsrChange[] = [];
   private isBusy = false;
   private isScheduled = false;
+  private sentMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: IsrChangesOptions) {
     this.options = options;
@@ -72,7 +78,8 @@ export class IsrChanges {
   private schedule(delayMs: number): void {
     if (this.isBusy || this.isScheduled) return;
     this.isScheduled = true;
-    this.options.clock.schedule(delayMs, () => {
+    const { clock } = this.options;
+    clock.schedule(Math.max(delayMs, this.sentMs + intervalMs - clock.monotonicMs()), () => {
       this.isScheduled = false;
       this.send();
     });
@@ -89,6 +96,7 @@ export class IsrChanges {
     this.pendingChanges = this.pendingChanges.slice(next);
     if (asked.length === 0) return;
     this.isBusy = true;
+    this.sentMs = this.options.clock.monotonicMs();
     const writer = new Writer();
     encodeAlterPartitionRequest(writer, this.requestOf(asked.map(({ change }) => change)), alterPartitionVersion);
     this.options.send(alterPartitionVersion, writer.toBytes(), (result) => {

@@ -48,3 +48,31 @@ test('a malformed response is treated as a lost one: the change is retried', () 
   assert.equal(sent, 3);
   assert.deepEqual(results, [{ errorCode: 0, isr: [1, 2], leaderEpoch: 3, partitionEpoch: 8 }]);
 });
+
+test('the first change is sent at once, and a stream of them shares ten requests a second', () => {
+  const clock = new SteppedClock();
+  let [sent, answered] = [0, 0];
+  const changes = new IsrChanges({
+    nodeId: 1,
+    clock,
+    brokerEpoch: () => 5,
+    send: (_version, _body, onResponse) => {
+      sent += 1;
+      onResponse(responseOf(3));
+    },
+  });
+  const change = { topicId, partition: 0, leaderEpoch: 3, partitionEpoch: 7, isr: [] };
+  const ask = () =>
+    changes.ask(
+      () => change,
+      () => void answered++,
+    );
+  ask();
+  clock.advance(0);
+  assert.deepEqual([sent, answered], [1, 1]);
+  for (let ms = 0; ms < 1000; ms++) {
+    ask();
+    clock.advance(1);
+  }
+  assert.deepEqual([sent, answered], [11, 1001]);
+});

@@ -3,7 +3,7 @@ import type { DiskError, Done } from '../../base/disk.ts';
 import { runBatch, SyncFailure } from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
 import { checked, modifiedMs, size, statFiles } from './name-operations.ts';
-import { lane, type OperationLane } from './operation-queue.ts';
+import { lane, type OperationLane, type OperationQueue } from './operation-queue.ts';
 import type { PooledOperations } from './pooled-operations.ts';
 import { type FlushingOperation, SharedFlushes } from './shared-flushes.ts';
 import { SharedStats, type StatField } from './shared-stats.ts';
@@ -15,6 +15,7 @@ const noValues: Float64Array = new Float64Array(0);
 export interface PathParts {
   readonly root: string;
   readonly operations: PooledOperations;
+  readonly queue: OperationQueue;
   /** Absent if operations fail for lack of space. */
   readonly spaceWait: SpaceWait | undefined;
   dirtyBytes(): number;
@@ -35,7 +36,7 @@ export class PathOperations {
     this.#shared = runBatch && new SharedFlushes({ dirtyBytes: parts.dirtyBytes, runBatch: batch });
     const statAll = (paths: readonly string[], done: Done<Float64Array>) =>
       this.run(lane.read, 'stat', '.', noValues, done, () => statFiles!(paths.map((path) => this.absolute(path))));
-    this.#stats = statFiles && new SharedStats({ runAlone: this.#statAlone, runBatch: statAll });
+    this.#stats = statFiles && new SharedStats({ queue: parts.queue, runAlone: this.#statAlone, runBatch: statAll });
   }
 
   stat(field: StatField, path: string, done: Done<number>): void {

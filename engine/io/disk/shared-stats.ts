@@ -1,4 +1,4 @@
-import type { Done } from '../../base/disk.ts';
+import { DiskError, type Done } from '../../base/disk.ts';
 import { Fifo } from '../../base/fifo.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 
@@ -9,6 +9,8 @@ const fields = ['size', 'modifiedMs'] as const;
 export type StatField = (typeof fields)[number];
 
 export interface SharedStatOptions {
+  /** The limits of the directory's queue, which hold for lookups too. */
+  readonly queue: { readonly maxInFlight: number; readonly maxQueued: number };
   runAlone(field: StatField, path: string, done: Done<number>): void;
   /** Reports every field of every path. A field that is missing or NaN could not be read. */
   runBatch(paths: readonly string[], done: Done<Float64Array>): void;
@@ -34,13 +36,14 @@ export class SharedStats {
   }
 
   run(field: StatField, path: string, done: Done<number>): void {
-    this.#waiting.push({ field, path, done });
+    if (this.#waiting.length < this.#options.queue.maxQueued) this.#waiting.push({ field, path, done });
+    else queueMicrotask(() => done(new DiskError('EOTHER', field, path, 'too many operations are queued'), -1));
     this.#advance();
   }
 
   #advance(): void {
     const waiting = this.#waiting;
-    while (waiting.length > 0 && this.#taskCount < tasksAtOnce) {
+    while (waiting.length > 0 && this.#taskCount < Math.min(tasksAtOnce, this.#options.queue.maxInFlight)) {
       this.#start(Array.from({ length: Math.min(waiting.length, maxBatch) }, () => waiting.shift()!));
     }
   }

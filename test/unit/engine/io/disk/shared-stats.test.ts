@@ -15,6 +15,7 @@ function lookUp(count: number, batchResult: (paths: readonly string[], done: Don
   const tasks: (() => void)[] = [];
   const batchSizes: number[] = [];
   const stats = new SharedStats({
+    queue: { maxInFlight: diskLimits.operationsInFlight, maxQueued: diskLimits.operationsQueued },
     runAlone: (field, path, done) => {
       batchSizes.push(1);
       tasks.push(() => done(null, field === 'size' ? Number(path) : -Number(path)));

@@ -35,6 +35,8 @@ export interface ExchangePort {
   readonly isGone: boolean;
   respond(parts: readonly Sendable[], releases?: Releases): void;
   abort(reason: string): void;
+  /** Like `abort`, without a warning. */
+  drop?(reason: string): void;
   /** Exempts the connection from the per-turn time limit for bulk connections. */
   prioritize?(): void;
   /** Absent where another part of the node throttles the client. */

@@ -109,6 +109,12 @@ export class Exchange {
     this.connection.refuse(client === undefined ? reason : `${reason}: most likely ${client}`);
   }
 
+  /** Closes the connection for a routine reason, which is not the peer's fault. */
+  drop(reason: string): void {
+    this.finish();
+    this.connection.destroy(reason);
+  }
+
   private finish(): void {
     this.responded = true;
     if (this.phases !== undefined) this.phases.respondedMs = this.phases.nowMs();

@@ -7,7 +7,7 @@ import { IngressBlock, type IngressMemory } from './ingress-memory.ts';
  *
  * An idle connection reads into the thread's shared receive buffer, from which the bytes are copied to a chunk of
  * matching size. Once it fills that buffer, it reads into its own chunk. Each filled chunk allows a larger one, so no
- * allocation depends on a frame's declared size. An incomplete frame at the end of a chunk moves to the next chunk. A
+ * allocation depends on a frame's declared size alone. An incomplete frame at the end of a chunk moves to the next chunk. A
  * frame that exceeds the largest chunk moves to a span of the arena. If it finds no free memory there, it moves to a heap
  * block that doubles as bytes arrive.
  *

@@ -24,7 +24,7 @@ export interface FrameOptions {
 }
 
 /**
- * Splits a stream into frames with an int32 size prefix. Memory use follows the bytes received, not the declared size:
+ * Splits a stream into frames with an int32 size prefix. Its use of the heap follows the bytes received, not the declared size:
  * the buffer starts at the last frame's size and doubles as needed. A frame over `maxBytes` ends the stream.
  */
 export class FrameAssembler {

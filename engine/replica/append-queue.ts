@@ -226,10 +226,13 @@ export class AppendQueue {
     if (bytes > 0) this.inflationRatio = bytes / batchBytes;
   }
 
+  private expectedBytesOf({ bytes, from, length }: Append): number {
+    return length * (batchCodec(bytes, from) === compressionCodec.none ? 1 : this.inflationRatio);
+  }
+
   private beginCheck(append: Append, nowMs: number): BackgroundChecks {
-    const isCompressed = batchCodec(append.bytes, append.from) !== compressionCodec.none;
     this.checks ??= new BackgroundChecks(this.host.jobs);
-    this.checks.begin(append, this.target.validation, nowMs, append.length * (isCompressed ? this.inflationRatio : 1));
+    this.checks.begin(append, this.target.validation, nowMs, this.expectedBytesOf(append));
     return this.checks;
   }
 
@@ -256,6 +259,8 @@ export class AppendQueue {
       if (!isValidatable || keepsCodec(target.validation, batchCodec(append.bytes, append.from))) return;
       // A schema may arrive while an earlier batch waits for it, and the result would then be outdated.
       if (target.validation.schemas !== null || target.appendError(append) !== 0) return;
+      // A steady stream of cheap batches would otherwise never return to the shard.
+      if (this.costOf(this.expectedBytesOf(append)) < batchLimits.minOffloadedCost) return;
       this.checkedAheadCount++;
       if (checks.has(append)) continue;
       this.stagedMs = this.host.clock.wallMs();

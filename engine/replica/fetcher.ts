@@ -346,7 +346,6 @@ export class Fetcher {
   private processPartition(entry: FollowedEntry): void {
     const { log } = entry.followed;
     const code = view.partitionErrorCode;
-    if (!view.mayBeOverwritten) this.session.doubtful.delete(entry);
     if (code === errorCode.OFFSET_MOVED_TO_TIERED_STORAGE) requestTierStart(entry, view.logStartOffset);
     else if (code !== 0) this.partitionFailed(entry, code);
     else if (view.divergingEpoch >= 0) this.truncate(entry, view.divergingEpoch, view.divergingEndOffset);
@@ -355,9 +354,14 @@ export class Fetcher {
       // The bytes count whether the replica is in sync or not.
       if (bytes > 0 && log.isThrottled) this.options.quota.record(bytes);
       const { highWatermark } = view;
+      // A response without the records settles no doubt. A corrupt batch would otherwise never be reported.
+      const isCopy = bytes > 0 && !view.mayBeOverwritten;
       log.append(
         view,
-        this.writes.track(entry, (outcome) => this.onAppended(entry, outcome, highWatermark)),
+        this.writes.track(entry, (outcome) => {
+          if (isCopy && outcome === 'ok') this.session.doubtful.delete(entry);
+          this.onAppended(entry, outcome, highWatermark);
+        }),
       );
     }
   }

@@ -123,13 +123,14 @@ export class Arena {
 
   /**
    * Like `alloc`, for more than the largest chunk. Other threads can read a span only through its offset. It must leave
-   * a slab for the small chunks that list its batches, or a request could not be passed on in place.
+   * a sixth of the slabs for ordinary chunks, or a few slow uploads would starve every fetch.
    */
   allocSpan(minBytes: number, klass: ArenaClass): ChunkRef {
     const { largestBytes } = this.options;
     assert(minBytes > largestBytes, 'arena: a span has several slabs');
     const count = Math.ceil(minBytes / largestBytes);
-    const first = count < this.grantableSlabs(klass) ? this.lists.assignSpan(klass, count) : -1;
+    const keptSlabs = Math.ceil(this.options.slabs / 6);
+    const first = count + keptSlabs <= this.grantableSlabs(klass) ? this.lists.assignSpan(klass, count) : -1;
     if (first < 0) return -1;
     this.spanSlabs[first] = count;
     this.slabsOf[klass] += count;

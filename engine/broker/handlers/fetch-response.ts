@@ -116,16 +116,26 @@ function writeResponse(
       const { records } = partition;
       if (records === undefined) continue;
       if (isCopied(records)) responseWriter.copyRecords(records.bytes, records.start, records.lengthBytes);
-      else referTo(records, request, (releases ??= []));
+      else referTo(records, request, reader.replicaId >= 0, (releases ??= []));
     }
   }
   responseWriter.end(hints?.endpoints ?? noEndpoints);
   return releases;
 }
 
-function referTo(records: FetchedRecords, { exchange }: Request, releases: Releases[number][]): void {
+function referTo(
+  records: FetchedRecords,
+  { exchange }: Request,
+  isFollower: boolean,
+  releases: Releases[number][],
+): void {
   const { bytes, start, lengthBytes, fileRegion } = records;
-  fileRegion?.whenTruncated(() => exchange.abort('the log was truncated while its records were being sent'));
+  fileRegion?.whenTruncated(() => {
+    const reason = 'the log was truncated while its records were being sent';
+    // A follower gets uncommitted records, which any failover may truncate.
+    if (isFollower && exchange.drop !== undefined) exchange.drop(reason);
+    else exchange.abort(reason);
+  });
   releases[responseWriter.referToRecords(fileRegion ?? bytes.subarray(start, start + lengthBytes))] = records.release;
 }
 

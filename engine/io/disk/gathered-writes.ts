@@ -110,9 +110,13 @@ export class GatheredWrites<Write extends FileWrite> {
     }
   }
 
-  #leaveCurrent(): void {
+  #stopWaiting(): void {
     this.#endWait?.();
     this.#endWait = undefined;
+  }
+
+  #leaveCurrent(): void {
+    this.#stopWaiting();
     this.#current = null;
   }
 
@@ -128,6 +132,8 @@ export class GatheredWrites<Write extends FileWrite> {
     const nextRow = writer.nextRow();
     this.#progressCheck = this.#options.clock.schedule(diskLimits.stalledWriterMs, () => {
       const isStalled = nextRow > firstRow && writer.nextRow() === nextRow;
+      // A hung disk must not look like a saturated shard, also if no other writer is left.
+      if (isStalled) this.#stopWaiting();
       if (isStalled && this.#findAnotherWriter()) this.#leaveStalledWrite(batch, writer);
       else this.#watchProgress(batch, writer, firstRow);
     });

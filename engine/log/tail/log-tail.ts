@@ -6,6 +6,8 @@ import { noEntry, type TailCache, type TailChain } from './tail-cache.ts';
 /** A log stops keeping bytes once this many of its batches in a row were not read from memory. */
 const maxUnreadCount = 4096;
 const maxUnreadBytes = 16 << 20;
+/** A log stops keeping large batches once this many large reads in a row were served by sendfile. */
+const maxPinnedCount = 8;
 
 /** Whole batches of one segment that `LogTail.select` has found. One object serves all logs of a thread. */
 export class TailRange {
@@ -37,7 +39,7 @@ export class TailRange {
       ring.copy(ringPositions[entry], lengths[entry], target, to);
       to += lengths[entry];
     }
-    this.tail.wasRead();
+    this.tail.wasRead(this.lengthBytes);
   }
 }
 
@@ -56,6 +58,7 @@ export class LogTail implements TailChain {
   private keptBatchBytes = 0;
   private unreadCount = 0;
   private unreadBytes = 0;
+  private pinnedCount = 0;
   /** The bytes of all batches that were ever added. */
   private addedBytes = 0;
 
@@ -93,15 +96,17 @@ export class LogTail implements TailChain {
       this.keptBatchBytes,
       lengthBytes < sentFromFileBytes ? sentFromFileBytes : 2 ** 31 - 1,
     );
-    this.wasRead();
+    this.wasRead(lengthBytes);
   }
 
-  /** A reader is served by sendfile, so large batches need not be kept, whatever an earlier one has missed. */
+  /** A reader is served by sendfile, so large batches need not be kept, unless another reader still copies them. */
   wasPinned(): void {
+    if (++this.pinnedCount < maxPinnedCount) return;
     this.keptBatchBytes = Math.min(this.keptBatchBytes, logLimits.sentFromFileBytes);
   }
 
-  wasRead(): void {
+  wasRead(lengthBytes: number): void {
+    if (lengthBytes >= logLimits.sentFromFileBytes) this.pinnedCount = 0;
     this.unreadCount = 0;
     this.unreadBytes = 0;
   }

@@ -26,7 +26,7 @@ export type SendPiece = (
 ) => void;
 
 /**
- * A Produce request that is sent in pieces. That happens if it is on the heap (it exceeds the largest chunk, or none
+ * A Produce request that is sent in pieces. That happens if it is on the heap (no chunk or span
  * was free), if it has more batches than a descriptor allows, or if no chunk is free to list them.
  *
  * Each piece fits in a chunk. If none is free, the piece's batches are sent one by one, in place or through the

@@ -91,6 +91,7 @@ export class FakeExchange implements ExchangePort {
   isReleased = false;
   reply: Uint8Array | undefined;
   abortReason: string | undefined;
+  dropReason: string | undefined;
   readonly finished: Promise<void>;
   private finish!: () => void;
 
@@ -108,6 +109,11 @@ export class FakeExchange implements ExchangePort {
       parts.map((part) => (part instanceof Uint8Array ? part : new Uint8Array(part.lengthBytes))),
     );
     for (const release of releases ?? []) release?.();
+    this.finish();
+  }
+
+  drop(reason: string): void {
+    this.dropReason = reason;
     this.finish();
   }
 

@@ -93,11 +93,11 @@ export class ReplicaController {
     if (next !== undefined) this.change(topic, partition, { leader: next });
   }
 
-  /** Elects a replica from outside the ISR. */
   elect(leader: number): void {
     this.change(this.topics[0]!, 0, { leader });
   }
 
+  /** Elects a replica from outside the ISR. */
   electUnclean(topic: ModelTopic, partition: number, leader: number): void {
     this.change(topic, partition, { leader, isr: [leader] });
   }

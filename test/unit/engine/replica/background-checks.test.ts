@@ -23,6 +23,7 @@ function recompressingPartition(cost: number, rate?: number) {
   const state = {
     nowMs: 1_700_000_000_000,
     error: 0,
+    cost,
     running: [] as (() => Promise<void>)[],
     staged: [] as { recordCount: number; timestampMs: number }[],
     rejected: [] as number[],
@@ -44,7 +45,7 @@ function recompressingPartition(cost: number, rate?: number) {
     appendError: () => state.error,
     countAppended() {},
   };
-  const host = { clock, checksum, compression: { ...compression, costOf: () => cost }, jobs, needsSubmit() {} };
+  const host = { clock, checksum, compression: { ...compression, costOf: () => state.cost }, jobs, needsSubmit() {} };
   const queue = new AppendQueue(target as unknown as AppendTarget, host as unknown as ReplicaHost);
   const sink = appendSink((tag) => state.rejected.push(tag));
   /** The number of records identifies a batch. */
@@ -83,6 +84,16 @@ test('batches of one partition are recompressed at once, and appended in order w
     assert.equal(queue.isIdle, true);
   }
   assert.equal(maxRunning, batchLimits.checksPerPartition);
+});
+
+test('the cheap batches behind an expensive one stay on the shard', async () => {
+  const { state, queue, push } = recompressingPartition(Number.POSITIVE_INFINITY);
+  await push(1);
+  state.cost = batchLimits.minOffloadedCost - 1;
+  for (const count of [2, 3, 4]) await push(count);
+  await state.running[0]();
+  queue.submit();
+  assert.deepEqual([state.running.length, state.staged.length], [1, 4]);
 });
 
 test('a batch is not rejected while a job still reads its memory', async () => {

@@ -382,6 +382,9 @@ test('doubtful records are fetched again at once, without sendfile until a copy 
   assert.deepEqual([respond(0, 'doubtful'), script.asked()], [false, '5/1']);
   assert.deepEqual([respond(1, 'ok'), respond(0, 'ok'), respond(0, 'doubtful')], [false, true, false]);
   assert.deepEqual(exposures, [true, false, true]);
+  log.outcome = 'ok';
+  script.respondToPartitions({ partitionIndex: 0, highWatermark: 11n });
+  assert.ok(!script.allowsSendfile(), 'a response without records is no copy');
   script.fetcher.remove(0);
   assert.ok(respond(1, 'ok'), 'a partition that has left needs no copy');
 });

@@ -124,14 +124,14 @@ test('chunks are allocated from the start of few slabs, so few pages are touched
   assert.ok(highest <= 3 * 65_536);
 });
 
-test('a span takes adjacent slabs from the end, and leaves the reserves and one slab for small chunks', () => {
-  const made = arena(12);
+test('a span takes adjacent slabs from the end, and leaves the reserves and a sixth for ordinary chunks', () => {
+  const made = arena(12, [1, 1, 1]);
   const before = made.stats();
   const slabOf = (ref: number) => made.offsetOf(ref) / 65_536;
   const [first, second] = [made.allocSpan(65_537, ingress), made.allocSpan(3 * 65_536, ingress)];
   assert.deepEqual([slabOf(first), slabOf(second), made.sizeOf(second)], [10, 7, 3 * 65_536]);
-  assert.equal(made.allocSpan(3 * 65_536, ingress), -1);
-  assert.equal(made.availableBytes(ingress), 3 * 65_536);
+  assert.equal(made.allocSpan(4 * 65_536, ingress), -1);
+  assert.equal(made.availableBytes(ingress), 5 * 65_536);
   made.release(first, 0);
   const small = made.alloc(65_536, ingress);
   assert.equal(slabOf(small), 0, 'the slabs of a span are the last to be split');

@@ -228,7 +228,7 @@ test('closing a connection cancels its fetch', async () => {
   assert.equal(broker.peer.onClose, undefined);
 });
 
-test('the connection is closed if the log is truncated while its records are being sent', async () => {
+async function truncateWhileSending(replicaId: number) {
   const broker = new FakeBroker();
   broker.addTopic('a');
   broker.holdsCalls = true;
@@ -236,6 +236,7 @@ test('the connection is closed if the log is truncated while its records are bei
   const exchange = await broker.send(apiKey.Fetch, 12, {
     maxWaitMs: 0,
     minBytes: 1,
+    replicaId,
     topics: [{ topic: 'a', partitions }],
   });
   const [call] = broker.fetchCalls;
@@ -255,7 +256,14 @@ test('the connection is closed if the log is truncated while its records are bei
   assert.ok(exchange.reply!.length > 5000);
   assert.equal(exchange.abortReason, undefined);
   truncate!();
-  assert.match(exchange.abortReason!, /was truncated/);
+  return exchange;
+}
+
+test('the connection is closed if the log is truncated while its records are being sent', async () => {
+  assert.match((await truncateWhileSending(-1)).abortReason!, /was truncated/);
+  const { abortReason, dropReason } = await truncateWhileSending(5);
+  assert.match(dropReason!, /was truncated/);
+  assert.equal(abortReason, undefined, 'a failover logs no warning');
 });
 
 test('only fetches from authorized followers are prioritized as replication traffic', async (t) => {

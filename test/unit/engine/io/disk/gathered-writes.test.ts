@@ -149,6 +149,19 @@ it('does not count a wait for a writer thread as idle time, unless that thread w
   assert.deepEqual(idleMsOfWrite(0), [0, 1]);
 });
 
+it('counts the time as idle while every writer thread hangs', () => {
+  const disk = new Fixture();
+  for (let fd = 1; fd <= diskLimits.stalledWriters + 1; fd++) {
+    disk.held.add(fd);
+    disk.add([fd], () => {});
+    disk.writes.flush();
+    for (let check = 0; check < 3; check++) disk.clock.advance(diskLimits.stalledWriterMs);
+  }
+  const before = disk.waits.idleMs;
+  disk.clock.advance(1000);
+  assert.equal(disk.waits.idleMs - before, 1000);
+});
+
 it('flushes queued writes automatically at the end of the current event', async () => {
   assert.equal(await new Promise((resolve) => new Fixture().add([5], resolve)), 5);
 });

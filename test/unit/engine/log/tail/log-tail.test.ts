@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { LogTail } from '#engine/log/tail/log-tail.ts';
-import { positionsOnly, TailCache, type TailLimits, tailExpiryMs } from '#engine/log/tail/tail-cache.ts';
+import { positionsOnly, TailCache, type TailLimits, tailExpiryMs, tailLimitsFor } from '#engine/log/tail/tail-cache.ts';
 import { batchBaseOffset, batchLastOffset } from '#engine/protocol/records/batch-view.ts';
 import { walkStored } from '#engine/protocol/records/split-batches.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
@@ -130,4 +130,25 @@ test('the tail continues over a gap between batches, but starts again if the log
   assert.deepEqual([0, 3].map(countFrom), [2, 1]);
   add(20, 20);
   assert.deepEqual([0, 10, 20].map(countFrom), [undefined, undefined, 1]);
+});
+
+test('large batches are kept for a reader that copies them, however many others use sendfile', async () => {
+  const { tailCache } = await logsWithTail(0, tailLimitsFor(64 << 20));
+  const segment = { sizeBytes: 0 } as Parameters<LogTail['add']>[0];
+  const tail = new LogTail(tailCache);
+  const batch = testBatch({ valueBytes: 40_000 });
+  let keptCount = 0;
+  tailCache.keep = () => void keptCount++;
+  const keptAfterPins = (count: number): number => {
+    const before = keptCount;
+    for (let pin = 0; pin < count; pin++) tail.wasPinned();
+    tail.add(segment, 0, batch, 0, batch.length);
+    return keptCount - before;
+  };
+  tail.wasMissed(batch.length);
+  assert.equal(keptAfterPins(7), 1);
+  tail.wasRead(batch.length);
+  assert.equal(keptAfterPins(7), 1);
+  tail.wasRead(100);
+  assert.equal(keptAfterPins(1), 0);
 });

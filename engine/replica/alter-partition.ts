@@ -33,6 +33,7 @@ export function submitAlterPartition(partition: IsrPartition, host: ReplicaHost,
     (asked, result) => {
       if (isCurrent()) onResponse(partition, leadership, host, asked, result, changed);
     },
+    leadership.proposedFollower !== null,
   );
 }
 

@@ -93,7 +93,11 @@ export interface ReplicationHost {
    * Requests an ISR change. `done` is called once, with the controller's response. `current` is called before each
    * attempt; if it returns null, the change is dropped and `done` is not called.
    */
-  alterPartition(current: () => IsrChange | null, done: (asked: IsrChange, result: AlterPartitionResult) => void): void;
+  alterPartition(
+    current: () => IsrChange | null,
+    done: (asked: IsrChange, result: AlterPartitionResult) => void,
+    isExpansion?: boolean,
+  ): void;
   /** Counts bytes replicated from leaders. */
   countReplicated(bytes: number): void;
   countIsrChange(what: 'shrinks' | 'expands' | 'failedUpdates'): void;

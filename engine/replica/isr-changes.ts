@@ -1,5 +1,5 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
-import type { Clock } from '../base/clock.ts';
+import type { Clock, Timer } from '../base/clock.ts';
 import { TopicPartitionMap } from '../base/topic-partition-map.ts';
 import { errorCode } from '../protocol/errors.ts';
 import {
@@ -29,12 +29,13 @@ export interface IsrChangesOptions {
 interface PendingIsrChange {
   readonly current: () => IsrChange | null;
   readonly done: (asked: IsrChange, result: AlterPartitionResult) => void;
+  readonly isExpansion: boolean;
 }
 
 const alterPartitionVersion = 3;
 const retryMs = 50;
 /**
- * The time from one request to the next. Each costs every node a commit of the metadata log, which would otherwise take
+ * How long after a request the next one waits, if it only expands ISRs and is not full. Each costs every node a commit of the metadata log, which would otherwise take
  * most of the CPU time while thousands of replicas catch up one after the other.
  */
 const intervalMs = 100;
@@ -62,25 +63,36 @@ export class IsrChanges {
   private readonly options: IsrChangesOptions;
   private pendingChanges: PendingIsrChange[] = [];
   private isBusy = false;
-  private isScheduled = false;
+  private timer: Timer | undefined = undefined;
+  private dueMs = Number.POSITIVE_INFINITY;
+  private isUrgent = false;
   private sentMs = Number.NEGATIVE_INFINITY;
+  private retryAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: IsrChangesOptions) {
     this.options = options;
   }
 
-  ask(current: () => IsrChange | null, done: (asked: IsrChange, result: AlterPartitionResult) => void): void {
-    this.pendingChanges.push({ current, done });
-    this.schedule(0);
+  /** Writes may wait for any change but an expansion, so the others are sent at once. */
+  ask(current: PendingIsrChange['current'], done: PendingIsrChange['done'], isExpansion = false): void {
+    this.pendingChanges.push({ current, done, isExpansion });
+    this.isUrgent ||= !isExpansion;
+    this.schedule();
   }
 
   /** The request is deferred, because the event that caused this change may cause more. */
-  private schedule(delayMs: number): void {
-    if (this.isBusy || this.isScheduled) return;
-    this.isScheduled = true;
+  private schedule(): void {
+    if (this.isBusy) return;
     const { clock } = this.options;
-    clock.schedule(Math.max(delayMs, this.sentMs + intervalMs - clock.monotonicMs()), () => {
-      this.isScheduled = false;
+    const nowMs = clock.monotonicMs();
+    const mayWait = !this.isUrgent && this.pendingChanges.length < maxConcurrent;
+    const dueMs = Math.max(nowMs, this.retryAtMs, mayWait ? this.sentMs + intervalMs : nowMs);
+    if (dueMs >= this.dueMs) return;
+    this.dueMs = dueMs;
+    this.timer?.cancel();
+    this.timer = clock.schedule(dueMs - nowMs, () => {
+      this.dueMs = Number.POSITIVE_INFINITY;
+      this.timer = undefined;
       this.send();
     });
   }
@@ -94,6 +106,7 @@ export class IsrChanges {
       if (change !== null) asked.push({ wish: pendingChange, change });
     }
     this.pendingChanges = this.pendingChanges.slice(next);
+    this.isUrgent = this.pendingChanges.some(({ isExpansion }) => !isExpansion);
     if (asked.length === 0) return;
     this.isBusy = true;
     this.sentMs = this.options.clock.monotonicMs();
@@ -107,17 +120,17 @@ export class IsrChanges {
           ? null
           : nullIfMalformed(() => decodeAlterPartitionResponse(new Reader(result), alterPartitionVersion));
       const results = response === null || response.errorCode !== 0 ? undefined : resultsOf(response);
-      let hasFailed = false;
       for (const { wish: pendingChange, change } of asked) {
         const result = results?.get(change.topicId, change.partition);
         if (result !== undefined && finalCodes.has(result.errorCode)) {
           pendingChange.done(change, result);
         } else {
-          hasFailed = true;
+          this.retryAtMs = this.options.clock.monotonicMs() + retryMs;
+          this.isUrgent ||= !pendingChange.isExpansion;
           this.pendingChanges.push(pendingChange);
         }
       }
-      if (this.pendingChanges.length > 0) this.schedule(hasFailed ? retryMs : 0);
+      if (this.pendingChanges.length > 0) this.schedule();
     });
   }
 

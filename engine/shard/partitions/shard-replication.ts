@@ -119,7 +119,7 @@ export class ShardReplication {
       leaderQuota: quota(leader, 'leader.replication.throttled.rate'),
       followerQuota,
       lagTimeMaxMs,
-      alterPartition: (current, done) => changes.ask(current, done),
+      alterPartition: (current, done, isExpansion) => changes.ask(current, done, isExpansion),
       countReplicated: (bytes) => metrics.countReplicated(bytes),
       countIsrChange: (what) => metrics.add(isrCounter[what], 1),
       countLoss: (what) => metrics.add(what, 1),

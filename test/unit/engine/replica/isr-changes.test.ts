@@ -49,7 +49,7 @@ test('a malformed response is treated as a lost one: the change is retried', () 
   assert.deepEqual(results, [{ errorCode: 0, isr: [1, 2], leaderEpoch: 3, partitionEpoch: 8 }]);
 });
 
-test('the first change is sent at once, and a stream of them shares ten requests a second', () => {
+test('a stream of expansions shares ten requests a second, which delays no shrink and no full request', () => {
   const clock = new SteppedClock();
   let [sent, answered] = [0, 0];
   const changes = new IsrChanges({
@@ -62,10 +62,11 @@ test('the first change is sent at once, and a stream of them shares ten requests
     },
   });
   const change = { topicId, partition: 0, leaderEpoch: 3, partitionEpoch: 7, isr: [] };
-  const ask = () =>
+  const ask = (isExpansion = true) =>
     changes.ask(
       () => change,
       () => void answered++,
+      isExpansion,
     );
   ask();
   clock.advance(0);
@@ -75,4 +76,11 @@ test('the first change is sent at once, and a stream of them shares ten requests
     clock.advance(1);
   }
   assert.deepEqual([sent, answered], [11, 1001]);
+  ask();
+  ask(false);
+  clock.advance(0);
+  assert.deepEqual([sent, answered], [12, 1003]);
+  for (let count = 0; count < 8193; count++) ask();
+  clock.advance(0);
+  assert.deepEqual([sent, answered], [14, 1003 + 8192]);
 });

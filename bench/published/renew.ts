@@ -14,7 +14,7 @@ import { planOf } from '../suite.ts';
 import { originOf, type PublishedRun, publishedDirectory, publishedRuns, readPublished } from './runs.ts';
 
 const usage = `usage: npm run bench -- figures [NAME …] [options]   renews docs/reference/performance.md and the READMEs
-  NAME                only these runs; the default is all but everyday, scaling and replicated, in under two hours
+  NAME                only these runs; the default is those of the first table, the queue and the mirror, in under two hours
   --list              the runs, with their minutes and commands
   --go-on             skips the runs that have a result from this commit and machine
   --disk DIR          a directory on a disk (${tmpdir()})

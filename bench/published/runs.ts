@@ -32,6 +32,8 @@ const shortRounds = `${rounds} --seconds 2 --warm-up 1 --no-sink`;
  * about 60 new TLS connections/s. It syncs about 800 durable batches/s, and at these rates each record is a batch.
  */
 const rates = { keyed: 500, durable: 200, fleet: 300, reconnects: 25 };
+const threeNodesAlone = 'main.ts against --no-peer --nodes 3 --';
+const written = '--in-use 2000 --written --steps 1';
 
 function run(name: string, minutes: number, warmSeconds: number, maxSeconds: number, command: string): PublishedRun {
   return { name, minutes, warmSeconds, maxSeconds, command };
@@ -57,9 +59,14 @@ export const publishedRuns: readonly PublishedRun[] = [
   run('failover', 4, 0, 0, `main.ts cluster --only failover --first-rounds 0 ${rounds}`),
   run('start', 2, 0, 0, `main.ts --workload start ${rounds}`),
   run('partitions-1', 1, 0, 0, 'main.ts against --no-peer -- partitions 2000000 --in-use 7000'),
-  run('partitions-3', 8, 0, 0, 'main.ts against --no-peer --nodes 3 -- partitions 2000000 --in-use 7000'),
+  run('partitions-3', 8, 0, 0, `${threeNodesAlone} partitions 2000000 --in-use 7000`),
   run('queue', 8, 15, 0, 'queue/main.ts --rounds 8'),
   run('mirror', 7, 30, 0, 'mirror/main.ts --rounds 8'),
+  { ...run('partitions-written', 15, 0, 0, `${threeNodesAlone} partitions 200000 ${written}`), isOnRequest: true },
+  {
+    ...run('partitions-compared', 10, 0, 0, `main.ts against --nodes 3 -- partitions 6000 ${written}`),
+    isOnRequest: true,
+  },
   { ...run('everyday', 45, 15, 0, 'everyday/main.ts'), isOnRequest: true },
   { ...run('scaling', 13, 15, 0, 'scaling/main.ts'), isOnRequest: true },
   {

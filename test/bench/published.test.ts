@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renewRun } from '#bench/published/renew.ts';
 import { publishedRuns, readPublished } from '#bench/published/runs.ts';
-import { kafkaRows } from '#tools/figures/rows.ts';
+import { kafkaRows, writtenRows } from '#tools/figures/rows.ts';
 import { renderResults } from '#tools/figures/tables.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
@@ -14,18 +14,20 @@ const scaledDown = {
   fleet: '--warm-up 0 --topics 1 --partitions 3',
   produce: '--warm-up 0 --max-disk 100MB',
   'partitions-3': '--in-use 6 --steps 1',
+  'partitions-written': '--in-use 3 --override millrace.partition.idle.ms=1000',
 };
+const timedStepsOf: Record<string, number> = { 'partitions-3': 5, 'partitions-written': 9 };
 
 for (const [name, options] of Object.entries(scaledDown)) {
   test(`the published benchmark ${name} yields a figure for each of its table rows`, (t) => {
     const to = tempDirFor(t);
     const run = publishedRuns.find((each) => each.name === name)!;
-    const command = `${run.command.replace('2000000', '6')} ${options}`;
+    const command = `${run.command.replace(/200000+/, '6')} ${options}`;
     assert.ok(renewRun({ ...run, command }, { to, disk: to, 'no-peer': true, rounds: '1', seconds: '1' }, output));
-    const rows = kafkaRows.filter((row) => row.run === name);
+    const rows = [...kafkaRows, ...writtenRows].filter((row) => row.run === name);
     const table = renderResults({ rows, peer: 'Apache Kafka' }, readPublished(to));
     assert.equal(table.match(/^\|[^|]+\| [\d,.]+ \S+ [|(]/gm)?.length, rows.length, table);
-    const timedSteps = name === 'partitions-3' && process.platform === 'linux' ? 5 : undefined;
+    const timedSteps = process.platform === 'linux' ? timedStepsOf[name] : undefined;
     assert.equal(table.match(/\(CPU [\d.]+ \+ [\d.]+ \+ [\d.]+\)/g)?.length, timedSteps, table);
   });
 }

@@ -145,6 +145,49 @@ export const kafkaRows: readonly ResultRow[] = [
   ),
 ].flat();
 
+const writtenFigures: Labelled[] = [
+  ['first records in all other partitions s', 'first records', '首批消息'],
+  memory('memory of all nodes MB'),
+  ['kill -9 of a node, until its partitions in use are served s', 'failover of those in use', '使用中分区的故障转移'],
+  [
+    'its restart, until it is in the ISRs of the partitions in use s',
+    'rejoin after kill -9, those in use',
+    'kill -9 后重新加入，使用中的分区',
+  ],
+  ['its restart, until it is in every ISR s', 'rejoin after kill -9, all', 'kill -9 后重新加入，全部分区'],
+  [
+    'its start after that, until it is in every ISR s',
+    'rejoin after a clean stop, all',
+    '正常停止后重新加入，全部分区',
+  ],
+  shutdown,
+  [
+    'restart, until the partitions in use are served s',
+    'restart, until those in use are served',
+    '重启，直到使用中的分区可用',
+  ],
+  ['restart, until all partitions are in sync s', 'restart, until all are in sync', '重启，直到全部分区同步'],
+  [
+    'recovery after kill -9, until all partitions are in sync s',
+    'kill -9 of all nodes, until all are in sync',
+    '全部节点 kill -9 后，直到全部分区同步',
+  ],
+  ['reading every record back s', 'reading every record', '读取全部消息'],
+];
+
+export const writtenRows: readonly ResultRow[] = [
+  rows(
+    'partitions-compared',
+    ['Life cycle', '6,000 written partitions, 3 replicas', '6,000 个有消息的分区，3 副本'],
+    ...writtenFigures,
+  ),
+  rows(
+    'partitions-written',
+    ['Life cycle', '200,000 written partitions, 3 replicas', '200,000 个有消息的分区，3 副本'],
+    ...writtenFigures,
+  ),
+].flat();
+
 export const queueRows: readonly ResultRow[] = rows(
   'queue',
   ['job-queue', 'Jobs', '任务'],
@@ -244,6 +287,7 @@ function pooled(medians: readonly ResultRow[]): ResultRow[] {
 export const resultTables: readonly ResultTable[] = [
   { marker: 'figures', peer: apacheKafka, rows: kafkaRows },
   { marker: 'pooled p99', peer: apacheKafka, rows: pooled(kafkaRows) },
+  { marker: 'written partitions', peer: apacheKafka, rows: writtenRows },
   { marker: 'everyday work', peer: apacheKafka, rows: everydayRows },
   { marker: 'shards', peer: apacheKafka, rows: scalingRows },
   { marker: 'mirror', peer: 'MirrorMaker 2', rows: [...mirrorRows, ...pooled(mirrorRows)] },

@@ -194,6 +194,7 @@ export class Session {
       }
       await client.close();
     }
+    if (this.locals.length > 0) this.monitor.step("Removing the nodes' data");
     for (const local of this.locals) await local[Symbol.asyncDispose]();
     this.monitor[Symbol.dispose]();
   }

@@ -2,8 +2,10 @@
 
 import { randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { readdir, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
+import { inParallel } from '#engine/base/in-parallel.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { installation } from '#features/common/installation.ts';
 import { bootstrapServers, type LocalNode, layOut, layoutProperties } from '#features/common/local-cluster/layout.ts';
@@ -17,6 +19,7 @@ import { type NodeWatchdog, startWatchdog } from './watchdog.ts';
 /** Below the ephemeral port range, so that a node can restart on the same port. */
 const portRange = { min: 20_000, max: 30_000 };
 const keptLines = 20;
+const removalsAtOnce = 16;
 /** The CPU time of a process cannot be read after its exit, so it is read this often while the process stops. */
 const stoppingPollMs = 50;
 /** What Millrace and Apache Kafka log when they accept clients. */
@@ -63,6 +66,7 @@ export class LocalNodes implements AsyncDisposable {
   private readonly cpuByPid = new Map<number, { readonly id: number; readonly seconds: number }>();
   private prepared: PreparedCluster = { clusterId: '', nodes: [], isOld: false };
   private isDisposed = false;
+  private logRemoval: Promise<void> | undefined;
 
   private constructor({ parent, properties, home, ofNode, securedPrefix, timeoutMs }: LocalOptions) {
     try {
@@ -182,8 +186,18 @@ export class LocalNodes implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.isDisposed = true;
     await this.stop(this.ids, 'SIGKILL');
+    await (this.logRemoval ??= this.removeLogs());
     this.remove();
     process.off('exit', this.remove);
+  }
+
+  /** Removing millions of files one after the other would take longer than the benchmark that wrote them. */
+  private async removeLogs(): Promise<void> {
+    for (const node of await readdir(this.directory, { withFileTypes: true })) {
+      const path = join(this.directory, node.name);
+      const remove = (name: string) => rm(join(path, name), { recursive: true, force: true, maxRetries: 10 });
+      if (node.isDirectory()) await inParallel(await readdir(path), removalsAtOnce, remove);
+    }
   }
 
   private readonly remove = (): void => {

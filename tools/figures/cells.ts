@@ -11,6 +11,7 @@ export const words = {
     better: 'better',
     worse: 'worse',
     level: 'level',
+    once: 'measured once',
     uncompared: 'not compared',
     missing: 'not measured',
     confluent: 'published by Confluent',
@@ -26,6 +27,7 @@ export const words = {
     better: '领先',
     worse: '落后',
     level: '持平',
+    once: '仅测量一次',
     uncompared: '未作比较',
     missing: '未测量',
     confluent: 'Confluent 公布的数据',
@@ -59,8 +61,10 @@ export function quotientOf({ figure, ratio }: FigureVerdict): number {
 }
 
 /** The pairs of rounds decide whether there is a difference. Its factor is the quotient, which a reader can check. */
-export function verdictOf({ judged }: Result, language: Language): string {
+export function verdictOf({ judged, rounds }: Result, language: Language): string {
   if (judged === null) return words[language].uncompared;
+  // A single round decides nothing, so even a tenfold difference would otherwise be called level.
+  if (rounds === 1) return words[language].once;
   if (judged.verdict !== 'better' && judged.verdict !== 'worse') return words[language].level;
   const factor = Number.isFinite(Math.log(judged.ratio)) ? `${factorText(judged.ratio)}× ` : '';
   return `${factor}${words[language][judged.verdict]}`;

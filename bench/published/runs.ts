@@ -62,9 +62,9 @@ export const publishedRuns: readonly PublishedRun[] = [
   run('partitions-3', 8, 0, 0, `${threeNodesAlone} partitions 2000000 --in-use 7000`),
   run('queue', 8, 15, 0, 'queue/main.ts --rounds 8'),
   run('mirror', 7, 30, 0, 'mirror/main.ts --rounds 8'),
-  { ...run('partitions-written', 15, 0, 0, `${threeNodesAlone} partitions 200000 ${written}`), isOnRequest: true },
+  { ...run('partitions-written', 25, 0, 0, `${threeNodesAlone} partitions 200000 ${written}`), isOnRequest: true },
   {
-    ...run('partitions-compared', 10, 0, 0, `main.ts against --nodes 3 -- partitions 6000 ${written}`),
+    ...run('partitions-compared', 25, 0, 0, `main.ts against --nodes 3 -- partitions 6000 ${written}`),
     isOnRequest: true,
   },
   { ...run('everyday', 45, 15, 0, 'everyday/main.ts'), isOnRequest: true },

@@ -141,8 +141,8 @@ export const sleepLimits = {
   /** Bounds on how long a request waits for wake-ups, regardless of `replica.fetch.wait.max.ms`. */
   minListenMs: 100,
   maxListenMs: 30_000,
-  /** The wait while the leader wakes no partitions, capped at a third of `replica.lag.time.max.ms`. */
-  idleListenMs: 10_000,
+  /** The usual wait, capped at a third of `replica.lag.time.max.ms`. */
+  listenMs: 10_000,
   /** The largest value of `millrace.shards.max`. */
   leaderShards: 1024,
   /**

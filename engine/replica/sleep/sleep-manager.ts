@@ -170,6 +170,7 @@ export class SleepManager implements SleepStateHost {
   tick(): void {
     this.followers.tick();
     this.leaders.tick();
+    this.wakeList.reportRemovals();
     if (this.isChecking) return;
     this.isChecking = true;
     this.options.slices().run(this.checkAll(), () => {

@@ -26,6 +26,8 @@ export class WakeList {
   private entries: Entry[] = [];
   private generation: number;
   private readonly waiters = new Set<Waiter>();
+  /** The replicas of the partitions that were removed since the last `reportRemovals`. */
+  private readonly unaware = new Set<NodeId>();
 
   /** `firstGeneration` is positive, and differs from those of a thread that this one replaces. */
   constructor(shard: number, firstGeneration: number) {
@@ -41,18 +43,31 @@ export class WakeList {
     const entry = { row, topicId, partition, replicas, isAwake: true };
     this.wanted.set(row, entry);
     this.entries.push(entry);
-    for (const waiter of [...this.waiters]) {
-      if (replicas.includes(waiter.follower) && this.waiters.delete(waiter)) waiter.moved();
-    }
+    this.notify(replicas);
   }
 
-  /** Followers learn of the removal with their next request. */
+  /** Followers learn of the removal with their next request, or from `reportRemovals`. */
   remove(row: PartitionRow): void {
     const known = this.wanted.get(row);
     if (known === undefined) return;
     this.wanted.delete(row);
     this.entries.push({ ...known, isAwake: false });
+    for (const id of known.replicas) this.unaware.add(id);
     if (this.entries.length > 2 * this.wanted.size + sleepLimits.outdatedWakeUps) this.beginGeneration();
+  }
+
+  /** Ends the long polls of the followers that have removals to read. These are not urgent, so many share a response. */
+  reportRemovals(): void {
+    if (this.unaware.size === 0) return;
+    const followers = [...this.unaware];
+    this.unaware.clear();
+    this.notify(followers);
+  }
+
+  private notify(followers: readonly NodeId[]): void {
+    for (const waiter of [...this.waiters]) {
+      if (followers.includes(waiter.follower) && this.waiters.delete(waiter)) waiter.moved();
+    }
   }
 
   /** Followers discard this shard's wake list and read it again. */

@@ -122,10 +122,9 @@ export class WakeListener {
 
   private listen(): void {
     const { settings, lagTimeMaxMs } = this.options;
-    // A new wake-up ends the long poll, but a removal from the wake list is only reported to the next request. Each
-    // request involves all shards of the leader, so the poll is long while the list is empty.
-    const idleMs = this.hasWakeUps ? 0 : Math.min(sleepLimits.idleListenMs, Math.floor(lagTimeMaxMs() / 3));
-    const maxWaitMs = Math.max(settings().maxWaitMs, sleepLimits.minListenMs, idleMs);
+    // Every shard of a follower polls every shard of the leader, so frequent polls would cost the square of their number.
+    const listenMs = Math.min(sleepLimits.listenMs, Math.floor(lagTimeMaxMs() / 3));
+    const maxWaitMs = Math.max(settings().maxWaitMs, sleepLimits.minListenMs, listenMs);
     const fetchWakeList = { brokerEpoch: this.options.brokerEpoch(), maxWaitMs, cursors: this.cursors, joins: [] };
     this.send({ fetchWakeList }, (response) => {
       if (

@@ -82,7 +82,7 @@ test('a follower wakes the listed partitions, and forgets those of a shard whose
       [0, 1],
     ],
   );
-  assert.ok(leader.poll.maxWaitMs < idleMs);
+  assert.equal(leader.poll.maxWaitMs, idleMs, 'active partitions make the polls no more frequent');
   assert.deepEqual(
     leader.poll.cursors.map(({ generation, position }) => `${generation}/${position}`),
     ['1/5', '1/5'],

@@ -160,7 +160,7 @@ static int run_write_files(struct task *task) {
     else outcome = write_file(directory, &head, task->bytes + at, task->bytes + at + head.name_length);
     at += (size_t)head.name_length + head.length;
   }
-  if (outcome == 0) outcome = sync_descriptor(directory);
+  if (outcome == 0 && task->syncs_directory) outcome = sync_descriptor(directory);
   close(directory);
   return outcome;
 }

@@ -20,8 +20,8 @@ export interface DurableNames {
    * durable only with `syncsDirectory`.
    */
   replaceFile(path: string, bytes: Uint8Array, syncsDirectory: boolean): Promise<number>;
-  /** Writes the files of a `packFiles` result into the directory, and makes their names durable. */
-  writeFiles(path: string, packed: Uint8Array): Promise<number>;
+  /** Writes the files of a `packFiles` result into the directory, whose names are durable only with `syncsDirectory`. */
+  writeFiles(path: string, packed: Uint8Array, syncsDirectory: boolean): Promise<number>;
   /**
    * Runs the steps of a `packFiles` result, whose names are relative to `path`, and makes all of them durable by flushing
    * the whole file system. It ends at the first failure.

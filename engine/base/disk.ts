@@ -81,8 +81,16 @@ export interface Disk {
     syncsDirectory?: boolean,
     inBackground?: boolean,
   ): void;
-  /** Writes several small files and syncs their directory in a single operation. Absent if unsupported. */
-  readonly writeFiles?: ((path: string, writes: readonly SmallWrite[], done: Done<void>) => void) | undefined;
+  /** Writes several small files in a single operation, and syncs their directory as above. Absent if unsupported. */
+  readonly writeFiles?:
+    | ((
+        path: string,
+        writes: readonly SmallWrite[],
+        done: Done<void>,
+        syncsDirectory?: boolean,
+        inBackground?: boolean,
+      ) => void)
+    | undefined;
   /** Renames a file or directory, and makes the new name durable. DiskFiles follow the rename. */
   rename(from: string, to: string, done: Done<void>): void;
   /** Removes a file if it exists. */

@@ -27,6 +27,8 @@ interface DirectParts {
   readonly operations: PooledOperations;
   readonly opener: FileOpener;
   readonly isOneOfMany: boolean;
+  /** See `allowsReadsDuringWrites`. */
+  askAboutReads(done: (areAllowed: boolean) => void): void;
   /** Replaces the callback of a batched write that has failed. */
   retrying(file: RealFile, positionBytes: number, ranges: ByteRanges, done: Done<number>): Done<number>;
 }
@@ -50,6 +52,9 @@ export class DirectTransfers {
   private readonly opener: FileOpener;
   private readonly isOneOfMany: boolean;
   private readonly retrying: DirectParts['retrying'];
+  private readonly askAboutReads: DirectParts['askAboutReads'];
+  /** The file system is asked when a writer thread is first needed. */
+  private readsDuringWrites: boolean | undefined = undefined;
   /** Created when it is first needed; null without native code. */
   private gathered: FileWrites | null | undefined;
   /** A second writer thread, for which the shard never waits, so that small writes do not queue behind large ones. */
@@ -70,6 +75,7 @@ export class DirectTransfers {
     this.opener = parts.opener;
     this.isOneOfMany = parts.isOneOfMany;
     this.retrying = parts.retrying;
+    this.askAboutReads = parts.askAboutReads;
   }
 
   /** Whether this thread may make a call that has no deadline. */
@@ -213,11 +219,22 @@ export class DirectTransfers {
   /** The writes end after the first slow one, so that a stalled disk blocks this thread only once. */
   private writeHere(table: WriteTable, bytes: number): number {
     const startedMs = this.clock.monotonicMs();
-    if (!this.mayBlock(startedMs)) return 0;
+    if (!this.mayBlock(startedMs)) {
+      this.writerIsNeeded();
+      return 0;
+    }
     this.enterCall();
     const writtenCount = nativeWriteTable!(table, diskLimits.writeBytes, diskLimits.speed.slowMs);
     this.recordDuration(startedMs, bytes + writtenCount * diskLimits.bytesPerWriteCall);
     return writtenCount;
+  }
+
+  private writerIsNeeded(): void {
+    if (this.readsDuringWrites !== undefined) return;
+    this.readsDuringWrites = false;
+    this.askAboutReads((areAllowed) => {
+      this.readsDuringWrites = areAllowed;
+    });
   }
 
   private gather(
@@ -230,6 +247,7 @@ export class DirectTransfers {
     markWritten(file);
     this.descriptors.touch(file);
     file.changing = true;
+    file.readableBytes = this.readsDuringWrites === true ? positionBytes : 0;
     file.pending++;
     file.inFlight++;
     writer.add({ file, positionBytes, contents: ranges, done });
@@ -239,6 +257,7 @@ export class DirectTransfers {
     const bytes = contents.totalBytes;
     file.inFlight--;
     file.changing = false;
+    file.readableBytes = 0;
     this.operations.release(file);
     let error: DiskError | null = null;
     if (result < 0) error = toDiskError(systemError(result, 'write'), 'write', file.path);

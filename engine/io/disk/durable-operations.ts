@@ -111,8 +111,8 @@ export const removeFiles =
 export const writeFiles =
   durableNames === null
     ? null
-    : async (path: string, writes: readonly SmallWrite[]): Promise<void> =>
-        check(await durableNames!.writeFiles(path, packFiles(writes)), 'open', path);
+    : async (path: string, writes: readonly SmallWrite[], syncsDirectory = true): Promise<void> =>
+        check(await durableNames!.writeFiles(path, packFiles(writes), syncsDirectory), 'open', path);
 
 /**
  * Runs steps that share their flushes; null if this system has no such operation. Resolves with false if a step has

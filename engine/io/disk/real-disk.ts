@@ -32,6 +32,7 @@ import { PathOperations } from './path-operations.ts';
 import { PathOrder } from './path-order.ts';
 import { PinnedRegion } from './pinned-region.ts';
 import { PooledOperations } from './pooled-operations.ts';
+import { allowsReadsDuringWrites } from './reads-during-writes.ts';
 import { type DescriptorOwner, markWritten, RealFile, shortWriteError } from './real-file.ts';
 import { repeatableRename } from './rename.ts';
 import { RenameGate } from './rename-gate.ts';
@@ -59,6 +60,8 @@ export interface RealDiskOptions {
   readonly operationsQueued?: number;
   /** The thread also uses other directories, so a stall of this one must not block it. */
   readonly isOneOfMany?: boolean;
+  /** By default, the type of the file system decides. */
+  readonly readsDuringWrites?: typeof allowsReadsDuringWrites;
   /** See `SharedFlushOptions`. By default, the kernel is asked. */
   readonly dirtyBytes?: () => number;
 }
@@ -108,7 +111,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     if (state.health !== undefined && !this.#sparesReserve) {
       this.#spaceWait = new SpaceWait({ root, clock, logger, health: state.health, isOnline: () => state.isOnline() });
     }
-    const { watch = new OperationWatch(), isOneOfMany = false } = options;
+    const { watch = new OperationWatch(), isOneOfMany = false, readsDuringWrites = allowsReadsDuringWrites } = options;
     this.#queue = new OperationQueue(
       options.operationsInFlight ?? diskLimits.operationsInFlight,
       options.operationsQueued ?? diskLimits.operationsQueued,
@@ -134,10 +137,13 @@ export class RealDisk implements Disk, DescriptorOwner {
       operations: this.#operations,
       opener,
       isOneOfMany,
+      // After a failure, reads keep using the pool, which is always safe.
+      askAboutReads: (done) =>
+        this.#paths.run(lane.read, 'statfs', '.', false, (_error, areAllowed) => done(areAllowed), readsDuringWrites),
       watch,
       retrying: (file, positionBytes, ranges, done) => this.#retrying(file, positionBytes, ranges, done),
     });
-    if (writeFiles !== null) this.writeFiles = (path, writes, done) => this.#writeFiles(path, writes, done);
+    if (writeFiles !== null) this.writeFiles = (...what) => this.#writeFiles(...what);
     const { readDirectory } = names;
     if (readDirectory !== null) {
       this.readDirectory = (path, done) => {
@@ -391,9 +397,16 @@ export class RealDisk implements Disk, DescriptorOwner {
     });
   }
 
-  #writeFiles(path: string, writes: readonly SmallWrite[], done: Done<void>): void {
+  #writeFiles(
+    path: string,
+    writes: readonly SmallWrite[],
+    done: Done<void>,
+    syncsDirectory = true,
+    inBackground = false,
+  ): void {
     const steps = () => writes.map((write) => ({ ...write, name: `${path}/${write.name}` }));
-    this.#paths.runFlushing(lane.change, 'writeFiles', path, done, (at) => writeFiles!(at, writes), steps);
+    const which = inBackground ? lane.backgroundSync : lane.change;
+    this.#paths.runFlushing(which, 'writeFiles', path, done, (at) => writeFiles!(at, writes, syncsDirectory), steps);
   }
 
   remove(path: string, done: Done<void>, inBackground = false): void {

@@ -20,6 +20,8 @@ export class RealFile implements DiskFile {
   /** A write or truncation is under way. The next one waits in `waiting`, so that appends keep their order. */
   changing = false;
   readonly waiting: (() => void)[] = [];
+  /** While `changing`, the bytes before this position can still be read without waiting. */
+  readableBytes = 0;
   /** Written to since the last sync. */
   dirty = false;
   /** Counts writes, so that a sync knows whether it covered the last one. */
@@ -65,8 +67,7 @@ export class RealFile implements DiskFile {
    * thread.
    */
   isReady(positionBytes: number, lengthBytes: number, recent: boolean, nowMs: number): boolean {
-    // On XFS, a read waits for a write to the same file.
-    if (this.changing) return false;
+    if (this.changing && positionBytes + lengthBytes > this.readableBytes) return false;
     if (!canQueryPageCache) return recent && this.fd >= 0;
     const isFresh = recent && positionBytes >= this.freshFromBytes && nowMs - this.freshSinceMs <= 2 * freshMs;
     if (this.fd >= 0 && (isFresh || this.isInPageCache(positionBytes, lengthBytes, nowMs))) return true;

@@ -1,7 +1,8 @@
 import type { Disk, DiskFile } from '../../base/disk.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
-import { fileSuffix } from '../files/file-names.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import type { EntryTable } from '../indexes/entry-table.ts';
 import type { Segment, SegmentIndexes } from '../segments/segment.ts';
 import { type NamedTable, sparseTables } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
@@ -22,30 +23,58 @@ export function persistIndexes(state: LogState, segment: Segment, durable: boole
   const tables = sparseTables(indexes);
   if (segment.mayHaveAborts || indexes.transactions.table.count > 0)
     tables.push([fileSuffix.transactionIndex, indexes.transactions.table]);
+  // Syncing a file without new entries must not create it, because a removed index would then not be rebuilt.
+  const isOneOperation = durable && tables.every(([, table]) => table.count === 0 || !isPersisted(table));
+  if (isOneOperation && disk.writeFiles !== undefined) return writeTables(disk, segment, tables, done);
   return eachInOrder(tables, (named, next) => persistTable(disk, segment, named, durable, next), done);
+}
+
+function isPersisted({ persistedCount, count, hasFile }: EntryTable): boolean {
+  return persistedCount === count && (count > 0 || hasFile);
+}
+
+/** Returns the function that records the write of the table's present entries. */
+function beginWrite(table: EntryTable): () => void {
+  const { count } = table;
+  return () => {
+    table.persistedCount = Math.max(table.persistedCount, Math.min(count, table.count));
+    table.hasFile = true;
+  };
+}
+
+/** Opening, writing, syncing and closing each file would otherwise take a task of the thread pool each. */
+function writeTables(disk: Disk, segment: Segment, tables: readonly NamedTable[], done: Finished) {
+  const writes = tables.map(([suffix, table]) => ({
+    name: offsetFileName(segment.baseOffset, suffix),
+    positionBytes: table.persistedCount * table.entryBytes,
+    bytes: table.unpersisted().slice(),
+    isDurable: table.count > 0,
+  }));
+  const endWrites = tables.map(([, table]) => beginWrite(table));
+  const written: Finished = (error) => {
+    if (error === null) for (const endWrite of endWrites) endWrite();
+    done(error);
+  };
+  disk.writeFiles!(segment.directory, writes, written, false);
 }
 
 function persistTable(disk: Disk, segment: Segment, named: NamedTable, durable: boolean, done: Finished) {
   const [suffix, table] = named;
-  const isPersisted = table.persistedCount === table.count && (table.count > 0 || table.hasFile);
-  if (isPersisted && !durable) return done(null);
+  if (isPersisted(table) && !durable) return done(null);
   const file = disk.file(segment.path(suffix));
   const tail = table.unpersisted();
-  const count = table.count;
+  const endWrite = beginWrite(table);
   const steps: ((next: Finished) => void)[] = [];
-  if (!isPersisted) {
+  if (!isPersisted(table)) {
     steps.push((next) => {
       disk.write(file, table.persistedCount * table.entryBytes, [tail], (error) => {
-        if (error === null) {
-          table.persistedCount = Math.max(table.persistedCount, Math.min(count, table.count));
-          table.hasFile = true;
-        }
+        if (error === null) endWrite();
         next(error);
       });
     });
   }
   // An empty file needs only a durable directory entry.
-  if (durable && count > 0) steps.push((next) => syncIndex(disk, file, next));
+  if (durable && table.count > 0) steps.push((next) => syncIndex(disk, file, next));
   inOrder(steps, (error) => disk.close(file, (closeError) => done(error ?? closeError)));
 }
 

@@ -3,6 +3,10 @@ import type { LogConfig } from '../../base/log-config.ts';
 import { DiskView } from './disk-view.ts';
 
 class BackgroundDisk extends DiskView {
+  readonly writeFiles: Disk['writeFiles'] =
+    this.disk.writeFiles &&
+    ((path, writes, done, syncsDirectory) => this.disk.writeFiles!(path, writes, done, syncsDirectory, true));
+
   override sync(file: DiskFile, done: Done<void>): void {
     this.disk.sync(file, done, true);
   }

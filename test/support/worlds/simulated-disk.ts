@@ -87,7 +87,7 @@ export class SimulatedDisk implements Disk {
     this.#store = options.store ?? new SimulatedStore(image);
     if (options.readsDirectories === true) {
       this.readDirectory = (path, done) => this.#readDirectory(path, done);
-      this.writeFiles = (path, writes, done) => this.#writeFiles(path, writes, done);
+      this.writeFiles = (path, writes, done, syncsDirectory) => this.#writeFiles(path, writes, done, syncsDirectory);
     }
   }
 
@@ -237,7 +237,7 @@ export class SimulatedDisk implements Disk {
     });
   }
 
-  #writeFiles(path: string, writes: readonly SmallWrite[], done: Done<void>): void {
+  #writeFiles(path: string, writes: readonly SmallWrite[], done: Done<void>, syncsDirectory = true): void {
     const directory = normalize(path);
     const bytes = writes.reduce((sum, write) => sum + write.bytes.length, 0);
     this.#run<void>({ kind: 'writeFiles', path: directory, bytes }, nothing, done, () => {
@@ -249,7 +249,7 @@ export class SimulatedDisk implements Disk {
           if (isDurable) this.#store.apply({ kind: 'sync', path: file });
         }
       }
-      this.#store.apply({ kind: 'syncDirectory', path: directory });
+      if (syncsDirectory) this.#store.apply({ kind: 'syncDirectory', path: directory });
     });
   }
 

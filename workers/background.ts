@@ -26,10 +26,10 @@ import type { BatchJobs } from '#engine/replica/host.ts';
 import { NodeTotal } from '#engine/threads/node-total.ts';
 import { compression } from '#native/compression.ts';
 import { BatchGroups } from './batch-groups.ts';
+import { type BatchTask, type PackedOutcomes, packTasks, unpackOutcomes } from './batch-job.ts';
 import { idleMs, JobScheduler } from './job-scheduler.ts';
 import type { AssignPartitionsTask } from './jobs/assign-partitions.ts';
 import type { CleaningCommand, CleanLogTask } from './jobs/clean-log.ts';
-import type { ValidateDeepTask } from './jobs/validate-deep.ts';
 import type { PatternResult, PatternTask } from './patterns.ts';
 import { threadModuleUrl } from './thread-module-url.ts';
 
@@ -53,9 +53,10 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   private readonly directoryStates: ReadonlyMap<string, SharedArrayBuffer>;
   private readonly logLevel: CleanLogTask['logLevel'];
   private readonly pool: SharedPool;
-  private readonly batches = new BatchGroups<ValidateDeepTask, CompletedBatch>(
-    (isSmall, tasks) => this.pool.run('./jobs/validate-deep.ts', tasks, isSmall) as Promise<CompletedBatch[]>,
-  );
+  private readonly batches = new BatchGroups<BatchTask, CompletedBatch>(async (isSmall, tasks) => {
+    const packed = await this.pool.run('./jobs/validate-deep.ts', () => packTasks(tasks()), isSmall);
+    return unpackOutcomes(packed as PackedOutcomes);
+  });
   /** A separate pool, so that long cleanings do not delay batch validation for producers. */
   private cleaners: Piscina | undefined;
   /** A separate pool, because a client's regular expression may be slow on many names. */
@@ -82,7 +83,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
 
   checkBatch(
     batch: Uint8Array,
-    config: ValidateDeepTask['config'],
+    config: BatchTask['config'],
     nowMs: number,
     done: (outcome: CompletedBatch) => void,
     expectedBytes: number,
@@ -90,7 +91,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     const isSmall = expectedBytes <= batchLimits.smallJobBytes;
     // Posting a view clones its whole buffer, unless that is shared.
     const own = batch.buffer instanceof SharedArrayBuffer ? batch : new Uint8Array(batch);
-    const task: ValidateDeepTask = { batch: own, config, nowMs };
+    const task: BatchTask = { batch: own, config, nowMs };
     const checked = config.schemas?.ofPayloads
       ? this.payloads.run('./jobs/check-payloads.ts', () => task, isSmall)
       : this.batches.add(topicOf(config.topicPartition), task, expectedBytes, recompressionCost(task, expectedBytes));
@@ -156,7 +157,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   }
 }
 
-function recompressionCost({ batch, config }: ValidateDeepTask, recordBytes: number): number {
+function recompressionCost({ batch, config }: BatchTask, recordBytes: number): number {
   if (keepsCodec(config, batchCodec(batch, 0))) return 0;
   return compression.costOf(config.targetCodec!, recordBytes, config.targetLevel);
 }

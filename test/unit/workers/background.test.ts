@@ -4,28 +4,35 @@ import { Piscina } from 'piscina';
 import { type CompressionCodec, compressionCodec } from '#engine/base/codec.ts';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
 import { BackgroundPool } from '#workers/background.ts';
-import type { ValidateDeepTask } from '#workers/jobs/validate-deep.ts';
+import { type PackedTask, unpackTask } from '#workers/batch-job.ts';
 import { validationConfig } from '../../support/samples/validation-config.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 
+/** The result of a job, in which each outcome names its task. */
+const outcomesOf = (tasks: readonly PackedTask[]) => ({
+  outcomes: tasks.map((task) => ({ status: 'rejected', maxTimestampMs: unpackTask(task).nowMs })),
+});
+
 test('a batch goes to the background pool without the rest of its request', async (t) => {
-  const run = t.mock.method(Piscina.prototype, 'run', async () => [{}]);
+  const run = t.mock.method(Piscina.prototype, 'run', async (tasks: PackedTask[]) => outcomesOf(tasks));
   const pool = new BackgroundPool(new MemoryLogger(), new Map(), 'warn');
   t.after(() => pool.close());
   const shared = new SharedArrayBuffer(1 << 20);
   for (const request of [new Uint8Array(1 << 20), new Uint8Array(shared)]) {
     await new Promise((resolve) => pool.checkBatch(request.subarray(100, 300), validationConfig(), 0, resolve, 0));
   }
-  const [copied, inPlace] = run.mock.calls.map(({ arguments: [task] }) => (task as ValidateDeepTask[])[0].batch.buffer);
+  const [copied, inPlace] = run.mock.calls.map(
+    ({ arguments: [task] }) => unpackTask((task as PackedTask[])[0]).batch.buffer,
+  );
   assert.equal(copied.byteLength, 200);
   assert.equal(inPlace, shared);
 });
 
 test('batches of one topic share a job of limited size, and each gets its own result', async (t) => {
   const jobs: number[][] = [];
-  t.mock.method(Piscina.prototype, 'run', async (tasks: ValidateDeepTask[]) => {
-    jobs.push(tasks.map(({ nowMs }) => nowMs));
-    return tasks.map(({ nowMs }) => ({ maxTimestampMs: nowMs }));
+  t.mock.method(Piscina.prototype, 'run', async (tasks: PackedTask[]) => {
+    jobs.push(tasks.map((task) => unpackTask(task).nowMs));
+    return outcomesOf(tasks);
   });
   const pool = new BackgroundPool(new MemoryLogger(), new Map(), 'warn');
   t.after(() => pool.close());
@@ -46,7 +53,7 @@ test('batches of one topic share a job of limited size, and each gets its own re
 });
 
 test('batches that are expensive to recompress get jobs of their own, so that several threads share them', async (t) => {
-  const run = t.mock.method(Piscina.prototype, 'run', async (tasks: ValidateDeepTask[]) => tasks.map(() => ({})));
+  const run = t.mock.method(Piscina.prototype, 'run', async (tasks: PackedTask[]) => outcomesOf(tasks));
   const pool = new BackgroundPool(new MemoryLogger(), new Map(), 'warn');
   t.after(() => pool.close());
   const jobSizesFor = async (targetCodec: CompressionCodec, kib: number) => {
@@ -57,7 +64,7 @@ test('batches that are expensive to recompress get jobs of their own, so that se
         pool.checkBatch(new Uint8Array(batchHeaderBytes), config, 0, resolve, kib << 10);
       });
     await Promise.all(['a-0', 'a-1', 'a-2', 'a-3'].map(check));
-    return run.mock.calls.map(({ arguments: [tasks] }) => (tasks as ValidateDeepTask[]).length);
+    return run.mock.calls.map(({ arguments: [tasks] }) => (tasks as PackedTask[]).length);
   };
   assert.deepEqual(await jobSizesFor(compressionCodec.gzip, 100), [1, 1, 1, 1]);
   assert.deepEqual(await jobSizesFor(compressionCodec.gzip, 4), [4], 'cheaper batches still share a job');

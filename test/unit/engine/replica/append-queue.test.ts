@@ -13,6 +13,7 @@ import { AppendQueue, type AppendTarget } from '#engine/replica/append-queue.ts'
 import type { BatchJobs, ReplicaHost } from '#engine/replica/host.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
+import { packTasks, unpackOutcomes } from '#workers/batch-job.ts';
 import validateDeep from '#workers/jobs/validate-deep.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
 import { skipWithoutPrebuilt } from '../../../support/nodes/prebuilt.ts';
@@ -128,7 +129,7 @@ test('batches that need the background pool are not decompressed on the shard fi
       return compression.decompressBounded(codec, bytes);
     };
     const checkBatch: BatchJobs['checkBatch'] = (batch, config, nowMs, done) => {
-      job = validateDeep([{ batch, config, nowMs }]).then(([outcome]) => done(outcome));
+      job = validateDeep(packTasks([{ batch, config, nowMs }])).then((packed) => done(unpackOutcomes(packed)[0]));
     };
     const host = {
       clock: { wallMs: Date.now },

@@ -4,28 +4,32 @@ import { after, test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { Piscina } from 'piscina';
 import { compressionCodec } from '#engine/base/codec.ts';
-import { applyCompleted, type CompletedBatch } from '#engine/log/validation/complete-batch.ts';
+import { applyCompleted, type CompletedBatch, completeBatch } from '#engine/log/validation/complete-batch.ts';
 import { ValidationResult } from '#engine/log/validation/validation-types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import * as view from '#engine/protocol/records/batch-view.ts';
 import { RecordCursor } from '#engine/protocol/records/record-cursor.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
-import type { ValidateDeepTask } from '#workers/jobs/validate-deep.ts';
+import { type BatchTask, type PackedOutcomes, type PackedTask, packTasks, unpackOutcomes } from '#workers/batch-job.ts';
 import { builderWith, plainRecords } from '../../../support/samples/record-samples.ts';
+import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { validationConfig } from '../../../support/samples/validation-config.ts';
 
 const jobs = join(import.meta.dirname, '../../../../workers/jobs');
-const pool = new Piscina<ValidateDeepTask[], CompletedBatch[]>({ minThreads: 1, maxThreads: 1 });
+const pool = new Piscina<PackedTask[], PackedOutcomes>({ minThreads: 1, maxThreads: 1 });
 after(() => pool.destroy());
 
 const nowMs = 1_700_000_100_000;
 const out = new ValidationResult();
 const codecs = [0, 1, 2, 3, 4] as const;
 
-async function deep(task: ValidateDeepTask): Promise<CompletedBatch> {
-  const [response] = await pool.run([task], { filename: join(jobs, 'validate-deep.ts') });
-  return response;
+async function deep(task: BatchTask): Promise<CompletedBatch> {
+  return (await job([task]))[0];
+}
+
+async function job(tasks: readonly BatchTask[]): Promise<CompletedBatch[]> {
+  return unpackOutcomes(await pool.run(packTasks(tasks), { filename: join(jobs, 'validate-deep.ts') }));
 }
 
 function shared(batch: Uint8Array): Uint8Array {
@@ -112,4 +116,37 @@ test('a batch over the decompression limit is rejected as too large', async () =
     const { errorCode: response, reason } = await deep({ batch, config: validationConfig(), nowMs });
     assert.equal(response, errorCode.MESSAGE_TOO_LARGE, reason);
   }
+});
+
+test('the batches of a job get the results that each would get alone, under its own configuration', async () => {
+  const random = new SeededRandom(1);
+  const tasks: BatchTask[] = [];
+  for (let index = 0; index < 200; index++) {
+    const builder = builderWith(plainRecords(1 + random.below(9)));
+    const batch = await builder.buildCompressed(checksum, compression, codecs[random.below(codecs.length)]);
+    if (random.below(8) === 0) batch[batch.length - 1] ^= 1;
+    const config = validationConfig({
+      topicPartition: `t-${index}`,
+      targetCodec: [null, ...codecs][(index >> 2) % 6],
+      isCompacted: random.below(9) === 0,
+      timestampAfterMaxMs: random.below(9) === 0 ? 0 : 2 ** 60,
+      isLogAppendTime: random.below(9) === 0,
+    });
+    tasks.push({ batch, config, nowMs: index });
+  }
+  const alone = tasks.map(({ batch, config, nowMs }) => completeBatch(batch, config, nowMs, checksum, compression));
+  const expected = structuredClone(await Promise.all(alone));
+  assert.deepEqual(await job(tasks), expected);
+  const kinds = new Set(expected.map(({ status, replacement }) => `${status} ${replacement !== null}`));
+  assert.equal(kinds.size, 3);
+});
+
+test('batches with the same rules share one configuration in the message', () => {
+  const taskOf = (config: Parameters<typeof validationConfig>[0]) => ({
+    batch: new Uint8Array(1),
+    config: validationConfig(config),
+    nowMs: 0,
+  });
+  const tasks = [{ topicPartition: 't-0' }, { topicPartition: 't-1' }, { segmentBytes: 99 }, { segmentBytes: 99 }];
+  assert.equal(new Set(packTasks(tasks.map(taskOf)).map(([, config]) => config)).size, 2);
 });

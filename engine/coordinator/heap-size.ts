@@ -16,6 +16,6 @@ export function initialHeapMb(memoryBytes: number, shards: number, nodeOptions: 
 
 /** Applies to every thread that starts afterwards. It changes no heap's maximum. */
 export function sizeHeaps(memoryBytes: number, shards: number): void {
-  const sizeMb = initialHeapMb(memoryBytes, shards, [process.env.NODE_OPTIONS, ...process.execArgv].join(' '));
+  const sizeMb = initialHeapMb(memoryBytes, shards, process.execArgv.join(' '));
   if (sizeMb !== undefined) setFlagsFromString(`--initial-old-space-size=${sizeMb}`);
 }

@@ -3,6 +3,8 @@ import { fstatSync, readSync } from 'node:fs';
 import { it } from 'node:test';
 import type { DiskFile, FileRegion } from '#engine/base/disk.ts';
 import { diskLimits } from '#engine/base/io-limits.ts';
+import { allowsReadsDuringWrites } from '#engine/io/disk/reads-during-writes.ts';
+import { SpeedPolicy } from '#engine/io/disk/speed-policy.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
 import { quickDirectory } from '../../../../support/worlds/quick-directory.ts';
@@ -49,6 +51,38 @@ it('pins cached bytes of open files in an online directory, even while writes us
   pin(calls, file)!.release();
   calls.disk.fail('a test');
   assert.equal(pin(calls, file), null, 'offline');
+});
+
+it('pins the bytes before a write that is under way, unless the file system would make their reader wait', async (t) => {
+  const pinsDuringWrite = async (readsDuringWrites: () => Promise<boolean>) => {
+    const policy = new SpeedPolicy({ ...diskLimits.speed, bulkBytes: 1 });
+    const calls = new DiskCalls(realDisk(tempDirFor(t), { policy, readsDuringWrites }));
+    const file = await written(calls, 'f');
+    const large = Buffer.alloc(diskLimits.bulkWriteBytes);
+    const isPinned = (lengthBytes: number): boolean => {
+      const region = pin(calls, file, 0, lengthBytes);
+      region?.release();
+      return region !== null;
+    };
+    const first = calls.write(file, text.length, large);
+    const beforeAnswer = isPinned(text.length);
+    await first;
+    const second = calls.write(file, text.length, large);
+    const duringWrite = [isPinned(text.length), isPinned(text.length + 1)];
+    await second;
+    const truncation = calls.truncate(file, text.length);
+    const duringTruncation = isPinned(text.length);
+    await truncation;
+    return [beforeAnswer, ...duringWrite, duringTruncation];
+  };
+  assert.deepEqual(await pinsDuringWrite(async () => true), [false, true, false, false]);
+  assert.deepEqual(await pinsDuringWrite(async () => false), [false, false, false, false]);
+  const failure = Object.assign(new Error('EIO: i/o error, statfs'), { code: 'EIO' });
+  assert.deepEqual(await pinsDuringWrite(() => Promise.reject(failure)), [false, false, false, false]);
+});
+
+it('knows which file systems serve reads during a write', { skip: process.platform !== 'linux' }, async () => {
+  assert.deepEqual(await Promise.all(['/dev/shm', '/proc'].map(allowsReadsDuringWrites)), [true, false]);
 });
 
 it('keeps the descriptor open until all regions are released, without delaying a close or removal', async (t) => {

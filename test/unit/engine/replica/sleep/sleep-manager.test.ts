@@ -77,6 +77,14 @@ test('an idle partition goes to sleep, changes leader while asleep, and wakes wi
   for (const id of [1, 2, 3]) assert.deepEqual(logOf(cluster, id).endOffsetFor(0), { epoch: 0, endOffset: 3 });
 });
 
+test('followers learn that their leader sleeps without waiting for their long polls to expire', async () => {
+  const cluster = await start(shortIdle);
+  await produce(cluster, 1);
+  const producedMs = cluster.clock.monotonicMs();
+  await untilAsleep(cluster);
+  assert.ok(cluster.clock.monotonicMs() - producedMs < sleepLimits.listenMs);
+});
+
 /** Consumers keep the replicas open while they sleep. */
 async function openAndAsleep(): Promise<ReplicaCluster> {
   const cluster = await start(shortIdle, 6);

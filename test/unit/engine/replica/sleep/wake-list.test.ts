@@ -128,6 +128,22 @@ test('a wake-up notifies only the followers of its partition', () => {
   assert.deepEqual(moved, [3]);
 });
 
+test('removals end the long polls of their followers together, and only once', () => {
+  const list = new WakeList(0, 1);
+  const moved: number[] = [];
+  const poll = (id: number) => list.wait(id, list.read(id, noCursor), () => moved.push(id));
+  for (const row of [0, 1, 2]) list.add(row, nameOf(row), row === 2 ? [1, 3] : [1, 2]);
+  for (const id of [2, 3]) poll(id);
+  list.reportRemovals();
+  for (const row of [0, 1]) list.remove(row);
+  assert.deepEqual(moved, []);
+  list.reportRemovals();
+  assert.deepEqual(moved, [2]);
+  poll(2);
+  list.reportRemovals();
+  assert.deepEqual(moved, [2]);
+});
+
 test('partitions are opened in FIFO order with limited concurrency', () => {
   const turns = new OpenQueue(2);
   assert.deepEqual(

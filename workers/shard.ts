@@ -86,7 +86,9 @@ const saturation = new SaturationTimer(() => threadWriterWaits.idleMs);
 function loopTimes(): LoopTimes {
   const { active, idle } = performance.eventLoopUtilization();
   const { user, system } = process.threadCpuUsage();
-  return { busyMs: active, idleMs: idle, cpuMs: (user + system) / 1000, saturatedMs: saturation.saturatedMs };
+  // A shard that mostly waits for its writer threads would otherwise look stalled, and never be split.
+  const cpuMs = (user + system) / 1000 + threadWriterWaits.waitedMs;
+  return { busyMs: active, idleMs: idle, cpuMs, saturatedMs: saturation.saturatedMs };
 }
 
 function nativeWakeUps(): WakeUps | undefined {

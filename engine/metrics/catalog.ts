@@ -249,7 +249,7 @@ millrace_shards_max | gauge | | The maximum number of shards.
 millrace_shards_in_use | gauge | | Shards that currently receive connections and partitions.
 millrace_shard_handoffs_total | counter | | Partition handoffs between shards. Partitions that share a hash slot count as one.
 millrace_shard_failed_handoffs_total | counter | | Partition handoffs that were abandoned, because the partition cannot move or its requests did not finish in time.
-millrace_shard_load | gauge | shard | The fraction of a core (0 to 1) that the shard used in the last 250 ms.
+millrace_shard_load | gauge | shard | The fraction of a core (0 to 1) that the shard used in the last 250 ms, including its waits while a writer thread copied its records.
 millrace_shard_saturation | gauge | shard | The fraction of the last 250 ms (0 to 1) in which requests queued, because the shard never caught up with them.
 millrace_shard_busy_seconds_total | counter | shard | Time that the shard's event loop was busy.
 millrace_shard_idle_seconds_total | counter | shard | Time that the shard's event loop was idle.

@@ -18,6 +18,11 @@ export class WriterWaits {
     return (this.#writingCount > 0 ? this.#idleBeforeMs : this.#readIdleMs()) - this.#waitedMs;
   }
 
+  /** How long it has slept while they were at work. */
+  get waitedMs(): number {
+    return this.#waitedMs + (this.#writingCount > 0 ? this.#readIdleMs() - this.#idleBeforeMs : 0);
+  }
+
   /** A writer thread has been given a batch. The returned function must be called once, when it is done or stalls. */
   begin(): () => void {
     if (this.#writingCount++ === 0) this.#idleBeforeMs = this.#readIdleMs();

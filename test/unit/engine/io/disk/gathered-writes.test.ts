@@ -147,6 +147,12 @@ it('does not count a wait for a writer thread as idle time, unless that thread w
   assert.deepEqual(idleMsOfWrite(diskLimits.speed.slowMs), [0, 1]);
   assert.deepEqual(idleMsOfWrite(0), [3, 4]);
   assert.deepEqual(idleMsOfWrite(0), [0, 1]);
+  assert.equal(disk.waits.waitedMs, 9);
+  disk.held.add(5);
+  disk.add([5], () => {});
+  disk.writes.flush();
+  disk.clock.advance(2);
+  assert.equal(disk.waits.waitedMs, 11, 'a wait counts before it has ended');
 });
 
 it('counts the time as idle while every writer thread hangs', () => {

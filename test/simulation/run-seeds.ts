@@ -14,6 +14,7 @@ import { summaryPaths } from './losses/summary-simulation.ts';
 import { mirrorPaths } from './mirror/mirror-simulation.ts';
 import { operatorPaths } from './operators/operator-simulation.ts';
 import { scenarioFaults } from './scenarios/scenario.ts';
+import { handoffOverwritePaths, overwritePaths } from './sendfile/page-cache.ts';
 import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
 import { tierPaths } from './tier/tiering.ts';
 import { delayPaths } from './workload/delayed-records.ts';
@@ -38,6 +39,7 @@ export type SeedKind = Pick<
   | 'withDisks'
   | 'withFlips'
   | 'withDurability'
+  | 'withSendfile'
   | 'withLosses'
   | 'withRestarts'
   | 'withSummaries'
@@ -102,12 +104,14 @@ export function namesToBeSeen({
   withDisks,
   withFlips,
   withDurability,
+  withSendfile,
   withLosses,
   withRestarts,
   withSummaries,
   withOperators,
   withAbsences,
 }: SeedKind): string[] {
+  if (withSendfile === true) return withHandoffs === true ? handoffOverwritePaths : overwritePaths;
   if (withDurability === true) return [...durablePaths];
   if (withLosses === true) return lossPaths;
   if (withRestarts === true) return restartPaths;
@@ -152,6 +156,6 @@ export function describeFailure(result: SimulationResult): string {
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
   const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}${result.withDisks ? ' --disks' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withDurability ? ' --durable' : ''}${result.withLosses ? ' --losses' : ''}${result.withRestarts ? ' --restarts' : ''}${result.withSummaries ? ' --summaries' : ''}${result.withOperators ? ' --operators' : ''}${result.withAbsences ? ' --absences' : ''}`;
+  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withDurability ? ' --durable' : ''}${result.withSendfile ? ' --sendfile' : ''}${result.withLosses ? ' --losses' : ''}${result.withRestarts ? ' --restarts' : ''}${result.withSummaries ? ' --summaries' : ''}${result.withOperators ? ' --operators' : ''}${result.withAbsences ? ' --absences' : ''}`;
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

@@ -25,6 +25,7 @@ Scenarios (default: only the quorum):
   --tiered        the topic is tiered to a faulty bucket; alone or with --damage, --groups or --transactions
   --disks         disks fill up and hang; alone or with --groups, --transactions or --handoffs
   --flips         bits are flipped in the files of stopped nodes; alone or with --data, --delays or --groups
+  --sendfile      leaders overwrite records that are still in a socket; alone or with --handoffs
   --durable       topics have flush.messages=1, and all nodes lose power; alone or with a workload or --handoffs
   --losses        disks lose pages and files, and all nodes stop or crash together; alone
   --restarts      nodes are killed or stopped, or one loses power, and none may warn about records; alone
@@ -53,6 +54,7 @@ const { values } = parseArgs({
     mirror: { type: 'boolean', default: false },
     disks: { type: 'boolean', default: false },
     flips: { type: 'boolean', default: false },
+    sendfile: { type: 'boolean', default: false },
     durable: { type: 'boolean', default: false },
     losses: { type: 'boolean', default: false },
     restarts: { type: 'boolean', default: false },
@@ -103,6 +105,7 @@ const withData =
   values.groups ||
   values.disks ||
   values.durable ||
+  values.sendfile ||
   values.delays ||
   values.shares ||
   values.tiered ||
@@ -125,6 +128,7 @@ const result = await runSeeds(chosen, (failed) => printLine(describeFailure(fail
   withMirror: values.mirror,
   withFlips: values.flips,
   withDurability: values.durable,
+  withSendfile: values.sendfile,
   withLosses: values.losses,
   withRestarts: values.restarts,
   withSummaries: values.summaries,

@@ -32,6 +32,7 @@ import { SummarySimulation } from './losses/summary-simulation.ts';
 import { MirrorSimulation } from './mirror/mirror-simulation.ts';
 import { OperatorSimulation } from './operators/operator-simulation.ts';
 import { Scenario } from './scenarios/scenario.ts';
+import { SlowFollowers, sendAllFromFiles, withSendfile } from './sendfile/slow-followers.ts';
 import { Tiering, tieredConfigs } from './tier/tiering.ts';
 import { AdminClient } from './workload/admin-client.ts';
 import { transactionWorldOf } from './workload/cluster-transactions.ts';
@@ -97,6 +98,8 @@ export interface SimulationOptions {
   readonly withFlips?: boolean;
   /** With `withData`, alone or with any workload or handoffs: topics are durable, and nodes lose power together. */
   readonly withDurability?: boolean;
+  /** With `withData`, alone or with handoffs: leaders truncate records that are still in a socket (./sendfile). */
+  readonly withSendfile?: boolean;
   /** Alone: disks lose pages and files, and all nodes stop or crash together (./losses). */
   readonly withLosses?: boolean;
   /** Alone: nodes restart without losing anything, which must leave no warning about records (./losses). */
@@ -123,6 +126,7 @@ export interface SimulationResult {
   readonly withDisks: boolean;
   readonly withFlips: boolean;
   readonly withDurability: boolean;
+  readonly withSendfile: boolean;
   readonly withLosses: boolean;
   readonly withRestarts: boolean;
   readonly withSummaries: boolean;
@@ -170,6 +174,7 @@ function simulationOf(world: World, options: SimulationOptions) {
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const world = new World(options.seed, options.echo ?? null);
   running = world;
+  using _limits = options.withSendfile === true ? sendAllFromFiles() : undefined;
   const simulation = simulationOf(world, options);
   let failure: unknown = null;
   try {
@@ -193,6 +198,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     withDisks: options.withDisks === true,
     withFlips: options.withFlips === true,
     withDurability: options.withDurability === true,
+    withSendfile: options.withSendfile === true,
     withLosses: options.withLosses === true,
     withRestarts: options.withRestarts === true,
     withSummaries: options.withSummaries === true,
@@ -241,7 +247,8 @@ class Simulation {
     const drawn = options.withDamage === true ? withDamage(durable, world.chance()) : durable;
     const tiered = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
     const sharded = options.withHandoffs === true ? withHandoffs(tiered, world.chance()) : tiered;
-    const sick = options.withDisks === true ? withDegradedDisks(sharded, world.chance()) : sharded;
+    const sending = options.withSendfile === true ? withSendfile(sharded, world.chance()) : sharded;
+    const sick = options.withDisks === true ? withDegradedDisks(sending, world.chance()) : sending;
     const setup = options.withFlips === true ? { ...sick, hasFlips: true, faultsMs: 2 * sick.faultsMs } : sick;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
     // Records survive a power failure only if no other replica is down.
@@ -252,6 +259,7 @@ class Simulation {
       setup.handoffs?.isFaultless === true;
     this.plan = hasNoPlan ? [] : drawPlan(world.chance(), setup);
     this.cluster = new Cluster(setup, world);
+    world.expectsIntactBatches = options.withSendfile === true;
     if (setup.hosts !== undefined) world.hosts = new Hosts(this.cluster, world.chance());
     if (setup.hasFlips === true) world.flips = new BitFlips(this.cluster, world.chance());
     if (setup.hasDamage === true) world.damage = new Damage(this.cluster, world.chance());
@@ -294,6 +302,7 @@ class Simulation {
     this.#world.handoffs?.start();
     if (cluster.setup.handoffs !== undefined) keepRecreating(cluster, this.#client, this.#world.chance());
     if (cluster.setup.disks !== undefined) new DegradedDisks(cluster, this.#world.chance()).start();
+    if (this.#options.withSendfile === true) new SlowFollowers(cluster, this.#client, this.#world.chance()).start();
     this.#scheduleChanges();
     this.#scheduleVoterChanges();
     this.#scheduleLeaderMoves();

@@ -22,6 +22,7 @@ import type { ObservedNode } from '../checkers/checker.ts';
 import { countJournalPaths } from '../durability/durable-setup.ts';
 import type { ThreadOptions } from '../handoffs/several-shards.ts';
 import { ThreadLife } from '../handoffs/thread-life.ts';
+import { PageCache } from '../sendfile/page-cache.ts';
 import { codecsOf } from '../workload/codecs.ts';
 import { MachineDisk } from '../world/machine-disk.ts';
 import type { Network } from '../world/network.ts';
@@ -88,6 +89,7 @@ export class SimulatedNode {
       world.coverage.count(`${what}, felt`);
       world.trace.note(`${id}: ${what}`);
     });
+    if (setup.disk.pageBytes !== undefined) this.disk.pageCache = new PageCache(setup.disk.pageBytes, world.coverage);
   }
 
   get isBroker(): boolean {

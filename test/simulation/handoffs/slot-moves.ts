@@ -154,11 +154,26 @@ export class SlotMoves {
     else this.move(node, threads, index, () => this.count('handoff to a shard that was just added'));
   }
 
-  private move(node: SimulatedNode, threads: SeveralShards, to: number, moved = (): void => {}): void {
+  /** Hands a partition of the data topic to the node's next shard, unless another handoff is under way. */
+  moveDataPartition(node: SimulatedNode, index: number): void {
+    const threads = threadsOf(node);
+    if (threads === undefined || node.life?.isPaused === true) return;
+    const { placement } = threads;
+    const slot = placement.slotOf(topicNameHashOfString(dataTopic), index);
+    this.move(node, threads, (placement.ownerOf(slot) + 1) % placement.runningShards, undefined, [slot]);
+  }
+
+  private move(
+    node: SimulatedNode,
+    threads: SeveralShards,
+    to: number,
+    moved = (): void => {},
+    chosen = this.chooseSlots(node, threads),
+  ): void {
     const { random } = this;
     const { placement, handoffs } = threads;
     const { scheduler, trace } = this.cluster.world;
-    const wanted = this.chooseSlots(node, threads).filter((slot) => placement.ownerOf(slot) !== to);
+    const wanted = chosen.filter((slot) => placement.ownerOf(slot) !== to);
     if (handoffs.isInProgress || wanted.length === 0) return;
     const from = placement.ownerOf(pick(random, wanted));
     const slots = [...new Set(wanted)].filter((slot) => placement.ownerOf(slot) === from);

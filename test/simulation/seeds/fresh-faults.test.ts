@@ -1,4 +1,4 @@
 import { testFreshSeeds } from './assertions.ts';
-import { handoffKinds, hardwareKinds } from './kinds.ts';
+import { handoffKinds, hardwareKinds, sendfileKinds } from './kinds.ts';
 
-testFreshSeeds([...handoffKinds, ...hardwareKinds]);
+testFreshSeeds([...handoffKinds, ...hardwareKinds, ...sendfileKinds]);

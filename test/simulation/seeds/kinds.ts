@@ -97,6 +97,19 @@ export const handoffKinds: readonly TestedKind[] = [
   tested('damaged replicas survive handoffs', { ...handoffs, withDamage: true }, { fresh: 1 }),
 ];
 
+export const sendfileKinds: readonly TestedKind[] = [
+  tested(
+    'followers notice records that were overwritten in a socket',
+    { ...data, withSendfile: true },
+    { fresh: 2, within: 100 },
+  ),
+  tested(
+    'followers notice overwritten records after a handoff',
+    { ...handoffs, withSendfile: true },
+    { fresh: 1, within: 100 },
+  ),
+];
+
 export const hardwareKinds: readonly TestedKind[] = [
   tested('durable records and offsets survive power failures of all nodes', durable, { fresh: 6, within: 60 }),
   tested('durable transactions survive power failures of all nodes', { ...durable, ...transactions }, { fresh: 4 }),

@@ -26,12 +26,17 @@ export class PartitionMoves {
     const state = topic === undefined ? undefined : image?.committed.partitions(topic)?.get(partitionIndex);
     if (leader === undefined || state === undefined) return;
     const replicas = this.#random.oneIn(4) ? this.#others(state.replicas) : this.#rotated(state.replicas);
+    this.assign(leader.id, name, partitionIndex, replicas);
+  }
+
+  /** Asks the controller to reassign the partition, and then to elect its first replica. */
+  assign(controller: number, name: string, partitionIndex: number, replicas: readonly number[]): void {
     const topics = [{ name, partitions: [{ partitionIndex, replicas }] }];
     this.#cluster.world.trace.note(`${name}-${partitionIndex} is to lie on ${replicas}`);
-    this.#client.ask(leader.id, apiKey.AlterPartitionReassignments, 1, { timeoutMs, topics }, () => {
+    this.#client.ask(controller, apiKey.AlterPartitionReassignments, 1, { timeoutMs, topics }, () => {
       const topicPartitions = [{ topic: name, partitions: [partitionIndex] }];
       const request = { electionType: preferred, topicPartitions, timeoutMs };
-      this.#client.ask(leader.id, apiKey.ElectLeaders, 2, request, () => {});
+      this.#client.ask(controller, apiKey.ElectLeaders, 2, request, () => {});
     });
   }
 

@@ -4,8 +4,9 @@ import { OperationWatch } from '#engine/base/operation-watch.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { BitRotDisk } from '../../support/worlds/bit-rot-disk.ts';
 import { type DiskOperation, type Fault, SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
-import { parentOf, type SimulatedNode as StoredNode } from '../../support/worlds/simulated-files.ts';
+import { type FileNode, parentOf, type SimulatedNode as StoredNode } from '../../support/worlds/simulated-files.ts';
 import { SimulatedStore, type StoreStep } from '../../support/worlds/simulated-store.ts';
+import type { PageCache } from '../sendfile/page-cache.ts';
 import { type BadSector, BadSectorDisk } from './bad-sector-disk.ts';
 import type { ProcessLife } from './process-life.ts';
 import type { Scheduler } from './scheduler.ts';
@@ -15,6 +16,8 @@ export interface DiskProfile {
   readonly syncMs: number;
   /** The maximum extra latency of a replica log operation until `heal`. One in 20 takes up to 20 times as long. */
   readonly replicaMs: number;
+  /** If this is set, the disk has sendfile and the operations that native code combines. */
+  readonly pageBytes?: number;
 }
 
 const volumeBytes = 2 ** 30;
@@ -46,6 +49,7 @@ export class MachineDisk {
   onDestructive: ((operation: DiskOperation) => void) | undefined;
   /** Called after every operation. */
   onOperation: ((operation: DiskOperation) => void) | undefined;
+  pageCache: PageCache | undefined;
   readonly #badSectors = new Map<StoredNode | undefined, BadSector[]>();
   #watch = new OperationWatch();
   #capacityBytes = volumeBytes;
@@ -80,14 +84,23 @@ export class MachineDisk {
     this.#watch = new OperationWatch(this.health?.cellsOf(0));
     this.#inUse = this.#diskOf(life);
     const rotting = new BitRotDisk(this.#inUse, (into, path) => this.#flipBit(into, path));
-    return new BadSectorDisk(rotting, this.#badSectors, (path) => this.#store.get(path));
+    return this.#withPin(new BadSectorDisk(rotting, this.#badSectors, (path) => this.#store.get(path)), life);
   }
 
   /** Opens the disk for a thread of that process. The directory goes offline for all threads at once. */
   openInThread(life: ProcessLife): Disk {
     const ofProcess = this.#inUse!;
     const shared = { isOnline: ofProcess.isOnline.bind(ofProcess), fail: ofProcess.fail.bind(ofProcess) };
-    return Object.assign(this.#diskOf(life), shared);
+    return this.#withPin(Object.assign(this.#diskOf(life), shared), life);
+  }
+
+  #withPin(disk: Disk, life: ProcessLife): Disk {
+    return this.pageCache?.addPin(disk, life, (path) => this.#fileAt(path)) ?? disk;
+  }
+
+  #fileAt(path: string): FileNode | undefined {
+    const node = this.#store.get(path);
+    return node?.isDirectory === false ? node : undefined;
   }
 
   #diskOf(life: ProcessLife): SimulatedDisk {
@@ -96,12 +109,13 @@ export class MachineDisk {
       health: this.health,
       root: this.#root,
       store: this.#store,
+      readsDirectories: this.pageCache !== undefined,
       defer: (operation, run) => {
         const ended = this.health && watch.begin(operation.kind === 'write' ? 'write' : 'other');
         const start = () =>
           this.#scheduler.after(this.#latencyMs(operation), () => {
             ended?.();
-            life.enter(() => this.#perform(operation, run));
+            life.enter(() => this.#perform(operation, run, life));
           });
         if (this.#hung !== null && (this.#hung.includesMetadata || isReplicaPath(operation.path)))
           this.#hung.waiting.push(start);
@@ -111,10 +125,12 @@ export class MachineDisk {
     });
   }
 
-  #perform(operation: DiskOperation, run: () => void): void {
+  #perform(operation: DiskOperation, run: () => void, life: ProcessLife): void {
     const observe = destructiveKinds.has(operation.kind) ? this.onDestructive : undefined;
     observe?.(operation);
     run();
+    const truncated = operation.kind === 'truncate' ? this.#fileAt(operation.path) : undefined;
+    if (truncated !== undefined) this.pageCache?.truncated(truncated, life);
     observe?.(operation);
     this.onOperation?.(operation);
   }

@@ -43,6 +43,7 @@ export interface NetworkProfile {
   readonly spreadDelayMs: number;
   /** Bytes that are written together arrive together, which saves events. */
   readonly joinsWrites?: boolean;
+  readonly hasSendfile?: boolean;
 }
 
 /** Accepts a connection, or returns null to refuse it. */
@@ -59,6 +60,8 @@ export class Network {
   /** One in this many messages is lost, which also breaks its connection. 0 disables losses. */
   lossOneIn = 0;
   resets = 0;
+  /** Chooses the links on which a connection breaks when it carries a region of a file. */
+  losesFiles: ((from: number, to: number) => boolean) | undefined;
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
   readonly #profile: NetworkProfile;
@@ -70,6 +73,8 @@ export class Network {
   readonly #listeners = new Map<ProcessLife, Map<number, Accept>>();
   readonly #streamNetwork: StreamNetwork = {
     joinsWrites: false,
+    hasSendfile: false,
+    isFileLost: (from, to) => this.losesFiles?.(from, to) === true,
     transmit: (from, to, arrive) => this.#transmit(from, to, arrive),
     isLost: () => this.#isLost(),
     isSilent: (nodeId) => this.#silent.has(nodeId),
@@ -89,6 +94,7 @@ export class Network {
     this.#random = random;
     this.#profile = profile;
     this.#streamNetwork.joinsWrites = profile.joinsWrites === true;
+    this.#streamNetwork.hasSendfile = profile.hasSendfile === true;
     this.#processOf = processOf;
   }
 

@@ -1,9 +1,13 @@
 import type { Transport, TransportEvents } from '#engine/base/transport.ts';
+import { type SentPages, sentPages } from '../../support/worlds/sent-pages.ts';
 import type { ProcessLife } from './process-life.ts';
 
 /** The network operations that a stream needs. */
 export interface StreamNetwork {
   joinsWrites: boolean;
+  hasSendfile: boolean;
+  /** Decides whether to drop a region of a file, as `isLost` does. */
+  isFileLost(from: number, to: number): boolean;
   /** Delivers a message in order after the link's delay. Nothing is delivered while the link is cut. */
   transmit(from: number, to: number, arrive: () => void): void;
   /** Decides whether to drop a message, which also breaks the connection. */
@@ -51,9 +55,9 @@ export class Stream {
     return end === this.client ? this.server : this.client;
   }
 
-  carry(from: StreamEnd, bytes: Uint8Array): void {
+  carry(from: StreamEnd, part: Uint8Array | SentPages): void {
     const to = this.#other(from);
-    if (this.#network.isLost()) {
+    if (this.#network.isLost() || ('file' in part && this.#network.isFileLost(from.nodeId, to.nodeId))) {
       this.reset();
       return;
     }
@@ -61,8 +65,12 @@ export class Stream {
       if (this.#isReset || this.#network.isSilent(to.nodeId)) return;
       // If the receiving process has died, its kernel resets the connection.
       if (to.life?.isAlive !== true) this.reset();
-      else to.life.enter(() => to.arrive(bytes));
+      else to.life.enter(() => to.arrive('file' in part ? part.read() : part));
     });
+  }
+
+  get hasSendfile(): boolean {
+    return this.#network.hasSendfile;
   }
 
   get joinsWrites(): boolean {
@@ -81,6 +89,7 @@ export class StreamEnd implements Transport {
   readonly localAddress = '127.0.0.1';
   readonly localPort = 2;
   readonly nodeId: number;
+  readonly writeFile: Transport['writeFile'];
   readonly #stream: Stream;
   life: ProcessLife | null = null;
   events: TransportEvents | null = null;
@@ -93,6 +102,13 @@ export class StreamEnd implements Transport {
   constructor(stream: Stream, nodeId: number) {
     this.#stream = stream;
     this.nodeId = nodeId;
+    if (!stream.hasSendfile) return;
+    // Such a network joins no writes, so nothing is corked.
+    this.writeFile = ({ fd }, done) => {
+      const isUsable = !this.#isClosed && !stream.isReset;
+      if (isUsable) stream.carry(this, sentPages.get(fd)!);
+      done?.(!isUsable);
+    };
   }
 
   open(): void {

@@ -31,6 +31,8 @@ export class World {
   failure: unknown = null;
   /** Once set, no more faults are injected, and any process that exits is restarted. */
   isCalm = false;
+  /** No follower may report a corrupt batch. */
+  expectsIntactBatches = false;
   /** Only in runs with tiered storage. */
   tier: TierWorld | undefined;
   /** Only in runs in which nodes monitor each other's hosts. */
@@ -134,6 +136,8 @@ class TracingLogger extends MemoryLogger {
         ),
       );
     }
+    if (this.#world.expectsIntactBatches && message.includes('corrupt'))
+      this.#world.fail(new InvariantViolated('a failover reports no corruption', JSON.stringify(fields)));
     if (message.includes('refuses to truncate')) {
       this.#world.fail(new InvariantViolated('a leader has what is committed', JSON.stringify(fields)));
     }

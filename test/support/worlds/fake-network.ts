@@ -147,7 +147,7 @@ class FakeEnd implements Transport {
 
   /** Only a disk from `enableSendfile` has regions. */
   readonly writeFile = (range: FileRange, done?: (failed: boolean) => void): void =>
-    this.#send(sentPages[range.fd], done);
+    this.#send(sentPages.get(range.fd)!, done);
 
   #send(part: Uint8Array | SentPages, done?: (failed: boolean) => void): void {
     if (this.#isClosed || this.#stream.isBroken) {

@@ -1,0 +1,4 @@
+import { testCoverage } from './assertions.ts';
+import { sendfileKinds } from './kinds.ts';
+
+testCoverage(sendfileKinds);

@@ -405,8 +405,9 @@ export class RealDisk implements Disk, DescriptorOwner {
     inBackground = false,
   ): void {
     const steps = () => writes.map((write) => ({ ...write, name: `${path}/${write.name}` }));
-    const which = inBackground ? lane.backgroundSync : lane.change;
-    this.#paths.runFlushing(which, 'writeFiles', path, done, (at) => writeFiles!(at, writes, syncsDirectory), steps);
+    const write = (absolute: string) => writeFiles!(absolute, writes, syncsDirectory);
+    // In the lane of writes, its fsyncs would be given less time before the directory counts as hung.
+    this.#paths.runFlushing(syncLane(inBackground), 'writeFiles', path, done, write, steps);
   }
 
   remove(path: string, done: Done<void>, inBackground = false): void {

@@ -138,7 +138,11 @@ export class SleepManager implements SleepStateHost {
   onWoken(partition: Partition): void {
     const { identity, leadership } = partition;
     if (leadership === null || this.replicas.peek(identity.row) !== partition) return;
-    leadership.endSleep((id) => this.heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
+    // A long poll began up to ten seconds ago, which must not shorten the follower's time to catch up.
+    const nowMs = this.host.clock.monotonicMs();
+    leadership.endSleep((id) =>
+      this.wakeList.isWaiting(id) ? nowMs : (this.heardMs.get(id) ?? Number.NEGATIVE_INFINITY),
+    );
     this.wakeList.add(identity.row, identity, [leadership.nodeId, ...leadership.followers.map(({ id }) => id)]);
   }
 

@@ -101,6 +101,10 @@ export class WakeList {
     return () => this.waiters.delete(waiter);
   }
 
+  isWaiting(follower: NodeId): boolean {
+    return this.waiters.values().some((waiter) => waiter.follower === follower);
+  }
+
   read(follower: NodeId, cursor: WakeListCursor): WakeListPage {
     const { shard, generation, entries } = this;
     const from = cursor.generation === generation ? Math.min(Math.max(cursor.position, 0), entries.length) : 0;

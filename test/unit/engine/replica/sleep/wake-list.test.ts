@@ -138,7 +138,7 @@ test('removals end the long polls of their followers together, and only once', (
   for (const row of [0, 1]) list.remove(row);
   assert.deepEqual(moved, []);
   list.reportRemovals();
-  assert.deepEqual(moved, [2]);
+  assert.deepEqual([moved, list.isWaiting(2), list.isWaiting(3)], [[2], false, true]);
   poll(2);
   list.reportRemovals();
   assert.deepEqual(moved, [2]);

@@ -2,11 +2,10 @@
 
 import { exitStatus, exitWithError } from '#engine/coordinator/exit.ts';
 import { sizeHeaps } from '#engine/coordinator/heap-size.ts';
-import { plannedShards } from '#engine/coordinator/planned-shards.ts';
+import { hostResources, plannedShards } from '#engine/coordinator/planned-shards.ts';
 import { chooseLogOutput, readSettings, type Settings, sizeThreadPool } from '#engine/coordinator/settings.ts';
 import { bootThreads } from '#engine/coordinator/shard-pool.ts';
 import { StopSignals } from '#engine/coordinator/stop-signals.ts';
-import { availableMemory } from '#engine/io/available-memory.ts';
 import { threadModuleUrl } from '#workers/thread-module-url.ts';
 import type * as Run from './run.ts';
 
@@ -21,7 +20,7 @@ const settings = settingsOf(process.argv.slice(2));
 const { config } = settings;
 chooseLogOutput(settings);
 sizeThreadPool(config);
-sizeHeaps(availableMemory(), plannedShards(config));
+sizeHeaps(hostResources().memoryBytes, plannedShards(config));
 // Booting these threads is the longest part of a start. Meanwhile this thread loads the rest of its code, which is a
 // separate bundle.
 const threads = bootThreads({ config, shardEntry });

@@ -8,7 +8,7 @@ let host: { readonly cores: number; readonly memoryBytes: number } | undefined;
 /** A background thread may hold a batch of `batchLimits.inflatedBytes`, and its recompressed form. */
 const memoryBytesPerBackgroundThread = 512 * 1024 * 1024;
 
-function hostResources(): NonNullable<typeof host> {
+export function hostResources(): NonNullable<typeof host> {
   host ??= { cores: availableCores(), memoryBytes: availableMemory() };
   return host;
 }

@@ -42,23 +42,11 @@ import { Groups } from './workload/groups.ts';
 import { IdlePeriods } from './workload/idle-periods.ts';
 import { drawShareSetup, Queues } from './workload/queues.ts';
 import { PartitionMoves } from './workload/reassignments.ts';
-import { dataTopic, Records, topicOf, uncleanTopic } from './workload/records.ts';
+import { dataTopic, Records, topicOf, uncleanWanted } from './workload/records.ts';
 import { TopicChanges } from './workload/topic-changes.ts';
 import { Transactions } from './workload/transactions.ts';
 import { VoterChanges } from './workload/voter-changes.ts';
 import { World } from './world/world.ts';
-
-/** Nothing is produced to this topic, so its unclean elections lose no records. */
-const uncleanWanted = {
-  name: uncleanTopic,
-  numPartitions: 2,
-  replicationFactor: 2,
-  assignments: [],
-  configs: [
-    { name: 'min.insync.replicas', value: '1' },
-    { name: 'unclean.leader.election.enable', value: 'true' },
-  ],
-};
 
 /** A segment must be able to hold the metadata record of a group with all its members. */
 const largestGroupBytes = 2_000;

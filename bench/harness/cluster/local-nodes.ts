@@ -1,7 +1,7 @@
 /** Nodes that the benchmark starts itself, as processes with a temporary directory. */
 
 import { randomInt } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
@@ -193,6 +193,7 @@ export class LocalNodes implements AsyncDisposable {
 
   /** Removing millions of files one after the other would take longer than the benchmark that wrote them. */
   private async removeLogs(): Promise<void> {
+    if (!existsSync(this.directory)) return;
     for (const node of await readdir(this.directory, { withFileTypes: true })) {
       const path = join(this.directory, node.name);
       const remove = (name: string) => rm(join(path, name), { recursive: true, force: true, maxRetries: 10 });

@@ -15,6 +15,17 @@ import { PartitionLeaders } from './partition-leaders.ts';
 export const dataTopic = 'data';
 /** A topic with unclean leader election enabled. */
 export const uncleanTopic = 'unclean';
+/** Nothing is produced to this topic, so its unclean elections lose no records. */
+export const uncleanWanted = {
+  name: uncleanTopic,
+  numPartitions: 2,
+  replicationFactor: 2,
+  assignments: [],
+  configs: [
+    { name: 'min.insync.replicas', value: '1' },
+    { name: 'unclean.leader.election.enable', value: 'true' },
+  ],
+};
 const invariant = 'acknowledged records stay';
 
 interface PartitionModel {

@@ -65,7 +65,7 @@ it('pins the bytes before a write that is under way, unless the file system woul
       return region !== null;
     };
     const first = calls.write(file, text.length, large);
-    const beforeAnswer = isPinned(text.length);
+    const atFirstWrite = isPinned(text.length);
     await first;
     const second = calls.write(file, text.length, large);
     const duringWrite = [isPinned(text.length), isPinned(text.length + 1)];
@@ -73,7 +73,7 @@ it('pins the bytes before a write that is under way, unless the file system woul
     const truncation = calls.truncate(file, text.length);
     const duringTruncation = isPinned(text.length);
     await truncation;
-    return [beforeAnswer, ...duringWrite, duringTruncation];
+    return [atFirstWrite, ...duringWrite, duringTruncation];
   };
   assert.deepEqual(await pinsDuringWrite(async () => true), [false, true, false, false]);
   assert.deepEqual(await pinsDuringWrite(async () => false), [false, false, false, false]);

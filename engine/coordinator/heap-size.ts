@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 const memoryShare = 1 / 32;
 /** A shard's live objects alone take about this much, so a smaller size would postpone nothing. */
 const minMb = 32;
-const maxMb = 128;
+const maxMb = 64;
 
 /** Undefined if the size is left to V8, because memory is scarce or Node's options set it. */
 export function initialHeapMb(memoryBytes: number, shards: number, nodeOptions: string): number | undefined {

@@ -1,4 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 const checkIntervalMs = 500;
@@ -6,6 +6,8 @@ const checkIntervalMs = 500;
 const idleShare = 0.05;
 /** After this many checks, the thread has done so much work that startup garbage no longer matters. */
 const maxChecks = 60;
+const growthCheckMs = 10_000;
+const maxGrowth = 1.5;
 
 type Collect = (options: { type: 'major' | 'minor'; execution: 'sync'; flavor?: 'last-resort' }) => void;
 
@@ -26,6 +28,23 @@ export function collectWhenIdle(): void {
     if (utilization <= idleShare || looks === maxChecks) clearInterval(timer);
   }, checkIntervalMs);
   timer.unref();
+}
+
+/**
+ * The size that postpones the shards' collections applies to all threads (docs/decisions/0026). A thread that is never
+ * busy gains nothing from it, and would slowly fill it with garbage. This collects whenever its heap has grown by half.
+ */
+export function collectAfterGrowth(intervalMs = growthCheckMs): void {
+  let smallestBytes = Number.POSITIVE_INFINITY;
+  let collect: Collect | undefined;
+  setInterval(() => {
+    const { used_heap_size: usedBytes } = getHeapStatistics();
+    smallestBytes = Math.min(smallestBytes, usedBytes);
+    if (usedBytes < maxGrowth * smallestBytes) return;
+    collect ??= collector();
+    collect({ type: 'major', execution: 'sync' });
+    smallestBytes = getHeapStatistics().used_heap_size;
+  }, intervalMs).unref();
 }
 
 export function collector(): Collect {

@@ -14,24 +14,24 @@ test('the shards share a small part of the memory, and scarce memory leaves the 
     [16, 4],
     [256, 7],
   ].map(([memory, shards]) => initialHeapMb(memory * gib, shards, ''));
-  assert.deepEqual(sizes, [32, undefined, undefined, 36, 128, 128]);
+  assert.deepEqual(sizes, [32, undefined, undefined, 36, 64, 64]);
 });
 
 test("an initial size in Node's options is kept", () => {
   for (const option of ['--initial-old-space-size=64', '--expose-gc --initial_heap_size=64'])
     assert.equal(initialHeapMb(16 * gib, 1, option), undefined);
-  assert.equal(initialHeapMb(16 * gib, 1, '--max-old-space-size=4096'), 128);
+  assert.equal(initialHeapMb(16 * gib, 1, '--max-old-space-size=4096'), 64);
 });
 
-/** A thread promotes about 80 MB of garbage, and reports its major collections and its heap's maximum. */
+/** A thread promotes about 30 MB of garbage, and reports its major collections and its heap's maximum. */
 function churn(memoryBytes: number): { majorCount: number; limitBytes: number } {
   const thread = `
     const { GCProfiler, getHeapStatistics } = require('node:v8');
     gc();
     const profiler = new GCProfiler();
     profiler.start();
-    const recent = new Array(100_000);
-    for (let index = 0; index < 1_000_000; index++) recent[index % recent.length] = [index, index, index, index];
+    const recent = new Array(50_000);
+    for (let index = 0; index < 400_000; index++) recent[index % recent.length] = [index, index, index, index];
     const majorCount = profiler.stop().statistics.filter(({ gcType }) => gcType === 'MarkSweepCompact').length;
     console.log(JSON.stringify({ majorCount, limitBytes: getHeapStatistics().heap_size_limit }));`;
   const script = `

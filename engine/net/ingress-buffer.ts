@@ -124,7 +124,7 @@ export class IngressBuffer {
       this.releaseBlock();
       return true;
     }
-    if (!blocked && this.hasEarnedSpan) this.moveLargeFrame();
+    if (this.hasEarnedSpan) this.moveLargeFrame();
     const room = this.block!.end - this.end;
     if (room >= limits.smallestLandingBytes) {
       this.receivesIntoBlock = true;

@@ -24,7 +24,7 @@ export function persistIndexes(state: LogState, segment: Segment, durable: boole
   if (segment.mayHaveAborts || indexes.transactions.table.count > 0)
     tables.push([fileSuffix.transactionIndex, indexes.transactions.table]);
   // Syncing a file without new entries must not create it, because a removed index would then not be rebuilt.
-  const isOneOperation = durable && tables.every(([, table]) => table.count === 0 || !isPersisted(table));
+  const isOneOperation = durable && tables.every(([, table]) => !isPersisted(table));
   if (isOneOperation && disk.writeFiles !== undefined) return writeTables(disk, segment, tables, done);
   return eachInOrder(tables, (named, next) => persistTable(disk, segment, named, durable, next), done);
 }

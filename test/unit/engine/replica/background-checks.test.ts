@@ -15,6 +15,7 @@ import { builderWith, plainRecords } from '../../../support/samples/record-sampl
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { validationConfig } from '../../../support/samples/validation-config.ts';
 import { appendSink } from '../../../support/worlds/append-sink.ts';
+import { testMarker } from '../../../support/worlds/log-fixture.ts';
 
 const { none, gzip } = compressionCodec;
 
@@ -122,4 +123,21 @@ test('a shard that has spent its share on recompression leaves all but the cheap
   assert.deepEqual(await outcomeOf(cost, 1000, cost), [2, 0]);
   assert.deepEqual(await outcomeOf(cost - 1, 0, cost), [2, 0]);
   assert.deepEqual(await outcomeOf(cost, 0), [2, 0], 'there is no other core');
+});
+
+test('a transaction marker behind an expensive batch is not given to the background pool', async () => {
+  const { state, queue, push } = recompressingPartition(Number.POSITIVE_INFINITY);
+  await push(1);
+  const marker = testMarker('commit', 0, { producerId: 7n, producerEpoch: 0 });
+  const append = new Append(
+    marker,
+    0,
+    marker.length,
+    -1,
+    appendSink(() => {}),
+    0,
+  );
+  append.origin = 'coordinator';
+  queue.push(append);
+  assert.equal(state.running.length, 1);
 });

@@ -388,3 +388,15 @@ test('doubtful records are fetched again at once, without sendfile until a copy 
   script.fetcher.remove(0);
   assert.ok(respond(1, 'ok'), 'a partition that has left needs no copy');
 });
+
+test('a partition whose leader has sent a corrupt batch is fetched again after a backoff', () => {
+  const script = new Script();
+  const [log] = [script.add(0), script.add(1)];
+  script.fetcher.pump();
+  log.outcome = 'corrupt';
+  script.respondToPartitions({ partitionIndex: 0, highWatermark: 10n, records: new Uint8Array(4) });
+  assert.match(script.asked(), / -0$/);
+  script.clock.advance(1000);
+  script.respondToPartitions();
+  assert.match(script.asked(), / 0@\d+$/);
+});

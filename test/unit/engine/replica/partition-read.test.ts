@@ -184,3 +184,11 @@ test('the size of the first batch is known before the read, and is 0 at the boun
   for (const offset of [1, 3, 9]) firstBatchBytes(log, offset, 3, (bytes) => sizes.push(bytes));
   assert.deepEqual(sizes, [batchBytes, 0, 0]);
 });
+
+test('a log with delayed records is never sent with sendfile, because they must be hidden', async (t) => {
+  const { partition, log, read } = await leader();
+  const pin = t.mock.method(log, 'pin');
+  const delays = { hide: () => batchBytes, pageAt: () => null };
+  Object.defineProperty(partition, 'delays', { value: delays });
+  assert.deepEqual([read({ sender: 'thisThread' }).batches, pin.mock.callCount()], [1, 0]);
+});

@@ -238,3 +238,17 @@ it('completes every write but the stalled ones, each once, on a bounded number o
     assert.ok(disk.writers.length <= stalledWriters + 1);
   }
 });
+
+it('counts the time in which two writer threads overlap only once', () => {
+  let idleMs = 0;
+  const waits = new WriterWaits(() => idleMs);
+  const endFirst = waits.begin();
+  idleMs += 3;
+  const endSecond = waits.begin();
+  idleMs += 2;
+  endFirst();
+  idleMs += 1;
+  endSecond();
+  idleMs += 4;
+  assert.deepEqual([waits.waitedMs, waits.idleMs], [6, 4]);
+});

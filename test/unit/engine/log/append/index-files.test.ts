@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskError } from '#engine/base/disk.ts';
 import { completed } from '#engine/base/promised.ts';
+import { persistIndexes } from '#engine/log/append/index-files.ts';
 import { pageEntries } from '#engine/log/indexes/index-pages.ts';
+import { emptyIndexes, Segment, sparseTables } from '#engine/log/segments/segment.ts';
 import { appendTo, logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../../support/worlds/simulated-disk.ts';
 import { batchBytes, pathOf, smallSegments } from '../stored-log.ts';
@@ -46,4 +48,20 @@ test('a segment whose indexes could not be written stays above the recovery poin
   const log = await openTestLog(disk, logFixture(), { config: smallSegments });
   for (let count = 0; count < 5; count++) await appendTo(log);
   assert.deepEqual([log.recoveryPoint, disk.isOnline()], [0, false]);
+});
+
+test('an index that has been removed is not created again without its entries, so that it is rebuilt', async () => {
+  for (const entryCount of [0, 1]) {
+    const disk = new SimulatedDisk({ readsDirectories: true, directories: ['topic-0'] });
+    const segment = new Segment('topic-0', disk.file(pathOf(0)), 0, 0);
+    segment.indexes = emptyIndexes(0);
+    if (entryCount > 0) for (const [, table] of sparseTables(segment.indexes)) table.push();
+    const persist = (durable: boolean) =>
+      completed((done) => persistIndexes({ disk } as never, segment, durable, done));
+    await persist(false);
+    assert.deepEqual(Object.keys(disk.contents()).sort(), [pathOf(0, '.index'), pathOf(0, '.timeindex')]);
+    await completed((done) => disk.remove(pathOf(0, '.index'), done));
+    await persist(true);
+    assert.deepEqual(Object.keys(disk.contents()), [pathOf(0, '.timeindex')]);
+  }
 });

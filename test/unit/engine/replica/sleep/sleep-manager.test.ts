@@ -108,6 +108,19 @@ test('an open follower stays asleep when another follower dies, and is woken by 
   assert.equal(logOf(cluster, 2).logEndOffset, 2);
 });
 
+test('a follower whose long poll is old still gets the whole lag time after a wake-up', async () => {
+  const cluster = await openAndAsleep();
+  const leadership = cluster.nodes.get(1)!.partition(clusterTopic, 0).leadership!;
+  const wokenMs = cluster.clock.monotonicMs();
+  for (const host of ['2', '3']) cluster.network.stall(host);
+  cluster.produce(1, 0, testBatch(), () => {});
+  await cluster.run(20);
+  assert.deepEqual(
+    leadership.followers.map(({ lastCaughtUpMs }) => lastCaughtUpMs >= wokenMs),
+    [true, true],
+  );
+});
+
 test('an open follower that sleeps through an election is woken by the new leader', async () => {
   const cluster = await openAndAsleep();
   const followerOf = (index: number) => cluster.nodes.get(3)!.partition(clusterTopic, index);

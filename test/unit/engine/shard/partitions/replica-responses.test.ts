@@ -41,13 +41,16 @@ function connected() {
     const frame = Buffer.alloc(8 + sizeBytes, 7);
     frame.writeInt32BE(4 + sizeBytes);
     frame.writeInt32BE(correlationId++, 4);
-    for (let left = frame.subarray(0, frame.length * share); left.length > 0; ) {
+    deliver(frame.subarray(0, frame.length * share));
+  };
+  const deliver = (bytes: Buffer): void => {
+    for (let left = bytes; left.length > 0; ) {
       const length = left.copy(events.receiveBuffer());
       events.received(length);
       left = left.subarray(length);
     }
   };
-  return { arena, client, exchange, lose: () => events.ended() };
+  return { arena, client, exchange, deliver, lose: () => events.ended() };
 }
 
 const isIntact = (response: Uint8Array | null): boolean => response?.every((byte) => byte === 7) === true;
@@ -101,4 +104,23 @@ test('a lost connection releases an incomplete response, but not one that is bei
     wasIntact = isIntact(response);
   });
   assert.deepEqual([wasIntact, arena.stats().liveChunks], [true, 0]);
+});
+
+test('bytes that no request has asked for take no arena memory', () => {
+  const { arena, exchange, deliver } = connected();
+  exchange(10, () => {});
+  const start = Buffer.alloc(100);
+  start.writeInt32BE(2 * slabBytes);
+  deliver(start);
+  assert.equal(arena.stats().liveChunks, 0);
+});
+
+test('responses in the arena do not make the buffer for the others grow', () => {
+  const { arena, exchange } = connected();
+  exchange(5 * slabBytes, () => {});
+  const allocate = replicaResponses(arena, 0, () => {});
+  while (allocate(slabBytes) !== undefined);
+  let bufferBytes = 0;
+  exchange(2 * slabBytes, (response) => void (bufferBytes = response!.buffer.byteLength));
+  assert.ok(bufferBytes >= 2 * slabBytes && bufferBytes < 5 * slabBytes, `${bufferBytes}`);
 });

@@ -7,7 +7,9 @@ const idleShare = 0.05;
 /** After this many checks, the thread has done so much work that startup garbage no longer matters. */
 const maxChecks = 60;
 const growthCheckMs = 10_000;
-const maxGrowth = 1.5;
+const maxGrowth = 1.25;
+/** V8 collects a larger heap by itself, in steps. Doing it at once would stall the thread. */
+const maxCollectedBytes = 64 * 1024 * 1024;
 
 type Collect = (options: { type: 'major' | 'minor'; execution: 'sync'; flavor?: 'last-resort' }) => void;
 
@@ -31,16 +33,20 @@ export function collectWhenIdle(): void {
 }
 
 /**
- * The size that postpones the shards' collections applies to all threads (docs/decisions/0026). A thread that is never
- * busy gains nothing from it, and would slowly fill it with garbage. This collects whenever its heap has grown by half.
+ * Threads start with heaps that postpone collections under load (docs/decisions/0026), which an idle one would slowly
+ * fill with garbage. This collects such a heap whenever it has grown by a quarter.
  */
 export function collectAfterGrowth(intervalMs = growthCheckMs): void {
   let smallestBytes = Number.POSITIVE_INFINITY;
+  let last = performance.eventLoopUtilization();
   let collect: Collect | undefined;
   setInterval(() => {
+    const now = performance.eventLoopUtilization();
+    const { utilization } = performance.eventLoopUtilization(now, last);
+    last = now;
     const { used_heap_size: usedBytes } = getHeapStatistics();
     smallestBytes = Math.min(smallestBytes, usedBytes);
-    if (usedBytes < maxGrowth * smallestBytes) return;
+    if (utilization > idleShare || usedBytes < maxGrowth * smallestBytes || usedBytes > maxCollectedBytes) return;
     collect ??= collector();
     collect({ type: 'major', execution: 'sync' });
     smallestBytes = getHeapStatistics().used_heap_size;

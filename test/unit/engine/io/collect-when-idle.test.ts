@@ -37,22 +37,22 @@ const growing = `
   const { getHeapStatistics } = require('node:v8');
   const { parentPort } = require('node:worker_threads');
   import(${JSON.stringify(module.href)}).then(async ({ collectAfterGrowth }) => {
-    const kept = [new Array(5_000_000).fill(0)];
+    const kept = [new Array(2_000_000).fill(0)];
     let forcedCount = 0;
     new PerformanceObserver((list) => {
       forcedCount += list.getEntries().filter(({ detail }) => detail.flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED).length;
     }).observe({ type: 'gc' });
-    collectAfterGrowth(1);
-    await sleep(20);
+    collectAfterGrowth(50);
+    await sleep(200);
     const before = forcedCount;
     kept.push(new Array(Math.ceil(getHeapStatistics().used_heap_size / 10)).fill(0));
-    while (forcedCount === before) await sleep(5);
-    await sleep(20);
+    while (forcedCount === before) await sleep(50);
+    await sleep(200);
     parentPort.postMessage([before, forcedCount, kept.length]);
   });
 `;
 
-test('a heap is collected once when it has grown by half, and not before', async () => {
+test('a heap is collected once when it has grown by a quarter, and not before', async () => {
   const worker = new Worker(growing, { eval: true });
   try {
     assert.deepEqual(await once(worker, 'message'), [[0, 1, 2]]);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { initialHeapMb } from '#engine/coordinator/heap-size.ts';
+import '../../../support/nodes/no-cloud-credentials.ts';
 
 const gib = 2 ** 30;
 

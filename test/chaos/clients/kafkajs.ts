@@ -37,7 +37,9 @@ class KafkaJsClient implements LibraryClient {
       logLevel: kafkajs.logLevel.NOTHING,
     });
     this.#producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 });
-    this.#consumer = kafka.consumer({ groupId: 'chaos-kafkajs' });
+    // When a broker comes or goes, kafkajs waits for its fetches before it restarts them. If it is closed meanwhile, it
+    // loops on promises for ever, which freezes the whole test. A short wait makes that moment brief.
+    this.#consumer = kafka.consumer({ groupId: 'chaos-kafkajs', maxWaitTimeInMs: 100 });
     this.#connected = this.#withRetries(() => this.#producer.connect());
     this.#consuming = this.#consume();
   }

@@ -13,5 +13,7 @@ export const limits = {
   seconds: 86_400,
   rounds: 10_000,
   threads: 256,
+  /** The maximum of `millrace.shards.max`. */
+  shards: 1024,
   stressPartitions: 10_000_000,
 } as const;

@@ -16,6 +16,10 @@ export class Monitor implements Disposable {
   }[] = [];
   private readonly out: Writable & { readonly isTTY?: boolean; readonly columns?: number };
   private timer: NodeJS.Timeout | undefined;
+  private takeSample: (() => void) | null = null;
+  private stepCount = 1;
+  private stepNumber = 0;
+  private position = '';
   private startMs = 0;
   private text = '';
   private isShown = false;
@@ -24,16 +28,17 @@ export class Monitor implements Disposable {
     this.out = out;
   }
 
-  /** Starts a time series. `sample` receives the seconds since its previous call. */
+  /** Starts a time series, and ends the previous one. `sample` receives the seconds since its previous call. */
   record(name: string, sample: (seconds: number) => Figures): void {
-    clearInterval(this.timer);
+    this.stopRecording();
     const samples: TimelineSample[] = [];
     this.timelines.push({ name, samples, phases: [] });
     const startMs = performance.now();
     this.startMs = startMs;
     let lastMs = startMs;
-    this.timer = setInterval(() => {
+    this.takeSample = () => {
       const nowMs = performance.now();
+      if (nowMs === lastMs) return;
       const figures = Object.entries(sample((nowMs - lastMs) / 1000));
       const rounded = figures.map(([figure, value]) => [figure, Number(value.toPrecision(4))]);
       samples.push({ seconds: Math.round(nowMs - startMs) / 1000, figures: Object.fromEntries(rounded) });
@@ -42,16 +47,46 @@ export class Monitor implements Disposable {
         .filter(([, value]) => value > 0)
         .map(([figure, value]) => `${labelOf(figure).replace(/^.*, | records(?=\/s)/g, '')} ${formatNumber(value)}`);
       this.draw([`${Math.round((nowMs - startMs) / 1000)} s`, this.text, ...live].join(' · '));
-    }, sampleEveryMs);
+    };
+    this.timer = setInterval(this.takeSample, sampleEveryMs);
+  }
+
+  /** Ends the current sample early, so that it does not span a change of what is measured. */
+  endSample(): void {
+    this.takeSample?.();
+  }
+
+  /** Call it before stopping whatever the time series reads, which would otherwise be recorded as zeros. */
+  stopRecording(): void {
+    clearInterval(this.timer);
+    this.takeSample = null;
+  }
+
+  /** Announces how many numbered steps the run has, and how many of them earlier sessions have done. */
+  expectSteps(count: number, doneCount = 0): void {
+    this.stepNumber = doneCount;
+    this.stepCount = count;
+  }
+
+  /** Numbers the lines of progress until `work` ends. */
+  async numbered<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.stepNumber++;
+    this.position = `Step ${this.stepNumber} of ${Math.max(this.stepNumber, this.stepCount)}: `;
+    try {
+      return await work();
+    } finally {
+      this.position = '';
+    }
   }
 
   /** The detail is only shown on a terminal. `phase` labels the step in the charts. */
   step(name: string, detail = '', phase = name): void {
-    const phases = this.timelines.at(-1)?.phases;
+    const phases = this.takeSample === null ? undefined : this.timelines.at(-1)?.phases;
     if (phases?.at(-1)?.name !== phase)
       phases?.push({ seconds: Math.round(performance.now() - this.startMs) / 1000, name: phase });
-    if (this.out.isTTY !== true && !`${this.text}:`.startsWith(`${name}:`)) this.note(name);
-    this.text = detail === '' ? name : `${name}: ${detail}`;
+    const title = `${this.position}${name}`;
+    if (this.out.isTTY !== true && !`${this.text}:`.startsWith(`${title}:`)) this.note(title);
+    this.text = detail === '' ? title : `${title}: ${detail}`;
     this.draw(this.text);
   }
 
@@ -62,7 +97,7 @@ export class Monitor implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    clearInterval(this.timer);
+    this.stopRecording();
     this.clear();
   }
 

@@ -7,6 +7,7 @@ import type { Streams } from '#features/common/streams.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
 import manifest from '#package.json' with { type: 'json' };
+import { type HostNoise, monitorMachine } from './cluster/host-noise.ts';
 import { LocalNodes } from './cluster/local-nodes.ts';
 import { currentCommit, describeMachine, fileSystemOf, machineText } from './cluster/process-stats.ts';
 import {
@@ -19,6 +20,7 @@ import {
 } from './cluster/target.ts';
 import { Generator } from './load/generator.ts';
 import { Monitor } from './monitor.ts';
+import { interimLines } from './results/interim.ts';
 import type { BenchReport, MeasuredCluster, Measurement } from './results/report.ts';
 import { totalOf } from './results/summary.ts';
 
@@ -34,6 +36,8 @@ export interface OwnCluster {
   readonly name: string;
   /** The installation that they run from, if it is not this one. */
   readonly home?: string | undefined;
+  /** Properties of this cluster alone. They may change during a run, so the report's setup does not list them. */
+  readonly properties?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface SessionOptions {
@@ -64,6 +68,7 @@ export class Session {
   private readonly streams: Streams;
   private readonly clusters = new Map<string, MeasuredCluster>();
   private readonly locals: LocalNodes[] = [];
+  private shownCount = 0;
 
   constructor(options: SessionOptions, streams: Streams, signal: AbortSignal) {
     this.options = options;
@@ -94,14 +99,40 @@ export class Session {
     return this.report(header);
   }
 
+  /** Runs one numbered step, and prints the results that it has added. */
+  async step<Result>(work: () => Promise<Result>): Promise<Result> {
+    const result = await this.monitor.numbered(work);
+    this.showResults();
+    return result;
+  }
+
+  /** Prints the measurements that have been added since the last call. */
+  showResults(): void {
+    const added = this.measurements.slice(this.shownCount).filter(({ isTrial }) => isTrial !== true);
+    this.shownCount = this.measurements.length;
+    for (const line of added.flatMap(interimLines)) this.monitor.note(line);
+  }
+
+  /** Call it before a measurement, and the returned function afterwards. */
+  watchHost(): () => HostNoise {
+    // Brokers on this host that the benchmark did not start would be counted as other programs.
+    const hasOtherBrokers = this.targets.some((target) => target.local === null && isOnThisHost(target));
+    return hasOtherBrokers ? () => ({ warnings: [] }) : monitorMachine();
+  }
+
   /** Replaces the benchmark's own nodes with empty ones. */
   async recreateLocalNodes(): Promise<void> {
-    for (const [index, { client, local }] of this.targets.entries()) {
-      if (local === null) continue;
-      await client.close();
-      await local[Symbol.asyncDispose]();
-      this.targets[index] = await this.startLocal(this.options.clusters[index]);
-    }
+    for (const [index, { local }] of this.targets.entries()) if (local !== null) await this.recreateNodesOf(index);
+  }
+
+  /** Replaces the nodes of one of the benchmark's own clusters. `changes` apply to the new nodes only. */
+  async recreateNodesOf(index: number, changes: Pick<OwnCluster, 'properties'> = {}): Promise<void> {
+    const { client, local } = this.targets[index];
+    this.monitor.stopRecording();
+    await client.close();
+    await local?.[Symbol.asyncDispose]();
+    this.signal.throwIfAborted();
+    this.targets[index] = await this.startLocal({ ...this.options.clusters[index], ...changes });
   }
 
   private async connect(): Promise<void> {
@@ -129,11 +160,11 @@ export class Session {
     }
   }
 
-  private async startLocal({ name, home }: OwnCluster): Promise<BenchTarget> {
+  private async startLocal({ name, home, properties: unlistedProperties }: OwnCluster): Promise<BenchTarget> {
     const { nodes: count, directory: parent = tmpdir(), nodeProperties: properties, ...options } = this.options;
     this.monitor.step(`Starting ${countText(count, 'node')}${home === undefined ? '' : ` of ${name}`}`);
     const securedPrefix = options.isSecured ? options.topicPrefix : undefined;
-    const local = await LocalNodes.start({ count, parent, properties, home, securedPrefix });
+    const local = await LocalNodes.start({ count, parent, properties, unlistedProperties, home, securedPrefix });
     this.locals.push(local);
     this.signal.throwIfAborted();
     return connectTarget({
@@ -174,6 +205,7 @@ export class Session {
 
   /** Requests to external clusters are allowed to finish, so that no topic is created after the cleanup. */
   private async interrupt(): Promise<void> {
+    this.monitor.stopRecording();
     this.monitor.note('Stopping and cleaning up. Press Ctrl-C again to exit at once.');
     const own = this.targets.filter(({ local }) => local !== null);
     await Promise.all([
@@ -184,6 +216,7 @@ export class Session {
   }
 
   private async cleanUp(): Promise<void> {
+    this.monitor.stopRecording();
     await this.generator[Symbol.asyncDispose]();
     for (const { local, topics, client, facts } of this.targets) {
       try {

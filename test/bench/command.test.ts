@@ -104,6 +104,16 @@ test('the default run compares two clusters, one over TLS and SASL, and its file
   await untilNoTopics();
 });
 
+test("the generator's totals do not fall when its threads are stopped", async (t) => {
+  await using own = new Generator(1);
+  const plan = { workload: { ...defaultWorkload, replicas: 1, rate: 1000 }, isConcurrent: true, seconds: 0.1 };
+  await runRound({ generator: own, signal, tell: () => {} }, await targetFor(t), plan);
+  const before = own.sample();
+  await own[Symbol.asyncDispose]();
+  assert.ok(before.produced > 0);
+  assert.deepEqual(own.sample(), { ...before, maxLatencyMs: 0 });
+});
+
 test('the bench reads back all records with different codecs, acks and batch sizes', async () => {
   const codecs = ['gzip', 'snappy', 'lz4', 'zstd'];
   for (const words of [

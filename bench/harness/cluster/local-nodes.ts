@@ -39,6 +39,8 @@ export interface LocalOptions {
   /** The directory in which the temporary one is created. */
   readonly parent: string;
   readonly properties: Readonly<Record<string, string>>;
+  /** Further properties, which `setup` does not list. */
+  readonly unlistedProperties?: Readonly<Record<string, string>> | undefined;
   /** An installation of Apache Kafka or Millrace to start instead of this one. */
   readonly home?: string | undefined;
   /** What differs for single nodes, by their IDs. */
@@ -64,13 +66,21 @@ export class LocalNodes implements AsyncDisposable {
   private prepared: PreparedCluster = { clusterId: '', nodes: [], isOld: false };
   private isDisposed = false;
 
-  private constructor({ parent, properties, home, ofNode, securedPrefix, timeoutMs }: LocalOptions) {
+  private constructor({
+    parent,
+    properties,
+    unlistedProperties,
+    home,
+    ofNode,
+    securedPrefix,
+    timeoutMs,
+  }: LocalOptions) {
     try {
       this.directory = mkdtempSync(join(resolve(parent), 'millrace-bench-'));
     } catch (error) {
       throw new CommandError(`Cannot create a directory in ${parent}: ${(error as Error).message}`);
     }
-    this.properties = { ...benchProperties, ...properties };
+    this.properties = { ...benchProperties, ...unlistedProperties, ...properties };
     this.timeoutMs = timeoutMs;
     this.homeOf = (id) => ofNode?.[id]?.home ?? home;
     this.security = securedPrefix === undefined ? null : new LocalSecurity(this.directory);

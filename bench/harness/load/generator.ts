@@ -30,6 +30,8 @@ export class Generator implements AsyncDisposable {
   private readonly maxThreads: number;
   private readonly threads: GeneratorThread[] = [];
   private active: readonly GeneratorThread[] = [];
+  /** What the threads that have been stopped had counted, so that the totals never fall. */
+  private stoppedCounts = { produced: 0, consumed: 0 };
 
   constructor(maxThreads: number) {
     this.maxThreads = maxThreads;
@@ -105,7 +107,7 @@ export class Generator implements AsyncDisposable {
   }
 
   sample(): LiveCounts {
-    const counts = { produced: 0, consumed: 0, maxLatencyMs: 0 };
+    const counts = { ...this.stoppedCounts, maxLatencyMs: 0 };
     for (const { live } of this.threads) {
       counts.produced += live[liveCell.produced];
       counts.consumed += live[liveCell.consumed];
@@ -117,6 +119,7 @@ export class Generator implements AsyncDisposable {
 
   /** Stops all load at once, and rejects the calls in progress. The next round starts new threads. */
   async [Symbol.asyncDispose](): Promise<void> {
+    this.stoppedCounts = this.sample();
     await Promise.all(this.threads.splice(0).map((thread) => thread.terminate()));
   }
 }

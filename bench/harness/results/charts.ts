@@ -5,6 +5,7 @@ import { unitOf } from './figures.ts';
 import { type Chart, type Line, lineChart } from './line-chart.ts';
 import { ratioChart } from './ratio-chart.ts';
 import type { BenchReport, Measurement } from './report.ts';
+import { scalingCharts } from './scaling.ts';
 import { summaryOf } from './summary.ts';
 import { type Table, tablesOf } from './tables.ts';
 
@@ -25,11 +26,11 @@ export function renderCharts(report: BenchReport, tables: readonly Table[] = tab
       return { title, svg: ratioChart(title, table) };
     });
   const charts = [byPercentile(report), overThroughput(report), ...overPartitions(report), ...overTime(report)];
-  const lines = charts.flatMap((chart) => {
+  const render = (chart: Chart): RenderedChart[] => {
     const svg = lineChart(chart);
     return svg === null ? [] : [{ title: chart.title, svg }];
-  });
-  return [...ratios, ...lines];
+  };
+  return [...scalingCharts(report).flatMap(render), ...ratios, ...charts.flatMap(render)];
 }
 
 function seriesName(report: BenchReport, cluster: string, name: string): string {

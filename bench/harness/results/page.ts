@@ -4,6 +4,7 @@ import { renderCharts } from './charts.ts';
 import { type Headline, headlinesOf } from './headline.ts';
 import { Markup, markup } from './markup.ts';
 import type { BenchReport } from './report.ts';
+import { scalingConclusions } from './scaling.ts';
 import { factsOf, findingsOf, overallVerdict, type Table, tablesOf, warningsOf } from './tables.ts';
 import type { Significance } from './verdict.ts';
 
@@ -57,6 +58,7 @@ export function pageOf(report: BenchReport, significance?: Significance): string
 <h1>Benchmark results</h1>
 <ul>${list('failure', report.failures)}</ul>
 ${headlines.map(headlineOf)}
+${scalingConclusions(report).map((text) => markup`<p class="verdict">${text}</p>`)}
 ${verdict === null ? [] : markup`<p class="verdict">${verdict}</p>`}
 <ul>${findings.map((table) => markup`<li><b>${table.title}:</b> ${findingsOf(table)}</li>`)}${list('note', caveats)}</ul>
 <div class="grid">${renderCharts(report, tables).map(({ svg }) => new Markup(svg))}</div>

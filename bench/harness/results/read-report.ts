@@ -35,6 +35,7 @@ const measurement = json.fields<Measurement>({
     json.fields<Verification>({ records: count, lost: count, duplicates: count, reordered: json.optional(count) }),
   ),
   partitionCount: json.optional(json.whole(1)),
+  shardCount: json.optional(json.whole(1)),
   isTrial: json.optional(json.flag),
   isSearched: json.optional(json.flag),
   isPaired: json.optional(json.flag),

@@ -57,13 +57,15 @@ export interface Measurement {
   readonly verified?: Verification | undefined;
   /** Measurements with the same name and different counts form a series. */
   readonly partitionCount?: number | undefined;
+  /** The step of `millrace bench scaling`. Apache Kafka has it too, although it has no shards. */
+  readonly shardCount?: number | undefined;
   /** A rate that the search for an SLO tried. It is charted, but not listed. */
   readonly isTrial?: boolean | undefined;
   /** Whether the rate was found by the SLO search, and therefore differs between clusters. */
   readonly isSearched?: boolean | undefined;
   /** Whether each round ran next to the other cluster's round with the same index. */
   readonly isPaired?: boolean | undefined;
-  /** The share of the machine's CPU time that its hypervisor withheld. Only known for the benchmark's own nodes. */
+  /** The share of the machine's CPU time that its hypervisor withheld. Only known on Linux. */
   readonly stealShare?: number | undefined;
   /** Published results for this workload. */
   readonly published?: string | undefined;
@@ -101,3 +103,6 @@ export function warmUpWarnings(warmUp: Measurement['warmUp']): string[] {
 
 /** When the generator shares the brokers' cores and costs more than they do, it hides most of their difference. */
 export const costlyGeneratorWarning = 'the generator used more CPU time than the brokers, so it limited the rate.';
+
+/** How the warning about a saturated generator thread begins. */
+export const saturatedGeneratorWarning = 'the generator, not the cluster, limited';

@@ -3,6 +3,7 @@ import { countText } from '#features/common/text/count-text.ts';
 import { printable } from '#features/common/text/printable.ts';
 import { formatNumber, spread, unitOf } from './figures.ts';
 import type { BenchReport, Measurement } from './report.ts';
+import { scalingConclusions, scalingRows } from './scaling.ts';
 import { keyOf, summaryOf, totalOf, valuesOf } from './summary.ts';
 import {
   defaultSignificance,
@@ -160,8 +161,11 @@ export function reportLines(report: BenchReport, significance?: Significance): s
     '',
   ]);
   const warnings = warningsOf(report).map((text) => `Warning: ${text}`);
+  const scaling = scalingRows(report);
+  const chart = scaling.length === 0 ? [] : alignColumns(scaling).map((line) => `  ${line}`.trimEnd());
   return [
     ...tables,
+    ...(chart.length === 0 ? [] : ['Throughput and CPU time over shards', ...chart, ...scalingConclusions(report), '']),
     ...(verdict === null ? [] : [verdict]),
     ...factsOf(report),
     ...warnings,

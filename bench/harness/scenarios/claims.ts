@@ -65,6 +65,7 @@ export function claimsMatching(text: string): PublishedClaim[] {
 export async function measureClaims(runner: Runner, chosen: readonly PublishedClaim[]): Promise<void> {
   const { targets, warnings } = runner.session;
   const brokers = Math.min(...targets.map(({ facts }) => facts.brokers));
+  runner.session.monitor.expectSteps(chosen.filter(({ workload }) => (workload.replicas ?? 1) <= brokers).length);
   for (const claim of chosen) {
     const needed = claim.workload.replicas ?? 1;
     if (needed <= brokers) await runner.add(claim);

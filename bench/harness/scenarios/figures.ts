@@ -6,7 +6,13 @@ import { sizeText } from '#features/common/text/size-text.ts';
 import { Histogram } from '../load/histogram.ts';
 import type { Workload } from '../load/workload.ts';
 import { formatNumber, spread } from '../results/figures.ts';
-import { costlyGeneratorWarning, type Figures, type Measurement, type Round } from '../results/report.ts';
+import {
+  costlyGeneratorWarning,
+  type Figures,
+  type Measurement,
+  type Round,
+  saturatedGeneratorWarning,
+} from '../results/report.ts';
 import { latencyFigures } from '../results/summary.ts';
 import type { LoadOutcome, TimedPhase } from './round.ts';
 
@@ -153,9 +159,7 @@ function busyWarnings(kind: ScenarioKind, workload: Workload, outcomes: readonly
     consumers: workload.consumers,
   };
   const scarce = Object.entries(counts).flatMap(([name, count]) => (count <= outcomes[0].threads ? [`--${name}`] : []));
-  return [
-    `the generator, not the cluster, limited ${rate}. Add ${[...scarce, '--threads'].join(' and ')}, or generator hosts.`,
-  ];
+  return [`${saturatedGeneratorWarning} ${rate}. Add ${[...scarce, '--threads'].join(' and ')}, or generator hosts.`];
 }
 
 /** A generator that is not saturated still limits the rate if it takes most cores of a busy machine from the brokers. */

@@ -43,6 +43,7 @@ export function fleetWorkload({ rate, slo, topics = 10, groups = 2, ...flags }: 
 export async function measureFleet(runner: Runner, workload: Workload, flags: FleetFlags): Promise<void> {
   const rates = flags.rate ?? [defaults.rate];
   const slo = flags.slo ?? (flags.rate === undefined ? defaults.slo : null);
+  runner.session.monitor.expectSteps(rates.length + (slo === null ? 0 : runner.session.targets.length));
   const fixed = new Map<number, Measurement[]>();
   for (const rate of rates) {
     const name = `Fleet at ${formatNumber(rate)} records/s`;
@@ -51,6 +52,6 @@ export async function measureFleet(runner: Runner, workload: Workload, flags: Fl
   if (slo === null) return;
   for (const [index, target] of runner.session.targets.entries()) {
     const own = new Map([...fixed].map(([rate, measurements]) => [rate, measurements[index]]));
-    await searchAround(runner, target, workload, slo, own);
+    await runner.session.step(() => searchAround(runner, target, workload, slo, own));
   }
 }

@@ -23,6 +23,7 @@ export function durableWorkload(flags: WorkloadFlags & TimingFlags): Workload {
 /** The fixed rate comes first, because its many small requests need the longer warm-up. */
 export async function measureKeyed(runner: Runner, workload: Workload, records = 'Keyed records'): Promise<void> {
   const kind = 'end-to-end';
+  runner.session.monitor.expectSteps(2);
   await runner.add({ name: `${records} at ${formatNumber(workload.rate!)} records/s`, kind, workload });
   await runner.add({ name: `${records} at the highest rate`, kind, workload: { ...workload, rate: null } });
 }

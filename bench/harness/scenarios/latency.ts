@@ -25,6 +25,12 @@ export interface Slo {
   readonly maxMs: number;
 }
 
+/** The number of steps of `measureLatency`. */
+export function latencyStepCount({ rate }: Workload, slo: Slo | undefined, clusterCount: number): number {
+  if (rate !== null) return 1;
+  return 1 + (slo === undefined ? loadShares.length : clusterCount);
+}
+
 export async function measureLatency(runner: Runner, workload: Workload, slo: Slo | undefined): Promise<void> {
   if (workload.rate !== null) {
     await runner.add({ name: `Latency at ${formatNumber(workload.rate)} records/s`, kind: 'end-to-end', workload });
@@ -36,7 +42,8 @@ export async function measureLatency(runner: Runner, workload: Workload, slo: Sl
   if (maxRates.includes(0)) throw new CommandError('no record reached a consumer');
   if (slo !== undefined) {
     for (const [index, target] of runner.session.targets.entries()) {
-      if ((await highestPassing(maxRates[index], trialOn(runner, target, workload, slo))) === null) {
+      const search = () => highestPassing(maxRates[index], trialOn(runner, target, workload, slo));
+      if ((await runner.session.step(search)) === null) {
         runner.session.failures.push(failureOf(target, slo));
       }
     }

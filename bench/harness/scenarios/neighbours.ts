@@ -33,6 +33,7 @@ export async function measureNeighbours(
   runner: Runner,
   { only = tenantNames, intensity, reconnectRate }: NeighbourFlags,
 ): Promise<void> {
+  runner.session.monitor.expectSteps(1 + new Set(only).size);
   await runner.add({ name: 'A small topic alone', kind: 'end-to-end', workload });
   const chosen = { ...tenants, reconnects: reconnectsAt(reconnectRate) };
   for (const name of new Set(only)) await measureWithTenant(runner, chosen[name], intensity);

@@ -29,6 +29,9 @@ export interface RoundPlan {
   readonly topics?: RoundTopics | undefined;
   /** Other work, which runs from the first record until its signal is aborted after the last one. */
   readonly beside?: ((signal: AbortSignal) => Promise<Figures>) | undefined;
+  readonly isWarmUp?: boolean;
+  /** Called when the topics and connections are ready, just before the first record. */
+  readonly beforeLoad?: () => void;
   /** The wall clock time at which the load starts. */
   readonly startAtMs?: number | undefined;
 }
@@ -90,6 +93,7 @@ export async function runRound(context: RoundContext, target: BenchTarget, plan:
     await sleep(Math.max(0, plan.startAtMs - Date.now()), undefined, { signal });
   }
   tell(isConcurrent ? 'running' : 'producing');
+  plan.beforeLoad?.();
   const ended = new AbortController();
   const [produce, drain, besideFigures] = await Promise.all([
     timed(target, () => generator.produce()).finally(() => ended.abort()),

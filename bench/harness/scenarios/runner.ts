@@ -1,7 +1,7 @@
 /** Measures workloads with the generator on the clusters of a session. */
 
 import { sizeText } from '#features/common/text/size-text.ts';
-import { type HostNoise, monitorMachine, stealWarnings } from '../cluster/host-noise.ts';
+import { type HostNoise, stealWarnings } from '../cluster/host-noise.ts';
 import { type BenchTarget, replicasOn } from '../cluster/target.ts';
 import type { Workload } from '../load/workload.ts';
 import type { Measurement } from '../results/report.ts';
@@ -37,6 +37,7 @@ export interface Scenario extends Partial<Pick<Timing, 'rounds' | 'seconds' | 'w
   readonly maxBytes?: number | undefined;
   readonly backlogBytes?: number | undefined;
   readonly published?: string | undefined;
+  readonly shardCount?: number | undefined;
   /** Replaces the plain round. */
   readonly round?: typeof runRound;
 }
@@ -58,12 +59,12 @@ export class Runner {
   /** With two clusters, the one under load. It prefixes the time series names. */
   private side = '';
 
-  constructor(session: Session, timing: Timing) {
+  constructor(session: Session, timing: Timing, timeline = 'All rounds, including the warm-up') {
     this.session = session;
     this.timing = timing;
     this.keptTopics = new Map(session.targets.map((target) => [target, new RoundTopics(target)]));
     let last = session.generator.sample();
-    session.monitor.record('All rounds, including the warm-up', (seconds) => {
+    session.monitor.record(timeline, (seconds) => {
       const [before, now] = [last, session.generator.sample()];
       last = now;
       return {
@@ -75,12 +76,14 @@ export class Runner {
   }
 
   /** Measures all clusters, and adds the results to the report. If it fails, it adds the rounds that have finished. */
-  async add(scenario: Scenario): Promise<Measurement[]> {
+  add(scenario: Scenario): Promise<Measurement[]> {
     const { targets, measurements } = this.session;
-    const measured = await this.measure(scenario, targets, (partial) => measurements.push(partial));
-    const added = measured.map(({ measurement }) => measurement);
-    measurements.push(...added);
-    return added;
+    return this.session.step(async () => {
+      const measured = await this.measure(scenario, targets, (partial) => measurements.push(partial));
+      const added = measured.map(({ measurement }) => measurement);
+      measurements.push(...added);
+      return added;
+    });
   }
 
   async measure(
@@ -97,8 +100,7 @@ export class Runner {
     const sides = targets.map((target) => this.seriesOn(target, planned, warmUpShare));
     if (!keepsTopics(workload)) for (const topics of this.keptTopics.values()) await topics.delete();
     await warmUpAll(sides);
-    // Brokers that the benchmark did not start would be counted as noise.
-    const noise = this.session.targets.every(({ local }) => local !== null) ? monitorMachine() : null;
+    const noise = this.session.watchHost();
     try {
       await measureAll(sides, rounds, this.timing.maxSeconds);
     } catch (error) {
@@ -109,7 +111,7 @@ export class Runner {
       }
       throw error;
     }
-    const host = noise?.() ?? { warnings: [] };
+    const host = noise();
     return sides.map((side, index) => ({
       measurement: measurementOf(planned, targets[index], side, host, sides.length > 1),
       isSustained: isSustained(side.measured),
@@ -144,6 +146,7 @@ export class Runner {
         if (round < 0)
           return run(this.contextOf(name, target, warmUpStage), target, {
             ...plan,
+            isWarmUp: true,
             seconds: workload.hasGroups ? seconds : seconds / 2,
           });
         // The period leaves time to read the records back and to replace the topics.
@@ -160,7 +163,10 @@ export class Runner {
 
   private contextOf(name: string, target: BenchTarget, stage: string): RoundContext {
     const { generator, signal, monitor, targets } = this.session;
-    this.side = targets.length > 1 ? `${target.facts.name}, ` : '';
+    const side = targets.length > 1 ? `${target.facts.name}, ` : '';
+    // Otherwise one cluster would be credited with the last records of the other.
+    if (side !== this.side && this.side !== '') monitor.endSample();
+    this.side = side;
     const detail = `${this.side}${stage}`;
     const phase = stage === warmUpStage ? `${name}, ${stage}` : name;
     monitor.step(name, detail, phase);
@@ -182,7 +188,7 @@ function measurementOf(
   { warnings, stealShare }: HostNoise,
   isPaired = false,
 ): Measurement {
-  const { name, kind, workload, backlogBytes, published } = scenario;
+  const { name, kind, workload, backlogBytes, published, shardCount } = scenario;
   const { measured, warmUpRounds, warmUp } = side;
   const latencies = measured.flatMap((outcome) => latencyOf(kind, workload, outcome) ?? []);
   const checks = [...warmUpRounds, ...measured].map(({ consume, lost, duplicates, reordered }) => {
@@ -205,5 +211,6 @@ function measurementOf(
     isPaired,
     stealShare,
     published,
+    shardCount,
   };
 }

@@ -11,11 +11,12 @@ import { defaultBacklog, measureBacklog } from '#bench/harness/scenarios/backlog
 import { claimsMatching, measureClaims } from '#bench/harness/scenarios/claims.ts';
 import { type FleetFlags, fleetWorkload, measureFleet } from '#bench/harness/scenarios/fleet.ts';
 import { durableWorkload, keyedWorkload, measureKeyed } from '#bench/harness/scenarios/keyed.ts';
-import { measureLatency } from '#bench/harness/scenarios/latency.ts';
+import { latencyStepCount, measureLatency } from '#bench/harness/scenarios/latency.ts';
 import { measureNeighbours, type NeighbourFlags } from '#bench/harness/scenarios/neighbours.ts';
 import { readWorkloadFile } from '#bench/harness/scenarios/openmessaging.ts';
 import { Runner, type Timing } from '#bench/harness/scenarios/runner.ts';
-import { Session } from '#bench/harness/session.ts';
+import { measureScaling, type ScalingFlags, scalingPlanOf } from '#bench/harness/scenarios/scaling.ts';
+import { Session, type SessionOptions } from '#bench/harness/session.ts';
 import { type NodeDefaults, sessionOptionsOf, workloadOf } from '#bench/harness/settings.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { printable } from '#features/common/text/printable.ts';
@@ -40,6 +41,7 @@ export async function run(context: Context, command: Command): Promise<void> {
   }
   await inSession(context, command, { nodes: 1 }, async (session) => {
     const runner = new Runner(session, timingOf(flags));
+    session.monitor.expectSteps(1 + latencyStepCount(workload, flags.slo, session.targets.length));
     await runner.add({ name: 'Highest throughput', kind: 'throughput', workload: { ...workload, rate: null } });
     await measureLatency(runner, workload, flags.slo);
   });
@@ -65,6 +67,7 @@ export async function latency(context: Context, command: Command): Promise<void>
   const workload = workloadOf(flags);
   if (flags.startAt !== undefined && workload.rate === null) throw new CommandError('--start-at needs --rate');
   await inSession(context, command, { nodes: 1 }, (session) => {
+    session.monitor.expectSteps(latencyStepCount(workload, flags.slo, session.targets.length));
     return measureLatency(new Runner(session, timingOf(flags)), workload, flags.slo);
   });
 }
@@ -82,6 +85,17 @@ export async function durable(context: Context, command: Command): Promise<void>
   const workload = durableWorkload(flags);
   await inSession(context, command, { nodes: 3 }, (session) =>
     measureKeyed(new Runner(session, timingOf(flags)), workload, 'Durable keyed records'),
+  );
+}
+
+export async function scaling(context: Context, command: Command): Promise<void> {
+  const flags = command.optsWithGlobals<ScalingFlags>();
+  if (hasServer(command) || flags.against !== undefined) {
+    throw new CommandError('`scaling` starts its own nodes, so it takes no --server, MILLRACE_SERVER or --against');
+  }
+  const plan = scalingPlanOf(flags);
+  await inSession(context, command, { nodes: 3, adjust: plan.adjust }, (session) =>
+    measureScaling(session, timingOf(flags), plan),
   );
 }
 
@@ -193,8 +207,9 @@ async function runFile(context: Context, command: Command, path: string): Promis
       return measureBacklog(new Runner(session, once), file.name, workload, file.backlogBytes);
     }
     const runner = new Runner(session, timingOf(flags, defaults));
-    if (flags.slo !== undefined) await measureLatency(runner, workload, flags.slo);
-    else await runner.add({ name: file.name, kind: 'end-to-end', workload });
+    if (flags.slo === undefined) return void (await runner.add({ name: file.name, kind: 'end-to-end', workload }));
+    session.monitor.expectSteps(latencyStepCount(workload, flags.slo, session.targets.length));
+    await measureLatency(runner, workload, flags.slo);
   });
 }
 
@@ -217,7 +232,7 @@ function hasServer(command: Command): boolean {
 async function inSession(
   context: Context,
   command: Command,
-  defaults: NodeDefaults,
+  defaults: NodeDefaults & { readonly adjust?: (options: SessionOptions) => SessionOptions },
   work: (session: Session) => Promise<void>,
 ): Promise<void> {
   const flags = command.optsWithGlobals<TargetFlags & TimingFlags>();
@@ -225,7 +240,8 @@ async function inSession(
   if (!hasServer(command) && command.getOptionValueSourceWithGlobals('commandConfig') === 'env') {
     Object.assign(flags, { commandConfig: undefined });
   }
-  const options = sessionOptionsOf({ flags, hasServer: hasServer(command), defaults }, context.streams.stderr);
+  const asked = sessionOptionsOf({ flags, hasServer: hasServer(command), defaults }, context.streams.stderr);
+  const options = defaults.adjust?.(asked) ?? asked;
   const base = baseFor(flags.out);
   using signals = new CommandSignals();
   using hangUp = new HangUpSignal();

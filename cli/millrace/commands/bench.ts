@@ -1,4 +1,4 @@
-import { type Command, Option } from 'commander';
+import { type Command, Help, Option } from 'commander';
 import { tenantNames } from '#bench/harness/flags.ts';
 import { limits } from '#bench/harness/limits.ts';
 import { durationIn, size } from '#features/common/text/units.ts';
@@ -21,12 +21,19 @@ const actions = () => import('../bench/actions.ts');
 const withLoadOptions = (command: Command) =>
   withWorkloadOptions(withTimingOptions(withSecurityOption(withClusterOptions(command, 1), 'none')));
 
+/** Other commands connect to the default of `--server`, whereas a benchmark starts its own nodes. */
+function optionDescription(this: Help, option: Option): string {
+  if (option.long !== '--server') return Help.prototype.optionDescription.call(this, option);
+  return `the cluster to measure (default: nodes that the benchmark starts, env: ${option.envVar})`;
+}
+
 export function addBench(program: Command, context: Context): void {
   const bench = program
     .command('bench')
     .description(
       'measure the throughput and latency of any Kafka cluster; without --server, of a broker that it starts',
-    );
+    )
+    .configureHelp({ ...program.configureHelp(), optionDescription });
   withLoadOptions(bench.command('run', { isDefault: true }))
     .description('the default: the highest produce and consume rates, and latency at 50% and 90% load')
     .addOption(sloOption())
@@ -42,6 +49,7 @@ export function addBench(program: Command, context: Context): void {
     .addOption(sloOption())
     .action(async (_, command: Command) => (await actions()).latency(context, command));
   addProductionLoads(bench, context);
+  addScaling(bench, context);
   addPartitions(bench, context);
   const claims = bench
     .command('claims')
@@ -78,6 +86,17 @@ function addProductionLoads(bench: Command, context: Context): void {
     .description('measure how fast consumers drain a backlog while producers continue at --rate (default: 10000)')
     .option('--backlog <bytes>', 'the size of the backlog in one replica (default: 1GB)', size(1e5, 1e15))
     .action(async (_, command: Command) => (await actions()).backlog(context, command));
+}
+
+function addScaling(bench: Command, context: Context): void {
+  const counts = (text: string): number[] => text.split(',').map((each) => wholeNumber(1, limits.shards)(each));
+  withTimingOptions(withSecurityOption(withClusterOptions(bench.command('scaling'), 3), 'none'))
+    .description('measure the highest rate of keyed records with 1, 2, 4 and more shards, on nodes that it starts')
+    .optionsGroup('Workload options:')
+    .option('--shards <count,...>', 'the shards of each node (default: 1, 2, 4 and so on, up to the cores)', counts)
+    .option('--partitions <count>', 'the number of partitions (default: 100)', wholeNumber(1, limits.partitions))
+    .addOption(replicasOption())
+    .action(async (_, command: Command) => (await actions()).scaling(context, command));
 }
 
 function addPartitions(bench: Command, context: Context): void {

@@ -1,6 +1,5 @@
 /** The options of `npm run bench -- …`. */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
-import { axes, type Point, parsePoint } from './matrix/points.ts';
 
 export const workloadNames = [
   'produce-64k',
@@ -26,7 +25,6 @@ export const workloadNames = [
   'share-1000-waiting',
   'start',
   'memory',
-  'stall',
   'java-produce',
   'java-fetch',
   'micro',
@@ -53,17 +51,13 @@ export const usual = { threads: 4, gather: 1, partitions: 6, acks: -1, rate: 200
 export const usualWarmSeconds = 60;
 
 export interface Options {
-  /** Both this and `points` are empty when the whole suite is requested. */
+  /** Empty when the whole suite is requested. */
   readonly workloads: readonly WorkloadName[];
-  /** Points of the load matrix. */
-  readonly points: readonly Point[];
   readonly full: boolean;
   /** Runs only the workloads whose name contains this string. */
   readonly only: string;
   readonly list: boolean;
   readonly json: boolean;
-  /** The timing options for points of the matrix. */
-  readonly pointTimes: Pick<Options, 'rounds' | 'firstRounds' | 'seconds' | 'warmUpSeconds'>;
   readonly rounds: number;
   /** Two sides get more than `rounds` until their ratios are precise, within this time. */
   readonly maxSeconds: number;
@@ -112,17 +106,16 @@ export const usage = `usage: npm run bench -- [options]            the suite: ab
        npm run bench -- against [--help]     \`millrace bench\` on Millrace and Apache Kafka
        npm run bench -- cluster [--help]     clusters of three nodes: produce, latency, fail-over
        npm run bench -- shards [--help]      the cost of fixed loads with 1, 4 and 16 shards: about twelve minutes
+       npm run bench -- hosts [--help]       emulated hosts with four and eight cores: about seventeen minutes
+       npm run bench -- NAME [--help]        claims, everyday, micro, mirror, partitions, queue, scaling or soak
        npm run bench -- report [--help]      an HTML page of results
        npm run bench -- compare A B [--help] what is better, worse, or the same
-  --full              the whole load matrix, longer rounds, more rates: about two hours
+  --full              all workloads, longer rounds, more rates
   --workload NAME     only ${workloadNames.join(', ')}; may be repeated
-  --point "AXIS=VALUE …"  a point of the load matrix, with "fetch" in front for fetches; may be repeated:
-${Object.entries(axes)
-  .map(([axis, values]) => `                        ${axis}=${values.join('|')}\n`)
-  .join('')}  --only TEXT         what has TEXT in its name; --list says what would be run
+  --only TEXT         what has TEXT in its name; --list says what would be run
   --json              lines of JSON on standard output instead of tables
-  --rounds N          rounds of each broker, in turn (7; 5 for points of the short suite), after
-  --first-rounds N    that are not counted (1, in the short suite 2; 4 for points), and
+  --rounds N          rounds of each broker, in turn (7), after
+  --first-rounds N    that are not counted (1, in the short suite 2), and
   --warm S            seconds of the load for each broker, and more until the trend ends, before rounds
                       count (60 for what is asked for by name and clusters; 0 in suites, and with --first-rounds)
   --max-time S        adds rounds until the ratios of two brokers are precise, within this time for each workload (0)
@@ -130,8 +123,8 @@ ${Object.entries(axes)
   --sink-stores       the sink writes what is produced to files, without looking at it, and sends what is fetched from
                       files: the limit of storing
   --both-sinks        the plain sink and the one that stores, with a result for each
-  --seconds S         length of a round (5, points 2; in the short suite 1.2 and 0.8), after a warm-up of
-  --warm-up S         (2, points 0.7; in the short suite 0.4 and 0.3); a round ends early when --max-gb N (4) were counted
+  --seconds S         length of a round (5; in the short suite 1.2), after a warm-up of
+  --warm-up S         (2; in the short suite 0.4); a round ends early when --max-gb N (4) were counted
   --fresh-pages       produced records stay until the end of a round; otherwise the newest 32 MB of each partition do,
                       and the file system uses its pages again
   --connections N --in-flight N --members N   other than the workload's own; the last is of each group
@@ -149,7 +142,6 @@ ${Object.entries(axes)
 const flags = {
   help: { type: 'boolean', default: false },
   workload: { type: 'string', multiple: true },
-  point: { type: 'string', multiple: true, default: [] },
   full: { type: 'boolean', default: false },
   only: { type: 'string', default: '' },
   list: { type: 'boolean', default: false },
@@ -192,7 +184,7 @@ export function readOptions(args: readonly string[], host: string): Options | nu
   });
   if (values.help) return null;
   const workloads = (values.workload ?? []).map(knownWorkload);
-  const isByName = workloads.length + values.point.length > 0;
+  const isByName = workloads.length > 0;
   const isShort = !values.full && !isByName;
   const times = (rounds: number, firstRounds: number, seconds: number, warmUpSeconds: number) => ({
     rounds: Number(values.rounds ?? rounds),
@@ -202,7 +194,6 @@ export function readOptions(args: readonly string[], host: string): Options | nu
   });
   return validateOptions({
     workloads,
-    points: values.point.map(parsePoint),
     full: values.full,
     only: values.only,
     list: values.list,
@@ -210,7 +201,6 @@ export function readOptions(args: readonly string[], host: string): Options | nu
     ...(isShort ? times(7, 2, 1.2, 0.4) : times(7, 1, 5, 2)),
     warmSeconds: Number(values.warm ?? (isByName && values['first-rounds'] === undefined ? usualWarmSeconds : 0)),
     maxSeconds: Number(values['max-time']),
-    pointTimes: isShort ? times(5, 4, 0.8, 0.3) : times(7, 4, 2, 0.7),
     ours: values.ours,
     peer: values.peer,
     sink: values.sink,
@@ -286,7 +276,7 @@ export function readCount(name: string, text: string): number {
 }
 
 function validateOptions(options: Options): Options {
-  for (const [name, value] of Object.entries({ ...options, ...options.pointTimes })) {
+  for (const [name, value] of Object.entries(options)) {
     if (Number.isNaN(value)) throw new Error(`${name} is not a number`);
   }
   if (options.rounds < 1) throw new Error('there is at least one round');

@@ -1,4 +1,4 @@
-/** `npm run bench:partitions`: runs `millrace bench partitions` with the suite's flags and records the result. */
+/** `npm run bench -- partitions`: runs `millrace bench partitions` with the suite's flags and records the result. */
 
 import { hostname, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,7 @@ import { readCount, readOptions, takeOptions } from './options.ts';
 import { lineOf, record } from './report.ts';
 import { runMain } from './run-main.ts';
 
-const usage = `usage: npm run bench:partitions -- [options]   an alias of \`millrace bench partitions\`
+const usage = `usage: npm run bench -- partitions [options]   an alias of \`millrace bench partitions\`
   --partitions N      (2000000)
   --nodes N           (1); from three on, one is killed, and 100,000 replicas are reassigned to a further one
   --replicas N        (1)

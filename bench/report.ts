@@ -41,7 +41,7 @@ export interface Measured extends Rounds {
 }
 
 export interface RunResult extends Measured {
-  /** The name of the result: a workload or a point of the load matrix, followed by any non-default options. */
+  /** The name of the result: a workload, followed by any non-default options. */
   readonly workload: string;
 }
 

@@ -37,7 +37,7 @@ export async function runSteps(steps: readonly Step[]): Promise<SuiteLine[]> {
   for (const sameDisk of Map.groupBy(steps, ({ options }) => options.logRoot).values()) {
     await withLogRoot(sameDisk[0].options, async ({ logRoot, largePages }) => {
       for (const step of sameDisk) {
-        progress.begin(`[${steps.indexOf(step) + 1}/${steps.length}] ${step.name}`);
+        progress.begin(`Step ${steps.indexOf(step) + 1} of ${steps.length}: ${step.name}`);
         try {
           lines.push(
             ...(await runStep({ ...step, options: { ...step.options, logRoot, largePages } }, progress, startedAt)),

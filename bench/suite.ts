@@ -1,29 +1,25 @@
 import { runCommits, runGroup } from './groups.ts';
 import { runJavaTool } from './java-tools.ts';
 import { runLatency } from './latency.ts';
-import { allPoints, loadOf, type Point, pointName, shortPoints } from './matrix/points.ts';
 import { runMicro } from './micro.ts';
 import { longWorkloads, nonDefaultOptions, type Options, usual, type WorkloadName, workloadNames } from './options.ts';
 import type { Progress } from './progress.ts';
 import type { Measured } from './report.ts';
 import { runShare } from './share/share.ts';
-import { runStall } from './stall/stall.ts';
 import { runMemory, runStart } from './start.ts';
 import type { Step } from './steps.ts';
-import { runLoad, runThroughput } from './throughput.ts';
+import { runThroughput } from './throughput.ts';
 import { measureTransactions } from './transactions.ts';
 
 /** The full suite also measures latency at these rates. */
 const otherRates = [500, 10_000, 20_000];
 
 export function planOf(options: Options): Step[] {
-  const isSuite = options.workloads.length === 0 && options.points.length === 0;
+  const isSuite = options.workloads.length === 0;
   const suite = workloadNames.filter((name) => options.full || !longWorkloads.includes(name));
-  const points = isSuite ? (options.full ? allPoints() : shortPoints()) : options.points;
   return [
     ...(isSuite ? suite : options.workloads).map((workload) => workloadStep(workload, options)),
     ...(isSuite && options.full ? otherRates : []).map((rate) => workloadStep('latency', { ...options, rate })),
-    ...points.map((point) => pointStep(point, { ...options, ...options.pointTimes })),
   ].filter(({ name }) => name.includes(options.only));
 }
 
@@ -33,31 +29,12 @@ function workloadStep(workload: WorkloadName, options: Options): Step {
   return { name, options, measure: (...args) => runWorkload(workload, ...args) };
 }
 
-function pointStep(point: Point, options: Options): Step {
-  // The point itself determines these four options.
-  const others = nonDefaultOptions({
-    ...options,
-    connections: null,
-    inFlight: null,
-    partitions: usual.partitions,
-    acks: usual.acks,
-  });
-  const name = [pointName(point), ...others].join(' ');
-  return {
-    name,
-    options,
-    measure: async (...args) => ({ ...(await runLoad(loadOf(point), ...args)), details: { point } }),
-  };
-}
-
 function runWorkload(workload: WorkloadName, options: Options, progress: Progress): Promise<Measured | null> {
   switch (workload) {
     case 'start':
       return runStart(options, progress);
     case 'memory':
       return runMemory(options, progress);
-    case 'stall':
-      return runStall(options, progress);
     case 'latency':
       return runLatency(options, progress);
     case 'transactions':

@@ -1,4 +1,4 @@
-/** `npm run bench:claims`: tests published claims about Apache Kafka's speed, alternating between it and Millrace. */
+/** `npm run bench -- claims`: tests published claims about Apache Kafka's speed, alternating between it and Millrace. */
 
 import { hostname, tmpdir } from 'node:os';
 import { storageKindsOf } from '../memory-disk.ts';
@@ -8,7 +8,7 @@ import { runSteps } from '../steps.ts';
 import { writePage } from '../stored.ts';
 import { measures } from './measure.ts';
 
-const usage = `usage: npm run bench:claims -- [options]      each claim in memory and on a disk: about three hours
+const usage = `usage: npm run bench -- claims [options]      each claim in memory and on a disk: about three hours
   --on memory|disk    only there
   --disk DIR          a directory on a disk (${tmpdir()})
   --memory DIR        a directory in memory (by default the same as in \`npm run bench\`)

@@ -1,5 +1,6 @@
 /** How each claim is measured. */
 
+import { compressionCodec } from '#engine/base/codec.ts';
 import { runOnEachBroker } from '../brokers.ts';
 import { onClusters } from '../cluster/command.ts';
 import { controllerFailover, leaderFailover } from '../cluster/failover.ts';
@@ -9,7 +10,6 @@ import { cpuSeconds } from '../harness/cluster/process-stats.ts';
 import { claimsMatching } from '../harness/scenarios/claims.ts';
 import { runLatency } from '../latency.ts';
 import type { Load } from '../load/load.ts';
-import { loadOf, parsePoint } from '../matrix/points.ts';
 import { measuredRounds, sidesOf } from '../rounds.ts';
 import type { Measure } from '../steps.ts';
 import { runLoad } from '../throughput.ts';
@@ -19,12 +19,16 @@ import { growthRound } from './growth.ts';
 /** Requests per second, over all connections. */
 const requestRate = 5000;
 
+const usualLoad = { isFetch: false, connections: 4, inFlight: 5, partitions: 6, acks: -1, topicConfigs: {}, rate: 0 };
+const oneRecord = { recordBytes: 100, records: 1 };
+
 const load =
-  (point: string, more: Partial<Load> = {}): Measure =>
+  (batch: Load['batch'], more: Partial<Load> = {}): Measure =>
   (...args) =>
-    runLoad({ ...loadOf(parsePoint(point)), ...more }, ...args);
-const connections = (count: number): Measure => load('batch=1', { connections: count, rate: requestRate / count });
-const codec = (name: string): Measure => load(`codec=${name}`);
+    runLoad({ ...usualLoad, batch, ...more }, ...args);
+const connections = (count: number): Measure => load(oneRecord, { connections: count, rate: requestRate / count });
+const codec = (name: keyof typeof compressionCodec): Measure =>
+  load({ recordBytes: 100, batchBytes: 65_536, codec: compressionCodec[name] });
 const latency =
   (rate: number): Measure =>
   (options, progress) =>
@@ -76,7 +80,7 @@ export const measures: Readonly<Record<string, Measure>> = {
   'codec-snappy': codec('snappy'),
   'codec-lz4': codec('lz4'),
   'codec-zstd': codec('zstd'),
-  flush: load('batch=1 flush=1 connections=20'),
+  flush: load(oneRecord, { connections: 20, topicConfigs: { 'flush.messages': '1' } }),
   transactions: transactions('transactions'),
   'transactions-100': transactions('transactions-100'),
   producer: producers('producer'),

@@ -1,4 +1,4 @@
-/** `npm run bench:everyday`: the CPU time of everyday work on compressed, compacted and secured topics. */
+/** `npm run bench -- everyday`: the CPU time of everyday work on compressed, compacted and secured topics. */
 import { runParts } from '../steps.ts';
 import { Deployments } from './deployments.ts';
 import { everydayLoads } from './loads.ts';

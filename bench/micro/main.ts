@@ -6,6 +6,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Bench } from 'tinybench';
+import { monitorMachine } from '../harness/cluster/host-noise.ts';
 
 interface BenchModule {
   register(bench: Bench): void | Promise<void>;
@@ -13,13 +14,24 @@ interface BenchModule {
 
 const { values, positionals: wanted } = parseArgs({
   allowPositionals: true,
-  options: { json: { type: 'boolean', default: false }, ms: { type: 'string', default: '300' } },
+  options: {
+    help: { type: 'boolean', default: false },
+    json: { type: 'boolean', default: false },
+    ms: { type: 'string', default: '300' },
+  },
 });
+if (values.help) {
+  console.log('usage: npm run bench -- micro [NAME …] [--ms N] [--json]   the cost per call of hot functions');
+  process.exit(0);
+}
 const time = Number(values.ms);
 const medians: Record<string, number> = {};
 const files = readdirSync(import.meta.dirname).filter((name) => name.endsWith('.bench.ts'));
-for (const file of files.sort()) {
-  if (wanted.length > 0 && !wanted.some((part) => file.includes(part))) continue;
+const chosen = files.sort().filter((file) => wanted.length === 0 || wanted.some((part) => file.includes(part)));
+if (chosen.length === 0) throw new Error(`no file has ${wanted.join(' or ')} in its name: ${files.join(', ')}`);
+for (const [index, file] of chosen.entries()) {
+  if (!values.json) console.error(`Step ${index + 1} of ${chosen.length}: ${file}`);
+  const noise = monitorMachine();
   const bench = new Bench({ name: file, time, warmupTime: time / 3 });
   const { register } = (await import(join(import.meta.dirname, file))) as BenchModule;
   await register(bench);
@@ -32,5 +44,6 @@ for (const file of files.sort()) {
   if (values.json) continue;
   console.log(`\n${file.replace('.bench.ts', '')}`);
   console.table(bench.table());
+  for (const warning of noise().warnings) console.log(`Warning: ${warning}`);
 }
 if (values.json) console.log(JSON.stringify(medians));

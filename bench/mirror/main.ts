@@ -1,5 +1,5 @@
 /**
- * `npm run bench:mirror`: compares a mirror with MirrorMaker 2 as the peer, and measures it with 100,000 partitions.
+ * `npm run bench -- mirror`: compares a mirror with MirrorMaker 2 as the peer, and measures it with 100,000 partitions.
  */
 import { runParts } from '../steps.ts';
 import { measureCopying } from './copying.ts';

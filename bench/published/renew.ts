@@ -14,7 +14,7 @@ import { planOf } from '../suite.ts';
 import { originOf, type PublishedRun, publishedDirectory, publishedRuns, readPublished } from './runs.ts';
 
 const usage = `usage: npm run bench -- figures [NAME …] [options]   renews docs/reference/performance.md and the READMEs
-  NAME                only these runs; the default is all but everyday, scaling and replicated, in under two hours
+  NAME                only these runs; the default is all but everyday, scaling, hosts and replicated, in under two hours
   --list              the runs, with their minutes and commands
   --go-on             skips the runs that have a result from this commit and machine
   --disk DIR          a directory on a disk (${tmpdir()})
@@ -73,14 +73,17 @@ export async function figuresCommand(args: readonly string[]): Promise<void> {
 
 /** Returns whether the run succeeded. After a failure, the stored result is unchanged and the run's output is kept. */
 export function renewRun(run: PublishedRun, values: Partial<Values>, stdout = 1): boolean {
-  const { name, command, warmSeconds } = run;
+  const { name, command, warmSeconds, isEmulated } = run;
   const [[script, ...own], call] = command.split(' -- ').map((part) => part.split(' '));
   const scratch = mkdtempSync(join(tmpdir(), 'millrace-figures-'));
-  const file = join(scratch, call === undefined ? 'result.jsonl' : 'result.json');
+  const file = join(scratch, call === undefined && !isEmulated ? 'result.jsonl' : 'result.json');
   const maxTime = `--max-time=${values['max-time'] ?? (values.rounds === undefined ? run.maxSeconds : 0)}`;
   const timing = call?.[0] === 'partitions' ? [] : [maxTime, ...wordsOf(values, ['rounds', 'seconds'])];
-  const shared = [`--warm=${values.warm ?? warmSeconds}`, ...wordsOf(values, ['disk', 'no-peer'])];
-  const output = call === undefined ? ['--results', file] : ['--', ...call, '--out', file];
+  const shared = [
+    `--warm=${values.warm ?? warmSeconds}`,
+    ...wordsOf(values, isEmulated ? ['no-peer'] : ['disk', 'no-peer']),
+  ];
+  const output = call === undefined ? [isEmulated ? '--out' : '--results', file] : ['--', ...call, '--out', file];
   try {
     const args = [...own, ...shared, ...output, ...timing];
     if (!runScript(`bench/${script}`, args, stdout)) throw new Error('its command failed');
@@ -116,5 +119,5 @@ async function runUnpublished(names: readonly string[], values: Values): Promise
     if (step === undefined) throw new Error(`there is no figure ${name}: see --list, and --rest --list`);
     return step;
   });
-  await runSteps(named.length > 0 ? named : inMemory.filter(({ name }) => !name.includes('batch=')));
+  await runSteps(named.length > 0 ? named : inMemory);
 }

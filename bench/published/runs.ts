@@ -18,6 +18,8 @@ export interface PublishedRun {
   readonly maxSeconds: number;
   /** It runs only if it is named. */
   readonly isOnRequest?: true;
+  /** It emulates hosts, with the logs in memory. It takes no `--disk`, and writes its report to `--out`. */
+  readonly isEmulated?: true;
   /** No page cites it, so its result is only printed, unless `--to` is given. */
   readonly isUnpublished?: true;
 }
@@ -62,6 +64,7 @@ export const publishedRuns: readonly PublishedRun[] = [
   run('mirror', 7, 30, 0, 'mirror/main.ts --rounds 8'),
   { ...run('everyday', 45, 15, 0, 'everyday/main.ts'), isOnRequest: true },
   { ...run('scaling', 13, 15, 0, 'scaling/main.ts'), isOnRequest: true },
+  { ...run('hosts', 17, threeNodes, 0, 'main.ts hosts'), isOnRequest: true, isEmulated: true },
   {
     ...run('replicated', 10, threeNodes, 130, `main.ts against -- claims --only streams ${rounds}`),
     isOnRequest: true,

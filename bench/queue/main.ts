@@ -1,4 +1,4 @@
-/** `npm run bench:queue`: compares `millrace/queue` with BullMQ as the peer. */
+/** `npm run bench -- queue`: compares `millrace/queue` with BullMQ as the peer. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { percentile } from '../harness/results/figures.ts';

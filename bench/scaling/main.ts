@@ -1,4 +1,4 @@
-/** `npm run bench:scaling`: what each kind of request costs with one shard and with several, beside Apache Kafka. */
+/** `npm run bench -- scaling`: what each kind of request costs with one shard and with several, beside Apache Kafka. */
 import { Deployments } from '../everyday/deployments.ts';
 import { producing } from '../everyday/requests.ts';
 import { type Measure, runParts } from '../steps.ts';

@@ -57,8 +57,8 @@ async function startAndReport(options: ShardsOptions): Promise<void> {
 async function report(sides: readonly Side[], options: ShardsOptions): Promise<void> {
   const startedAt = new Date().toISOString();
   const progress = new Progress(process.stderr);
-  for (const row of options.rows) {
-    progress.begin(row);
+  for (const [index, row] of options.rows.entries()) {
+    progress.begin(`Step ${index + 1} of ${options.rows.length}: ${row}`);
     const result = await measureRow(sides, row, options, progress);
     progress.clear();
     process.stdout.write(`\n${reportLines(reportOfRow(result)).join('\n')}\n`);

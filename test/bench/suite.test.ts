@@ -6,6 +6,8 @@ import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { parseLines, roundValues } from '#bench/harness/results/suite-lines.ts';
 import { isInMemory } from '#bench/memory-disk.ts';
+import { readOptions } from '#bench/options.ts';
+import { Progress } from '#bench/progress.ts';
 import { readPublished } from '#bench/published/runs.ts';
 import { kafkaRows } from '#tools/figures/rows.ts';
 import { renderResults } from '#tools/figures/tables.ts';
@@ -13,6 +15,7 @@ import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
+import { runStall } from './stall-load.ts';
 
 const main = resolve(import.meta.dirname, '../../bench/main.ts');
 const bench = (...args: string[]) => runCommand(process.execPath, [main, ...args]);
@@ -22,7 +25,7 @@ test('a tiny run against Millrace and the sink yields result lines, a comparison
   const directory = tempDirFor(t);
   const results = join(directory, 'results.jsonl');
   const { code, stdout, stderr } = await bench(
-    ...['--workload', 'produce-1', '--point', 'batch=10 codec=lz4 flush=1 keyed=yes', '--no-peer', '--json'],
+    ...['--workload', 'produce-1', '--workload', 'produce-10', '--no-peer', '--json'],
     ...['--rounds', '2', '--first-rounds', '0', '--seconds', '0.2', '--warm-up', '0.05', '--ballast-gb', '0'],
     ...['--results', results, '--log-root', directory],
   );
@@ -30,10 +33,9 @@ test('a tiny run against Millrace and the sink yields result lines, a comparison
   const lines = readFileSync(results, 'utf8');
   assert.equal(stdout, lines);
   const runs = parseLines(lines);
-  const point = 'produce batch=10 codec=lz4 flush=1 keyed=yes';
   assert.deepEqual(
     runs.map(({ workload }) => workload),
-    ['produce-1', point],
+    ['produce-1', 'produce-10'],
   );
   assert.equal(runs[0].suite, runs[1].suite);
   for (const run of runs) {
@@ -43,42 +45,26 @@ test('a tiny run against Millrace and the sink yields result lines, a comparison
     }
   }
   assert.doesNotMatch(stderr, /Warning/);
-  assert.match(stderr, /^\[1\/2\] produce-1\n\[2\/2\] produce batch=10/);
+  assert.match(stderr, /^Step 1 of 2: produce-1\nStep 2 of 2: produce-10/);
 
   const compared = await bench('compare', results, results, '--alpha', '1', '--all');
   assert.equal(compared.code, 0, compared.stderr);
   assert.match(compared.stdout, / 0 better, 0 worse, /);
   const page = join(directory, 'page.html');
   assert.equal((await bench('report', results, '--out', page)).code, 0);
-  assert.match(readFileSync(page, 'utf8'), /<svg[\s\S]*produce batch=10 codec=lz4/);
+  assert.match(readFileSync(page, 'utf8'), /<svg[\s\S]*produce-10/);
 });
 
-test('the stall benchmark shows that a stalled log directory delays produces but not heartbeats', async (t) => {
+test('a stalled log directory delays produces but not heartbeats', async (t) => {
   if (findProgram('cc') === null && !skipForWant(t, 'a C compiler')) return;
   const directory = tempDirFor(t);
   // Delays caused by the stalls recur in every attempt, whereas machine noise does not.
   for (let attempt = 1; ; attempt++) {
-    const results = join(directory, `results-${attempt}.jsonl`);
-    const { code, stderr } = await bench(
-      ...[
-        '--workload',
-        'stall',
-        '--no-peer',
-        '--warm',
-        '0',
-        '--rounds',
-        '1',
-        '--results',
-        results,
-        '--log-root',
-        directory,
-      ],
-    );
-    assert.equal(code, 0, stderr);
-    const [run] = parseLines(readFileSync(results, 'utf8'));
-    const [stalled] = roundValues(run, 'ours', 'longest in the stalling directory ms');
-    const [other] = roundValues(run, 'ours', 'p99 us');
-    const [beat] = roundValues(run, 'ours', 'longest heartbeat ms');
+    const options = readOptions(['--no-peer', '--warm', '0', '--rounds', '1', '--log-root', directory], 'host')!;
+    using progress = new Progress(process.stderr);
+    const [{ figures }] = (await runStall(options, progress)).rounds;
+    const names = ['longest in the stalling directory ms', 'p99 us', 'longest heartbeat ms'];
+    const [stalled, other, beat] = names.map((name) => figures[name] ?? Number.NaN);
     assert.ok(stalled > 250, `${stalled} ms`);
     assert.ok(other > 0 && beat > 0, `${other} us, ${beat} ms`);
     // A heartbeat that waits for a stall arrives just after it begins, so it too is a little faster than the write.

@@ -10,7 +10,8 @@ export const words = {
     verdict: 'Millrace is',
     better: 'better',
     worse: 'worse',
-    level: 'level',
+    same: 'equal',
+    unclear: 'inconclusive',
     uncompared: 'not compared',
     missing: 'not measured',
     confluent: 'published by Confluent',
@@ -25,7 +26,8 @@ export const words = {
     verdict: 'Millrace 的表现',
     better: '领先',
     worse: '落后',
-    level: '持平',
+    same: '持平',
+    unclear: '无法判定',
     uncompared: '未作比较',
     missing: '未测量',
     confluent: 'Confluent 公布的数据',
@@ -61,7 +63,7 @@ export function quotientOf({ figure, ratio }: FigureVerdict): number {
 /** The pairs of rounds decide whether there is a difference. Its factor is the quotient, which a reader can check. */
 export function verdictOf({ judged }: Result, language: Language): string {
   if (judged === null) return words[language].uncompared;
-  if (judged.verdict !== 'better' && judged.verdict !== 'worse') return words[language].level;
+  if (judged.verdict === 'same' || judged.verdict === 'unclear') return words[language][judged.verdict];
   const factor = Number.isFinite(Math.log(judged.ratio)) ? `${factorText(judged.ratio)}× ` : '';
   return `${factor}${words[language][judged.verdict]}`;
 }

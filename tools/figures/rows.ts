@@ -224,6 +224,20 @@ export const scalingRows: readonly ResultRow[] = [
   byShards(['mixed', 'A node of a mixed cluster', '混合集群中的一个节点'], perRecord),
 ].flat();
 
+/** The only rows that do not come from a real disk, which their labels must say. */
+export const hostRows: readonly ResultRow[] = [4, 8].flatMap((cores) =>
+  rows(
+    'hosts',
+    [
+      `Hosts with ${cores} cores`,
+      `${keyed[0].replace('100', '96')}, hosts with ${cores} cores (emulated, logs in memory)`,
+      `${keyed[1].replace('100', '96')}，${cores} 核主机（模拟，日志在内存中）`,
+    ],
+    rate('records/s'),
+    perRecord,
+  ),
+);
+
 export interface ResultTable {
   /** Names its place on the results page. */
   readonly marker: string;
@@ -246,6 +260,7 @@ export const resultTables: readonly ResultTable[] = [
   { marker: 'pooled p99', peer: apacheKafka, rows: pooled(kafkaRows) },
   { marker: 'everyday work', peer: apacheKafka, rows: everydayRows },
   { marker: 'shards', peer: apacheKafka, rows: scalingRows },
+  { marker: 'emulated hosts', peer: apacheKafka, rows: hostRows },
   { marker: 'mirror', peer: 'MirrorMaker 2', rows: [...mirrorRows, ...pooled(mirrorRows)] },
   { marker: 'job queue', peer: 'BullMQ', rows: [...queueRows, ...pooled(queueRows)] },
 ];

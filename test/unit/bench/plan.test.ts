@@ -13,32 +13,24 @@ test('the short suite includes all workloads except the long ones', () => {
   for (const name of workloadNames) assert.equal(names.includes(name), !longWorkloads.includes(name), name);
 });
 
-test('the full suite extends the short suite with more rates and points, and its names are unique', () => {
+test('the full suite extends the short suite with more rates, and its names are unique', () => {
   const full = namesOf('--full');
   assert.equal(new Set(full).size, full.length);
   for (const name of namesOf()) assert.ok(full.includes(name), name);
-  assert.ok(full.includes('latency rate=20000') && full.includes('produce batch=1 partitions=1000'));
+  assert.ok(full.includes('latency rate=20000'));
 });
 
 test('only the named workloads are run', () => {
-  assert.deepEqual(namesOf('--workload', 'fetch', '--point', 'acks=1'), ['fetch', 'produce batch=64k acks=1']);
-  assert.deepEqual(namesOf('--full', '--only', 'batch=64k codec=l'), ['produce batch=64k codec=lz4']);
+  assert.deepEqual(namesOf('--workload', 'fetch', '--workload', 'start'), ['fetch', 'start']);
+  assert.deepEqual(namesOf('--full', '--only', 'share-l'), ['share-latency']);
   assert.deepEqual(namesOf('--workload', 'latency', '--rate', '50'), ['latency rate=50']);
 });
 
 test('a non-default load is recorded under its own name', () => {
   const other = ['--connections', '1', '--in-flight', '2', '--acks', '1', '--threads', '1', '--property', 'a.b=c'];
-  assert.deepEqual(namesOf(...other, '--workload', 'produce-1', '--point', 'batch=1'), [
+  assert.deepEqual(namesOf(...other, '--workload', 'produce-1'), [
     'produce-1 connections=1 in-flight=2 acks=1 threads=1 a.b=c',
-    // A point defines its own connection count and requests.
-    'produce batch=1 threads=1 a.b=c',
   ]);
   const stored = ['--sink-stores', '--partitions', '12', '--gather', '4'];
   assert.deepEqual(namesOf(...stored, '--workload', 'fetch'), ['fetch partitions=12 gather=4 sink=stores']);
-});
-
-test('points have seven rounds like workloads, but the rounds are shorter', () => {
-  const [workload, point] = plan('--workload', 'fetch', '--point', 'acks=1');
-  assert.deepEqual([workload.options.rounds, point.options.rounds], [7, 7]);
-  assert.ok(workload.options.seconds > point.options.seconds);
 });

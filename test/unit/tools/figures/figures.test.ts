@@ -69,7 +69,7 @@ function assertIsShortFormOf(line: string, page: readonly string[]): void {
   const [label, ours, peer, verdict] = cellsOf(line.replace(/\*\*.*\*\* | \((BullMQ|MirrorMaker 2)\)/g, ''));
   const detailed = page.find((each) => each.startsWith(`| ${label} | ${ours} | ${peer} |`));
   assert.ok(detailed !== undefined, line);
-  assert.match(verdict, /^([\d.]+× (better|worse)|level|not compared)$/);
+  assert.match(verdict, /^([\d.]+× (better|worse)|equal|inconclusive|not compared)$/);
   if (verdict === 'not compared') assert.match(peer, /not measured|Confluent/);
   else assert.equal(cellsOf(detailed)[3].replace(' †', ''), verdict);
   if (!verdict.includes('×')) return;
@@ -150,10 +150,24 @@ test('the factor on both pages is the quotient of the medians, even if the pairs
   assert.match(worstOf(report), /Startup.* \| 10 ms \| 100 ms \| 10× better \|$/);
 });
 
-test('an undecided difference is level on both pages, and latencies are in milliseconds', () => {
+test('an undecided difference is inconclusive on both pages, and latencies are in milliseconds', () => {
   const report = stored('connections', [20, 50, 50, 200, 300]);
-  const row = /5,000 clients: produce latency, median of the rounds' p99 \| 0\.05 ms \| 0\.1 ms \| level \|/;
+  const row = /5,000 clients: produce latency, median of the rounds' p99 \| 0\.05 ms \| 0\.1 ms \| inconclusive \|/;
   for (const text of [pageOf(report), readmeOf(report)]) assert.match(text, row);
+});
+
+test('rounds that exclude a large difference are equal, in both languages', () => {
+  const report = stored('connections', [99, 100, 101, 100, 102]);
+  for (const text of [pageOf(report), readmeOf(report)]) assert.match(text, /5,000 clients.*p99 .* \| equal \|/);
+  assert.match(renderHeadlines(new Map([report]), 'chinese'), /持平/);
+  assert.doesNotMatch(renderHeadlines(new Map([stored('connections', [20, 50, 50, 200, 300])]), 'chinese'), /持平/);
+});
+
+test('every row of an emulated run says so, also as the worst row of the README', () => {
+  const emulated = allRows.filter(({ run }) => publishedRuns.find(({ name }) => name === run)?.isEmulated);
+  assert.equal(emulated.length, 4);
+  for (const { workload } of emulated) assert.match(workload.english, /emulated, logs in memory/);
+  assert.match(worstOf(stored('hosts', 50)), /4 cores \(emulated, logs in memory\): throughput .* 2\.0× worse/);
 });
 
 test("Confluent's figure is named as such, and has no factor", () => {
@@ -178,13 +192,13 @@ test('the worst row comes from any table, names its peer, and is shown once', ()
 test('a decided loss is worse than any undecided row, which in turn is worse than a win', () => {
   const undecided = stored('connections', [20, 50, 300, 300, 900]);
   assert.match(worstOf(undecided, stored('start', 120)), /Startup.* \| 1\.2× worse \|$/);
-  assert.match(worstOf(undecided, stored('start', 80)), /5,000 clients.* \| level \|$/);
+  assert.match(worstOf(undecided, stored('start', 80)), /5,000 clients.* \| inconclusive \|$/);
 });
 
 test("a stall shows in the pooled p99 but not in the median of the rounds' p99, and only counts if it is decided", () => {
   const once = stalled(stored('latency', [100, 100, 100, 100, 1000]));
-  assert.match(pageOf(once), /^\| One node.*median of the rounds' p99 \| 100 ms \| 100 ms \| level \|/m);
-  assert.match(pageOf(once), /^\| One node.*pooled p99 \| [\d,]{3,} ms \| 100 ms \| level \|$/m);
+  assert.match(pageOf(once), /^\| One node.*median of the rounds' p99 \| 100 ms \| 100 ms \| inconclusive \|/m);
+  assert.match(pageOf(once), /^\| One node.*pooled p99 \| [\d,]{3,} ms \| 100 ms \| inconclusive \|$/m);
   assert.doesNotMatch(readmeOf(once), /pooled/);
   const always = stalled(stored('latency', 150));
   assert.match(worstOf(always, stored('start', 200)), /pooled p99 \| [\d,]{3,} ms \| 100 ms \| 10(\.0)?× worse \|$/);
@@ -241,5 +255,5 @@ test('results of several commits are refused, and Apache Kafka without a warm-up
 
 test('a row says so if the generator was its limit', () => {
   const page = pageOf(stored('produce', 100, { warnings: [costlyGeneratorWarning] }));
-  assert.match(page, /^\| Produce.* \| level; limited by the generator \|/m);
+  assert.match(page, /^\| Produce.* \| equal; limited by the generator \|/m);
 });

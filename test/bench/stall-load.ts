@@ -1,32 +1,29 @@
 /**
  * Repeatedly stalls one of two log directories, and measures the effect on producers to the other directory and on
- * group members. For both Millrace and the peer, the stall is injected inside the broker process (stall.c).
+ * group members. The stall is injected inside the broker process (bench/stall/stall.c).
  */
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Broker, startBroker } from '../brokers.ts';
-import { compileLibrary } from '../compile.ts';
-import { batchOf } from '../load/batches.ts';
-import { maxHeartbeatLatencyMs } from '../load/classic-members.ts';
-import { type FrameSet, produceFrames } from '../load/frames.ts';
-import { waitForCoordinators } from '../load/group-client.ts';
-import { type Round, runClient } from '../load/run-client.ts';
-import type { Topic } from '../load/topic.ts';
-import { createTopic, fillTopic } from '../load/topics.ts';
-import type { Options } from '../options.ts';
-import type { NodeFiles } from '../peer/node-properties.ts';
-import type { Progress } from '../progress.ts';
-import type { Figures, Measured } from '../report.ts';
-import { type Measurable, measuredRounds, sidesOf } from '../rounds.ts';
+import { type Broker, startBroker } from '#bench/brokers.ts';
+import { compileLibrary } from '#bench/compile.ts';
+import { batchOf } from '#bench/load/batches.ts';
+import { maxHeartbeatLatencyMs } from '#bench/load/classic-members.ts';
+import { type FrameSet, produceFrames } from '#bench/load/frames.ts';
+import { waitForCoordinators } from '#bench/load/group-client.ts';
+import { type Round, runClient } from '#bench/load/run-client.ts';
+import type { Topic } from '#bench/load/topic.ts';
+import { createTopic, fillTopic } from '#bench/load/topics.ts';
+import type { Options } from '#bench/options.ts';
+import type { NodeFiles } from '#bench/peer/node-properties.ts';
+import type { Progress } from '#bench/progress.ts';
+import type { Figures, Measured } from '#bench/report.ts';
+import { type Measurable, measuredRounds, sidesOf } from '#bench/rounds.ts';
 
 const stallMs = 500;
 const everyMs = 2000;
 /** Each round spans several stalls. */
 const stallRoundSeconds = 3 * (everyMs / 1000);
 const stallWarmUpSeconds = 1;
-/** Rounds are long, so the short suite runs at most two. */
-const stallRounds = ({ rounds, full, workloads }: Options): number =>
-  full || workloads.length > 0 ? rounds : Math.min(rounds, 2);
 /** Topics per log directory. */
 const topicsEach = 3;
 const shape = { recordBytes: 100, records: 10 };
@@ -62,7 +59,7 @@ export async function runStall(options: Options, progress: Progress): Promise<Me
     ends.defer(async () => void (await broker.target.stop()));
     sides.push({ name, broker, topics: await topicsByDirectory(broker) });
   }
-  const times = { rounds: stallRounds(options), firstRounds: 0, warmSeconds: options.warmSeconds };
+  const times = { rounds: options.rounds, firstRounds: 0, warmSeconds: options.warmSeconds };
   const measured = await measuredRounds(sides, times, progress, (side, round) => stallRound(side, round, options));
   return { ...measured, details: { stallMs, everyMs, sound, stalling } };
 }

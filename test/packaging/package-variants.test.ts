@@ -41,6 +41,10 @@ describe('the npm tarball', () => {
     const fleet = await runCommand('node_modules/.bin/millrace', small.split(' '), options);
     assert.equal(fleet.code, 0, fleet.stdout + fleet.stderr);
     assert.match(fleet.stdout, /^Fleet at 200 records[\s\S]*^ {2}p99 \(ms\) .*× +inconclusive$/m);
+    const steps = 'bench scaling --shards 1,2 --nodes 1 --partitions 2 --seconds 0.1 --rounds 1 --warm-up 0 --no-out';
+    const scaling = await runCommand('node_modules/.bin/millrace', steps.split(' '), options);
+    assert.equal(scaling.code, 0, scaling.stdout + scaling.stderr);
+    assert.match(scaling.stdout, /over shards\n.*\n +Millrace +1 .*\n +Millrace +2 /);
   });
 });
 

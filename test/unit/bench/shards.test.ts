@@ -46,11 +46,11 @@ test('rows run in a fixed order, and invalid options are rejected with the cause
 });
 
 test("the suite's --shards applies only to Millrace, and appears in result names", () => {
-  const options = readOptions(['--workload', 'fetch', '--point', 'batch=1m', '--shards', '4'], 'host')!;
+  const options = readOptions(['--workload', 'fetch', '--workload', 'produce-1m', '--shards', '4'], 'host')!;
   assert.deepEqual([propertiesOf('ours', options), propertiesOf('peer', options)], [fourShards, {}]);
   assert.deepEqual(
     planOf(options).map(({ name }) => name),
-    ['fetch shards=4', 'produce batch=1m shards=4'],
+    ['fetch shards=4', 'produce-1m shards=4'],
   );
   assert.throws(() => readOptions(['--shards', '1,2'], 'host'), /--shards must be a positive integer/);
 });

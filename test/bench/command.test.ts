@@ -22,7 +22,7 @@ import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { runOurs } from '../support/apache/same-command.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { type Millrace, propertiesText, startMillrace } from '../support/nodes/millrace.ts';
-import { killOnExit } from '../support/nodes/run-command.ts';
+import { killOnExit, runCommand } from '../support/nodes/run-command.ts';
 import { jaas, saslClient } from '../support/nodes/sasl-properties.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { TestCertificates } from '../support/nodes/test-certificates.ts';
@@ -329,4 +329,23 @@ test('the partition benchmark times broker failure, recovery and shutdown on thr
   );
   assert.ok(figures['kill -9 of a node, until its partitions in use are served s'] > 0 && leading > inIsr);
   assert.ok(figures['controlled shutdown of all nodes s'] > 0 && figures['bystander max during rejoin ms'] > 0);
+});
+
+const onLinux = { skip: process.platform !== 'linux' };
+
+test('the partition stress test shows its steps and results, and warns of other programs', onLinux, async (t) => {
+  // This process and its descendants do not count as other programs, so the benchmark runs as a sibling of the loop.
+  const loop = spawn(process.execPath, ['-e', 'for (;;);']);
+  killOnExit(loop);
+  t.after(() => loop.kill('SIGKILL'));
+  const words = 'bench partitions 4 --steps 1 --format json --no-out'.split(' ');
+  const { code, stdout, stderr } = await runCommand(process.execPath, [launcher, ...words]);
+  assert.equal(code, 0, stderr);
+  assert.match(
+    stderr,
+    /Step 1 of 2: Growth.*\n.*creation so far[\s\S]*Step 2 of 2: .*first writes\n.*in use: [\d.]+ s\n/,
+  );
+  const { measurements } = parseReport(stdout, 'the output');
+  const isWarned = measurements.map(({ warnings }) => warnings.some((text) => text.startsWith('other programs used')));
+  assert.deepEqual(isWarned, [true, true]);
 });

@@ -58,6 +58,11 @@ export function stealWarnings(share = 0): string[] {
   return share > maxStolen ? [`CPU steal was ${formatNumber(share * 100)}%.`] : [];
 }
 
+/** The fields of a measurement that has no other warnings. */
+export function noiseFields({ warnings, stealShare }: HostNoise): HostNoise {
+  return { warnings: [...warnings, ...stealWarnings(stealShare)], stealShare };
+}
+
 /** Call it before a measurement, and the returned function afterwards. */
 export function monitorMachine(): () => HostNoise {
   if (process.platform !== 'linux') return () => ({ warnings: [] });

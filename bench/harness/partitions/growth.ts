@@ -6,6 +6,7 @@ import { encodeMetadataRequest } from '#engine/protocol/generated/metadata-reque
 import { Writer } from '#engine/protocol/writer.ts';
 import { clientSettings } from '#features/common/connect.ts';
 import { countText } from '#features/common/text/count-text.ts';
+import { noiseFields } from '../cluster/host-noise.ts';
 import type { BenchTarget } from '../cluster/target.ts';
 import { formatNumber } from '../results/figures.ts';
 import type { Figures } from '../results/report.ts';
@@ -47,7 +48,7 @@ export async function grow(
   try {
     for (const partitionCount of counts) {
       session.monitor.step(name, `${cluster}, creating up to ${formatNumber(partitionCount)}`);
-      const startedAtMs = Date.now();
+      const [startedAtMs, noise] = [Date.now(), session.watchHost()];
       const { latency, verified } = await bystander.during(async () => {
         const [cpuSoFar, startMs] = [nodeCpuMeter(target.local), performance.now()];
         await partitions.growTo(partitionCount);
@@ -66,7 +67,8 @@ export async function grow(
       };
       const rounds = [{ startedAtMs, endedAtMs: Date.now(), figures }];
       const workload = stage.description;
-      session.measurements.push({ name, cluster, workload, rounds, warnings: [], verified, partitionCount });
+      session.measurements.push({ name, cluster, workload, rounds, ...noiseFields(noise()), verified, partitionCount });
+      session.showResults();
       maxBystanderMs = Math.max(maxBystanderMs, figures['bystander max ms']);
       if (figures['bystander p99 ms'] > maxLatencyMs && partitionCount < counts.at(-1)!) {
         return limitReached(

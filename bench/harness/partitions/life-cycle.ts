@@ -8,9 +8,11 @@ import { inParallel } from '#engine/base/in-parallel.ts';
 import type { MetadataResponsePartition } from '#engine/protocol/generated/metadata-response.js';
 import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
+import { noiseFields } from '../cluster/host-noise.ts';
 import type { LocalNodes } from '../cluster/local-nodes.ts';
 import { chunksOf } from '../cluster/topics.ts';
 import { Histogram } from '../load/histogram.ts';
+import { formatNumber } from '../results/figures.ts';
 import type { Verification } from '../results/report.ts';
 import { totalOf } from '../results/summary.ts';
 import type { GrowthResult, StressRun } from './growth.ts';
@@ -59,7 +61,7 @@ export class LifeCycle {
   async measure(grown: GrowthResult): Promise<void> {
     const { session, target, partitions, description } = this.stressRun;
     const { written } = this.plan;
-    const startedAtMs = Date.now();
+    const [startedAtMs, noise] = [Date.now(), session.watchHost()];
     Object.assign(this.figures, grown.creation);
     this.bystanderFigures['bystander max during creation ms'] = grown.maxBystanderMs;
     try {
@@ -73,7 +75,7 @@ export class LifeCycle {
         cluster: target.facts.name,
         workload: `${this.inUse.length.toLocaleString('en')} of ${countText(partitions.count, 'partition')} in use`,
         rounds: [{ startedAtMs, endedAtMs: Date.now(), figures: { ...this.figures, ...this.bystanderFigures } }],
-        warnings: [],
+        ...noiseFields(noise()),
         verified: totalOf(this.checks),
         partitionCount: partitions.count,
       });
@@ -254,7 +256,9 @@ export class LifeCycle {
     session.monitor.step(`${target.facts.name}, ${countText(partitions.count, 'partition')}, ${step}`);
     const [cpuSoFar, startMs] = [nodeCpuMeter(target.local), performance.now()];
     return (figure, options) => {
-      this.figures[`${figure} s`] = (performance.now() - startMs) / 1000;
+      const seconds = (performance.now() - startMs) / 1000;
+      this.figures[`${figure} s`] = seconds;
+      session.monitor.note(`  ${figure}: ${formatNumber(seconds)} s`);
       if (options?.withCpu) Object.assign(this.figures, cpuSoFar(`${figure} s`));
     };
   }

@@ -27,7 +27,10 @@ export interface StressOptions {
 export async function stressTest(session: Session, options: StressOptions): Promise<void> {
   const replicas = replicasOn(session.targets, options.replicas);
   const atLimit = new Set<number>();
-  for (const [run, count] of [...new Set(options.counts)].sort((a, b) => a - b).entries()) {
+  const counts = [...new Set(options.counts)].sort((a, b) => a - b);
+  // Each run has a growth and a life cycle.
+  session.monitor.expectSteps(2 * counts.length * session.targets.length);
+  for (const [run, count] of counts.entries()) {
     if (run > 0) await session.recreateLocalNodes();
     for (const [index, target] of session.targets.entries()) {
       if (atLimit.has(index)) continue;
@@ -58,10 +61,10 @@ async function runOn(
     description: `${countText(target.brokers.length, 'broker')} and ${countText(replicas, 'replica')}`,
   };
   const maxLatencyMs = options.maxLatencyMs ?? (target.local === null ? defaultMaxLatencyMs : Number.POSITIVE_INFINITY);
-  const grown = await grow(stage, counts, maxLatencyMs);
+  const grown = await session.step(() => grow(stage, counts, maxLatencyMs));
   if (grown === null) return false;
   const inUse = options.inUse ?? Math.ceil(defaultInUseShare * count);
-  await new LifeCycle(stage, { inUse, replicas, victim, reassigned, written }).measure(grown);
+  await session.step(() => new LifeCycle(stage, { inUse, replicas, victim, reassigned, written }).measure(grown));
   return true;
 }
 

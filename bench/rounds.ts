@@ -1,8 +1,8 @@
 /** Runs a scenario, which is a function that measures one round, in the rounds of `millrace bench`. */
-import { hasTrendEnded, measureAll, RoundSeries, warmUpAll } from './harness/scenarios/rounds.ts';
+import { measureAll, RoundSeries, warmUpAll } from './harness/scenarios/rounds.ts';
 import type { Options } from './options.ts';
 import type { Progress } from './progress.ts';
-import type { Figures, Rounds, WarmUpResult } from './report.ts';
+import type { Figures, Rounds } from './report.ts';
 import type { TargetName } from './target.ts';
 
 /** A measured target, named as in the results. */
@@ -58,11 +58,6 @@ export function mergeRounds(sides: readonly Rounds[]): Rounds {
     rounds: sides.flatMap(({ rounds }) => rounds),
     warmth: Object.assign({}, ...sides.map(({ warmth }) => warmth)),
   };
-}
-
-/** For a warm-up that another program has run. */
-export function warmUpResultOf(rounds: readonly Figures[], seconds: number): WarmUpResult {
-  return { seconds, isSteady: hasTrendEnded(rounds), cold: rounds[0] };
 }
 
 /** The brokers that the options ask for. */

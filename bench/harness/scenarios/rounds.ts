@@ -76,7 +76,7 @@ export class RoundSeries<Outcome> {
 }
 
 /** Whether the later half of a warm-up has no trend. Noise alone does not prolong it, however large it is. */
-export function hasTrendEnded(rounds: readonly Figures[]): boolean {
+function hasTrendEnded(rounds: readonly Figures[]): boolean {
   return isFlat(rounds.slice(-Math.max(trend.minRounds, Math.ceil(rounds.length / 2))), trendAlpha.hint);
 }
 
@@ -150,7 +150,7 @@ export async function measureAll<Outcome>(
 }
 
 /** Alternates which side goes first. */
-export function alternateOrder<T>(all: readonly T[], round: number): readonly T[] {
+function alternateOrder<T>(all: readonly T[], round: number): readonly T[] {
   return round % 2 === 0 ? all : all.toReversed();
 }
 

@@ -13,13 +13,14 @@ import type { LeavingConnection } from '#engine/connections/moved-connection.ts'
 import { buildCommit } from '#engine/io/build-commit.ts';
 import type { ChannelLink } from '#engine/io/channel-link.ts';
 import { sharedMs, systemClock } from '#engine/io/clock.ts';
-import { collectWhenIdle } from '#engine/io/collect-when-idle.ts';
+import { collectAfterGrowth, collectWhenIdle } from '#engine/io/collect-when-idle.ts';
 import { digests } from '#engine/io/digests.ts';
 import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
 import { RealDisk } from '#engine/io/disk/real-disk.ts';
 import { SpeedPolicy } from '#engine/io/disk/speed-policy.ts';
 import { volumeSpace } from '#engine/io/disk/volume-space.ts';
+import { threadWriterWaits } from '#engine/io/disk/writer-waits.ts';
 import { jsonLogs } from '#engine/io/json-log.ts';
 import { tokenChecker } from '#engine/io/jwt.ts';
 import { kerberos } from '#engine/io/kerberos.ts';
@@ -80,12 +81,14 @@ export async function runShardWith(task: ShardTask, overrides: ShardOverrides): 
   await new Promise<void>((resolve, reject) => new ShardThread(task, overrides, tiering?.tier, resolve, reject));
 }
 
-const saturation = new SaturationTimer(() => performance.nodeTiming.idleTime);
+const saturation = new SaturationTimer(() => threadWriterWaits.idleMs);
 
 function loopTimes(): LoopTimes {
   const { active, idle } = performance.eventLoopUtilization();
   const { user, system } = process.threadCpuUsage();
-  return { busyMs: active, idleMs: idle, cpuMs: (user + system) / 1000, saturatedMs: saturation.saturatedMs };
+  // A shard that mostly waits for its writer threads would otherwise look stalled, and never be split.
+  const cpuMs = (user + system) / 1000 + threadWriterWaits.waitedMs;
+  return { busyMs: active, idleMs: idle, cpuMs, saturatedMs: saturation.saturatedMs };
 }
 
 function nativeWakeUps(): WakeUps | undefined {
@@ -172,6 +175,7 @@ class ShardThread {
     task.port.on('message', (command: ShardCommand) => this.handleCommand(command));
     this.report({ kind: 'ready', threadId });
     collectWhenIdle();
+    collectAfterGrowth();
   }
 
   private openLinks(): void {

@@ -141,8 +141,8 @@ export const sleepLimits = {
   /** Bounds on how long a request waits for wake-ups, regardless of `replica.fetch.wait.max.ms`. */
   minListenMs: 100,
   maxListenMs: 30_000,
-  /** The wait while the leader wakes no partitions, capped at a third of `replica.lag.time.max.ms`. */
-  idleListenMs: 10_000,
+  /** The usual wait, capped at a third of `replica.lag.time.max.ms`. */
+  listenMs: 10_000,
   /** The largest value of `millrace.shards.max`. */
   leaderShards: 1024,
   /**
@@ -157,7 +157,7 @@ export const summaryLimits = {
   /** A file handle has one write in flight, which may take a turn. So each shard has this many of a summary file. */
   writersPerDirectory: 16,
   /** How many logs of a directory a shard compares with their files at a time. */
-  checksAtOnce: 8,
+  checksAtOnce: 256,
   /** How long summaries gather for a request. */
   gatherMs: 20,
   /** The leaders that wait for the summaries of other replicas are opened once no new one has come for this long. */

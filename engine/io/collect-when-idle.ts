@@ -1,4 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 const checkIntervalMs = 500;
@@ -6,6 +6,10 @@ const checkIntervalMs = 500;
 const idleShare = 0.05;
 /** After this many checks, the thread has done so much work that startup garbage no longer matters. */
 const maxChecks = 60;
+const growthCheckMs = 10_000;
+const maxGrowth = 1.25;
+/** V8 collects a larger heap by itself, in steps. Doing it at once would stall the thread. */
+const maxCollectedBytes = 64 * 1024 * 1024;
 
 type Collect = (options: { type: 'major' | 'minor'; execution: 'sync'; flavor?: 'last-resort' }) => void;
 
@@ -26,6 +30,27 @@ export function collectWhenIdle(): void {
     if (utilization <= idleShare || looks === maxChecks) clearInterval(timer);
   }, checkIntervalMs);
   timer.unref();
+}
+
+/**
+ * Threads start with heaps that postpone collections under load (docs/decisions/0026), which an idle one would slowly
+ * fill with garbage. This collects such a heap whenever it has grown by a quarter.
+ */
+export function collectAfterGrowth(intervalMs = growthCheckMs): void {
+  let smallestBytes = Number.POSITIVE_INFINITY;
+  let last = performance.eventLoopUtilization();
+  let collect: Collect | undefined;
+  setInterval(() => {
+    const now = performance.eventLoopUtilization();
+    const { utilization } = performance.eventLoopUtilization(now, last);
+    last = now;
+    const { used_heap_size: usedBytes } = getHeapStatistics();
+    smallestBytes = Math.min(smallestBytes, usedBytes);
+    if (utilization > idleShare || usedBytes < maxGrowth * smallestBytes || usedBytes > maxCollectedBytes) return;
+    collect ??= collector();
+    collect({ type: 'major', execution: 'sync' });
+    smallestBytes = getHeapStatistics().used_heap_size;
+  }, intervalMs).unref();
 }
 
 export function collector(): Collect {

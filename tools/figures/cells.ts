@@ -12,6 +12,7 @@ export const words = {
     worse: 'worse',
     same: 'equal',
     unclear: 'inconclusive',
+    once: 'measured once',
     uncompared: 'not compared',
     missing: 'not measured',
     confluent: 'published by Confluent',
@@ -28,6 +29,7 @@ export const words = {
     worse: '落后',
     same: '持平',
     unclear: '无法判定',
+    once: '仅测量一次',
     uncompared: '未作比较',
     missing: '未测量',
     confluent: 'Confluent 公布的数据',
@@ -61,8 +63,10 @@ export function quotientOf({ figure, ratio }: FigureVerdict): number {
 }
 
 /** The pairs of rounds decide whether there is a difference. Its factor is the quotient, which a reader can check. */
-export function verdictOf({ judged }: Result, language: Language): string {
+export function verdictOf({ judged, rounds }: Result, language: Language): string {
   if (judged === null) return words[language].uncompared;
+  // A single round decides nothing, so even a tenfold difference would otherwise be called inconclusive.
+  if (rounds === 1) return words[language].once;
   if (judged.verdict === 'same' || judged.verdict === 'unclear') return words[language][judged.verdict];
   const factor = Number.isFinite(Math.log(judged.ratio)) ? `${factorText(judged.ratio)}× ` : '';
   return `${factor}${words[language][judged.verdict]}`;

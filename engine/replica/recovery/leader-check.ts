@@ -40,6 +40,30 @@ export async function checkAgainstLeader(peers: PeerLogs, leader: NodeId, follow
   return false;
 }
 
+/**
+ * An empty log has no batch to compare. If the partition has gone on without some records since `knownUnclean`, it may
+ * have done so below this log's start offset, and the replica would never fetch the new records there. Any other empty
+ * log keeps its offsets, because it may be elected. Resolves with false if the follower no longer follows this leader.
+ */
+export async function rewindEmptyLog(
+  peers: PeerLogs,
+  leader: NodeId,
+  follower: FollowedPartition,
+  knownUnclean: number,
+) {
+  const { log, logConfig, mirror, host } = follower.partition;
+  const mayBeAhead = follower.knowsUncleanEpochs && log.uncleanEpochs.unclean > knownUnclean && log.logStartOffset > 0;
+  if (!mayBeAhead || log.logEndOffset > log.logStartOffset || logConfig.isTiered || mirror !== undefined) return true;
+  const backoff = new Backoff(firstRetryMs, maxRetryMs);
+  while (follower.isCurrent) {
+    const start = await peers.startOf(leader, follower);
+    if (!follower.isCurrent || start >= log.logStartOffset) break;
+    if (start >= 0 && (await new Promise((done) => follower.beginAt(start, done))) === 'ok') break;
+    await pause(host.clock, backoff.nextMs());
+  }
+  return follower.isCurrent;
+}
+
 async function removeUnshared(
   follower: FollowedPartition,
   leader: NodeId,

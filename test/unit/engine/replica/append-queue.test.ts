@@ -13,6 +13,7 @@ import { AppendQueue, type AppendTarget } from '#engine/replica/append-queue.ts'
 import type { BatchJobs, ReplicaHost } from '#engine/replica/host.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
+import { packTasks, unpackOutcomes } from '#workers/batch-job.ts';
 import validateDeep from '#workers/jobs/validate-deep.ts';
 import { assertProportional } from '../../../support/nodes/growth.ts';
 import { skipWithoutPrebuilt } from '../../../support/nodes/prebuilt.ts';
@@ -97,10 +98,8 @@ test('a turn decompresses a limited number of bytes, and offloads further batche
 test('batches queued behind an offloaded batch are processed in linear time', async () => {
   const batch = testBatch();
   await assertProportional(4000, (count) => {
-    let onValidated: (outcome: Partial<CompletedBatch>) => void = () => assert.fail('nothing is away');
-    const jobs = {
-      checkBatch: (_: unknown, __: unknown, ___: unknown, done: typeof onValidated) => (onValidated = done),
-    };
+    const checks: ((outcome: Partial<CompletedBatch>) => void)[] = [];
+    const jobs = { checkBatch: (_: unknown, __: unknown, ___: unknown, done: (typeof checks)[0]) => checks.push(done) };
     const host = { clock: new SteppedClock(), checksum, compression, recordWalk: plainRecordWalk, jobs };
     let code = 0;
     const validation = validationConfig({ targetCodec: compressionCodec.zstd, targetLevel: 19 });
@@ -111,7 +110,9 @@ test('batches queued behind an offloaded batch are processed in linear time', as
     for (let tag = 0; tag <= count; tag++) queue.push(new Append(batch, 0, batch.length, -1, sink, tag));
     assert.equal(responded, 0);
     code = errorCode.NOT_LEADER_OR_FOLLOWER;
-    onValidated({ status: 'rejected', errorCode: errorCode.CORRUPT_MESSAGE, errorMessage: null, recordErrors: [] });
+    assert.equal(checks.length, batchLimits.checksPerPartition);
+    for (const done of checks)
+      done({ status: 'rejected', errorCode: errorCode.CORRUPT_MESSAGE, errorMessage: null, recordErrors: [] });
     assert.deepEqual([responded, queue.isIdle], [count + 1, true]);
   });
 });
@@ -128,7 +129,7 @@ test('batches that need the background pool are not decompressed on the shard fi
       return compression.decompressBounded(codec, bytes);
     };
     const checkBatch: BatchJobs['checkBatch'] = (batch, config, nowMs, done) => {
-      job = validateDeep([{ batch, config, nowMs }]).then(([outcome]) => done(outcome));
+      job = validateDeep(packTasks([{ batch, config, nowMs }])).then((packed) => done(unpackOutcomes(packed)[0]));
     };
     const host = {
       clock: { wallMs: Date.now },

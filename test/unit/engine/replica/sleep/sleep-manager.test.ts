@@ -77,6 +77,14 @@ test('an idle partition goes to sleep, changes leader while asleep, and wakes wi
   for (const id of [1, 2, 3]) assert.deepEqual(logOf(cluster, id).endOffsetFor(0), { epoch: 0, endOffset: 3 });
 });
 
+test('followers learn that their leader sleeps without waiting for their long polls to expire', async () => {
+  const cluster = await start(shortIdle);
+  await produce(cluster, 1);
+  const producedMs = cluster.clock.monotonicMs();
+  await untilAsleep(cluster);
+  assert.ok(cluster.clock.monotonicMs() - producedMs < sleepLimits.listenMs);
+});
+
 /** Consumers keep the replicas open while they sleep. */
 async function openAndAsleep(): Promise<ReplicaCluster> {
   const cluster = await start(shortIdle, 6);
@@ -98,6 +106,19 @@ test('an open follower stays asleep when another follower dies, and is woken by 
   assert.ok(cluster.nodes.get(2)!.partition(clusterTopic, 0).sleepState.isAsleep);
   assert.equal(await produce(cluster, 1), 1);
   assert.equal(logOf(cluster, 2).logEndOffset, 2);
+});
+
+test('a follower whose long poll is old still gets the whole lag time after a wake-up', async () => {
+  const cluster = await openAndAsleep();
+  const leadership = cluster.nodes.get(1)!.partition(clusterTopic, 0).leadership!;
+  const wokenMs = cluster.clock.monotonicMs();
+  for (const host of ['2', '3']) cluster.network.stall(host);
+  cluster.produce(1, 0, testBatch(), () => {});
+  await cluster.run(20);
+  assert.deepEqual(
+    leadership.followers.map(({ lastCaughtUpMs }) => lastCaughtUpMs >= wokenMs),
+    [true, true],
+  );
 });
 
 test('an open follower that sleeps through an election is woken by the new leader', async () => {

@@ -10,7 +10,8 @@ export const words = {
     verdict: 'Millrace is',
     better: 'better',
     worse: 'worse',
-    level: 'level',
+    same: 'equal',
+    unclear: 'inconclusive',
     once: 'measured once',
     uncompared: 'not compared',
     missing: 'not measured',
@@ -26,7 +27,8 @@ export const words = {
     verdict: 'Millrace 的表现',
     better: '领先',
     worse: '落后',
-    level: '持平',
+    same: '持平',
+    unclear: '无法判定',
     once: '仅测量一次',
     uncompared: '未作比较',
     missing: '未测量',
@@ -63,9 +65,9 @@ export function quotientOf({ figure, ratio }: FigureVerdict): number {
 /** The pairs of rounds decide whether there is a difference. Its factor is the quotient, which a reader can check. */
 export function verdictOf({ judged, rounds }: Result, language: Language): string {
   if (judged === null) return words[language].uncompared;
-  // A single round decides nothing, so even a tenfold difference would otherwise be called level.
+  // A single round decides nothing, so even a tenfold difference would otherwise be called inconclusive.
   if (rounds === 1) return words[language].once;
-  if (judged.verdict !== 'better' && judged.verdict !== 'worse') return words[language].level;
+  if (judged.verdict === 'same' || judged.verdict === 'unclear') return words[language][judged.verdict];
   const factor = Number.isFinite(Math.log(judged.ratio)) ? `${factorText(judged.ratio)}× ` : '';
   return `${factor}${words[language][judged.verdict]}`;
 }

@@ -186,7 +186,7 @@ export class Request {
 
   /** Returns a writer for the body, which `sendResponse` takes. */
   beginResponse(expectedBytes = usualResponseBytes): Writer {
-    const writer = new Writer(smallBuffer(this.replyHeaderBytes + expectedBytes));
+    const writer = new Writer(smallBuffer(this.replyHeaderBytes + expectedBytes), smallBuffer);
     writer.skip(this.replyHeaderBytes);
     return writer;
   }

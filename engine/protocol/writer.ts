@@ -39,6 +39,7 @@ export interface DeferredList {
  * For methods with `compact`, true selects the encoding of flexible versions (KIP-482).
  */
 export class Writer {
+  readonly #allocate: (length: number) => Uint8Array;
   #bytes: Uint8Array;
   #view: DataView;
   /** Where the segment being written begins in `#bytes`. */
@@ -49,8 +50,9 @@ export class Writer {
   #toDefer: { has(list: readonly unknown[]): boolean } | undefined;
   #deferred: DeferredList[] = [];
 
-  /** `memory` is the initial buffer. The Writer allocates more if that is too small. */
-  constructor(memory: Uint8Array = new Uint8Array(initialBytes)) {
+  /** `memory` is the initial buffer. If that is too small, `allocate` provides a larger one, filled with zeros. */
+  constructor(memory: Uint8Array = newBytes(initialBytes), allocate = newBytes) {
+    this.#allocate = allocate;
     this.#bytes = memory;
     this.#view = new DataView(memory.buffer, memory.byteOffset, memory.byteLength);
   }
@@ -413,14 +415,18 @@ export class Writer {
 
   #grow(length: number): number {
     const kept = this.#at - this.#segmentStart;
-    const bytes = new Uint8Array(Math.max(initialBytes, 2 * (kept + length)));
+    const bytes = this.#allocate(Math.max(initialBytes, 2 * (kept + length)));
     bytes.set(this.#bytes.subarray(this.#segmentStart, this.#at));
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer);
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#segmentStart = 0;
     this.#at = kept + length;
     return kept;
   }
+}
+
+function newBytes(length: number): Uint8Array {
+  return new Uint8Array(length);
 }
 
 function unexpectedNull(): never {

@@ -27,6 +27,8 @@ import type { BrokerServices } from '../services.ts';
  */
 const isolation = { readUncommitted: 0, readCommitted: 1 } as const;
 const [latest, earliest] = [-1, -2];
+/** V8 negates a BigInt literal, and allocates the result, each time that it evaluates one. */
+const minusOne = -1n;
 const listed: ListedOffset = { offset: -1, leaderEpoch: -1 };
 
 /** The first version with each special value. */
@@ -103,7 +105,7 @@ function* lookupsOf(
     for (const { partitionIndex: index, currentLeaderEpoch, timestamp } of distinct) {
       // The topic may have been deleted since the last turn, and its row reused.
       if (topicRow >= 0 && services.topics.generationOf(topicRow) !== generation) topicRow = -1;
-      const timestampMs = timestamp === -1n ? -1 : Number(timestamp);
+      const timestampMs = timestamp === minusOne ? -1 : Number(timestamp);
       const invalid = repeated?.has(index) ? errorCode.INVALID_REQUEST : checkTimestamp(timestampMs, version);
       const code = isolationIsKnown ? invalid : errorCode.UNKNOWN_SERVER_ERROR;
       const place = code || locatePartition(services, topicRow, index, { onlyOfLeader, currentLeaderEpoch });
@@ -167,7 +169,7 @@ function checkTimestamp(timestampMs: number, version: number): number {
 }
 
 function emptyResult(partitionIndex: number, code: number): PartitionResult {
-  return { partitionIndex, errorCode: code, timestamp: -1n, offset: -1n, leaderEpoch: -1 };
+  return { partitionIndex, errorCode: code, timestamp: minusOne, offset: minusOne, leaderEpoch: -1 };
 }
 
 /**

@@ -256,3 +256,25 @@ test('rolling back a write keeps the earlier bytes', () => {
     assert.deepEqual([...Buffer.concat(writer.segments())], [0, 0, 0, 7, 1]);
   }
 });
+
+test('a writer grows into the memory that it is given, and leaves the bytes around it alone', () => {
+  const slab = new Uint8Array(8192);
+  let usedBytes = 3;
+  const writer = new Writer(new Uint8Array(1), (length) => {
+    usedBytes += length + 3;
+    return slab.subarray(usedBytes - length - 3, usedBytes - 3);
+  });
+  const values = Array.from({ length: 300 }, (_, index) => -1 - index);
+  for (const value of values) writer.int32(value);
+  const written = writer.toBytes();
+  assert.equal(written.buffer, slab.buffer);
+  const reader = new Reader(written);
+  assert.deepEqual(
+    values.map(() => reader.int32()),
+    values,
+  );
+  assert.deepEqual(
+    [...slab.subarray(0, 3), ...slab.subarray(written.byteOffset - 3, written.byteOffset)],
+    [0, 0, 0, 0, 0, 0],
+  );
+});

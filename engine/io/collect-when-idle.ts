@@ -20,16 +20,11 @@ type Collect = (options: { type: 'major' | 'minor'; execution: 'sync'; flavor?: 
  */
 export function collectWhenIdle(): void {
   let looks = 0;
-  let last = performance.eventLoopUtilization();
-  const timer = setInterval(() => {
-    const now = performance.eventLoopUtilization();
-    const { utilization } = performance.eventLoopUtilization(now, last);
-    last = now;
+  const timer = checkIdleness(checkIntervalMs, (isIdle) => {
     looks += 1;
-    if (utilization <= idleShare) collector()({ type: 'major', execution: 'sync', flavor: 'last-resort' });
-    if (utilization <= idleShare || looks === maxChecks) clearInterval(timer);
-  }, checkIntervalMs);
-  timer.unref();
+    if (isIdle) collector()({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+    if (isIdle || looks === maxChecks) clearInterval(timer);
+  });
 }
 
 /**
@@ -38,18 +33,25 @@ export function collectWhenIdle(): void {
  */
 export function collectAfterGrowth(intervalMs = growthCheckMs): void {
   let smallestBytes = Number.POSITIVE_INFINITY;
-  let last = performance.eventLoopUtilization();
   let collect: Collect | undefined;
-  setInterval(() => {
-    const now = performance.eventLoopUtilization();
-    const { utilization } = performance.eventLoopUtilization(now, last);
-    last = now;
+  checkIdleness(intervalMs, (isIdle) => {
     const { used_heap_size: usedBytes } = getHeapStatistics();
     smallestBytes = Math.min(smallestBytes, usedBytes);
-    if (utilization > idleShare || usedBytes < maxGrowth * smallestBytes || usedBytes > maxCollectedBytes) return;
+    if (!isIdle || usedBytes < maxGrowth * smallestBytes || usedBytes > maxCollectedBytes) return;
     collect ??= collector();
     collect({ type: 'major', execution: 'sync' });
     smallestBytes = getHeapStatistics().used_heap_size;
+  });
+}
+
+/** Tells `checked` after each interval whether the thread was idle in it. */
+function checkIdleness(intervalMs: number, checked: (isIdle: boolean) => void): NodeJS.Timeout {
+  let last = performance.eventLoopUtilization();
+  return setInterval(() => {
+    const now = performance.eventLoopUtilization();
+    const { utilization } = performance.eventLoopUtilization(now, last);
+    last = now;
+    checked(utilization <= idleShare);
   }, intervalMs).unref();
 }
 

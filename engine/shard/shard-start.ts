@@ -170,7 +170,7 @@ export interface WakeUps {
 export interface LoopTimes {
   readonly busyMs: number;
   readonly idleMs: number;
-  /** CPU time and the waits for writer threads. Unlike `busyMs`, it does not grow while the thread waits for a core. */
+  /** The thread's CPU time and its waits for writer threads. Unlike `busyMs`, it leaves out its own waits for a core. */
   readonly cpuMs: number;
   /** See `SaturationTimer`. */
   readonly saturatedMs: number;

@@ -3,7 +3,7 @@ import type { ClusterShape } from '#features/common/local-cluster/layout.ts';
 import type { PreparedNode } from '#features/common/local-cluster/prepare.ts';
 import { ClusterClient } from '#test/support/clients/cluster-client.ts';
 import { makeTempDir } from '#test/support/nodes/temp-dir.ts';
-import { LocalNodes } from '../harness/cluster/local-nodes.ts';
+import { LocalNodes, type LocalOptions } from '../harness/cluster/local-nodes.ts';
 import type { Options } from '../options.ts';
 import { writeApacheHome } from '../peer/apache.ts';
 import { logRoot, propertiesOf } from '../peer/node-properties.ts';
@@ -28,14 +28,15 @@ export class BenchCluster {
   /** Leaves out the nodes that join `later`. */
   static async start(
     name: 'ours' | 'peer',
-    options: Pick<Options, 'logRoot' | 'properties' | 'shards'> & { readonly javaMemory?: readonly string[] },
+    options: Pick<Options, 'logRoot' | 'properties' | 'shards'> &
+      Pick<LocalOptions, 'securedPrefix'> & { readonly javaMemory?: readonly string[] },
     { brokers, controllers }: Pick<ClusterShape, 'brokers' | 'controllers'> = { brokers: clusterNodes, controllers: 0 },
     later: readonly number[] = [],
   ): Promise<BenchCluster> {
     const home = name === 'peer' ? makeTempDir('millrace-peer-') : undefined;
     if (home !== undefined) writeApacheHome(home, options.javaMemory);
     const setup = { parent: logRoot(options.logRoot), properties: propertiesOf(name, options), home, timeoutMs };
-    return new BenchCluster(name, await LocalNodes.start({ ...setup, count: brokers, controllers, later }));
+    return new BenchCluster(name, await LocalNodes.start({ ...setup, count: brokers, controllers, later, securedPrefix: options.securedPrefix }));
   }
 
   /** The client port and the latest process of a node that has been started. */

@@ -13,8 +13,8 @@ import { runSteps } from '../steps.ts';
 import { planOf } from '../suite.ts';
 import { originOf, type PublishedRun, publishedDirectory, publishedRuns, readPublished } from './runs.ts';
 
-const usage = `usage: npm run bench -- figures [NAME …] [options]   renews docs/reference/performance.md and the READMEs
-  NAME                only these runs; the default is those of the first table, the queue and the mirror, in under two hours
+const usage = `usage: npm run bench -- figures [NAME …] [options]   renews the results pages and the READMEs
+  NAME                only these runs; the default is the usual loads, empty partitions, the queue and the mirror, in under two hours
   --list              the runs, with their minutes and commands
   --go-on             skips the runs that have a result from this commit and machine
   --disk DIR          a directory on a disk (${tmpdir()})

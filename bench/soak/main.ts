@@ -1,4 +1,4 @@
-/** `npm run soak`: three nodes under a light load of every kind for hours. Exits with 1 if anything grows. */
+/** `npm run bench -- soak`: three nodes under a light load of every kind for hours. Exits with 1 if anything grows. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,10 +11,11 @@ import { RealSoakEnvironment } from './real-soak-environment.ts';
 import { Soak } from './soak.ts';
 import { minRunBeats } from './stability.ts';
 
-const usage = `usage: npm run soak -- [options]
+const usage = `usage: npm run bench -- soak [options]
   --minutes N      how long it runs (240); growth is judged in runs of more than ${minRunBeats / 60}
   --out PATH       the chart is PATH.svg and the samples are PATH.json, both written as it runs (results/soak)
   --log-root DIR   where the logs and the tier lie (the directory for temporary files)
+  --secured        mutual TLS on all listeners, and ACLs
   --property k=v   for the nodes' server.properties; may be repeated
 `;
 
@@ -24,6 +25,7 @@ async function main(): Promise<void> {
   const { values } = parseArgs({
     options: {
       help: { type: 'boolean', default: false },
+      secured: { type: 'boolean', default: false },
       minutes: { type: 'string', default: '240' },
       out: { type: 'string', default: 'results/soak' },
       'log-root': { type: 'string', default: tmpdir() },
@@ -36,7 +38,7 @@ async function main(): Promise<void> {
   exitOnSignals();
   const save = saverOf(values.out, 'Node 1 of three under a load of every kind');
   const root = mkdtempSync(join(values['log-root'], 'millrace-soak-'));
-  await using stage = await RealSoakEnvironment.start(root, readProperties(values.property));
+  await using stage = await RealSoakEnvironment.start(root, readProperties(values.property), values.secured);
   process.once('exit', () => rmSync(root, { recursive: true, force: true, maxRetries: 10 }));
   const soak = new Soak(stage);
   const { timeline } = soak;

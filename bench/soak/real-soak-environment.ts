@@ -2,9 +2,16 @@
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createAcls } from '#client/acls.ts';
 import { connect } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
+import type { ConnectSettings } from '#client/settings.ts';
+import { withRetries } from '#client/with-retries.ts';
+import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } from '#engine/security/acl-codes.ts';
+import { clientSettings, connectTo } from '#features/common/connect.ts';
+import { readPropertiesFile } from '#features/common/properties-file.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
+import { clientPrincipal } from '../harness/cluster/security.ts';
 import { cpuSeconds, residentMb } from '../harness/cluster/process-stats.ts';
 import { RetriableFailure } from './soak-client.ts';
 import { type Link, lastingNode, type SoakEnvironment, soakProperties } from './soak-environment.ts';
@@ -20,15 +27,18 @@ export class RealSoakEnvironment implements SoakEnvironment, AsyncDisposable {
   readonly sleep = (ms: number): Promise<void> => sleep(Math.max(0, ms));
   private readonly cluster: BenchCluster;
   private readonly tier: string;
+  private readonly clientSettings: ConnectSettings;
   private last: { readonly atMs: number; readonly cpuSeconds: number } | null = null;
 
   private constructor(cluster: BenchCluster, tier: string) {
     this.cluster = cluster;
     this.tier = tier;
+    const { security } = cluster.local;
+    this.clientSettings = security === null ? {} : clientSettings(readPropertiesFile(security.clientFile));
   }
 
   /** The logs and the tier are stored under `root`. */
-  static async start(root: string, more: Readonly<Record<string, string>>): Promise<RealSoakEnvironment> {
+  static async start(root: string, more: Readonly<Record<string, string>>, isSecured: boolean): Promise<RealSoakEnvironment> {
     const tier = join(root, 'tier');
     mkdirSync(tier);
     const properties = {
@@ -41,12 +51,15 @@ export class RealSoakEnvironment implements SoakEnvironment, AsyncDisposable {
       'millrace.http.listeners': '',
       ...more,
     };
-    return new RealSoakEnvironment(await BenchCluster.start('ours', { logRoot: root, properties }), tier);
+    const securedPrefix = isSecured ? 'soak' : undefined;
+    const cluster = await BenchCluster.start('ours', { logRoot: root, properties, securedPrefix });
+    await allowEverything(cluster);
+    return new RealSoakEnvironment(cluster, tier);
   }
 
   async link(clientId: string): Promise<Link> {
     const bootstrap = `127.0.0.1:${this.cluster.targetOf(lastingNode).port}`;
-    const client = await connect({ bootstrap, clientId, callTimeoutMs }).catch(ignoreClientError);
+    const client = await connect({ ...this.clientSettings, bootstrap, clientId, callTimeoutMs }).catch(ignoreClientError);
     if (client === null) throw new RetriableFailure(`node ${lastingNode} takes no connection`);
     return {
       send: (node, key, newestVersion, request) =>
@@ -80,6 +93,22 @@ export class RealSoakEnvironment implements SoakEnvironment, AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.cluster.stop();
   }
+}
+
+/** The load uses every feature. It gets ACLs for them, because a super user's requests would skip the authorizer's lookups. */
+async function allowEverything({ local }: BenchCluster): Promise<void> {
+  if (local.security === null) return;
+  const acls = (['Topic', 'Group', 'TransactionalId', 'Cluster'] as const).map((resource) => ({
+    resourceType: aclResource[resource],
+    resourceName: resource === 'Cluster' ? clusterName : '*',
+    patternType: aclPattern.literal,
+    principal: clientPrincipal,
+    host: '*',
+    operation: aclOperation.All,
+    permissionType: aclPermission.allow,
+  }));
+  await using admin = await connectTo({ bootstrap: local.bootstrap }, local.security.adminFile);
+  await withRetries(() => createAcls(admin, acls));
 }
 
 function ignoreClientError(error: unknown): null {

@@ -92,6 +92,6 @@ test('the published run on emulated hosts yields the rows for its cores', (t) =>
   const hosts = publishedRuns.find(({ name }) => name === 'hosts')!;
   const command = `${hosts.command} --cores 4 --partitions 3 --warm-up 0`;
   assert.ok(renewRun({ ...hosts, command }, { to, 'no-peer': true, rounds: '1', seconds: '1' }, process.stderr.fd));
-  const table = renderResults({ rows: hostRows, peer: 'Apache Kafka' }, readPublished(to));
+  const table = renderResults({ rows: hostRows, peer: 'Apache Kafka' }, readPublished(to), () => true);
   assert.equal(table.match(/4 cores \(emulated, logs in memory\): [\w ]+ \| [\d,.]+ /g)?.length, 2, table);
 });

@@ -1,8 +1,8 @@
 /** The cells that the results page and the READMEs share, so that they cannot disagree. */
 import { formatNumber, lowerIsBetter, unitOf } from '#bench/harness/results/figures.ts';
 import { type FigureVerdict, factorText } from '#bench/harness/results/verdict.ts';
-import type { Result } from './results.ts';
-import type { Language } from './rows.ts';
+import type { Result, TableResult } from './results.ts';
+import { apacheKafka, type Language } from './rows.ts';
 
 export const words = {
   english: {
@@ -21,6 +21,8 @@ export const words = {
     records: (amount: string) => `, ${amount} records/s`,
     connections: (amount: string) => `, ${amount} connections/s`,
     inUse: (amount: string) => `, ${amount} partitions in use`,
+    withRecords: (amount: string) => `, only ${amount} with records`,
+    pooled: 'pooled',
   },
   chinese: {
     workload: '负载',
@@ -38,6 +40,8 @@ export const words = {
     records: (amount: string) => `，每秒 ${amount} 条`,
     connections: (amount: string) => `，每秒 ${amount} 个连接`,
     inUse: (amount: string) => `，${amount} 个分区在使用`,
+    withRecords: (amount: string) => `，仅 ${amount} 个有消息`,
+    pooled: '各轮合并',
   },
 };
 
@@ -55,6 +59,11 @@ export function valuesOf({ row, values }: Result, language: Language): string[] 
     each === undefined ? missing : `${formatNumber(each / divisor)} ${unit}`,
   );
   return [ours, row.confluentSeconds === undefined ? peer : `${row.confluentSeconds} s (${confluent})`];
+}
+
+/** For a table whose head names Apache Kafka, although some of its rows have another peer. */
+export function withPeer(value: string, { peer }: TableResult): string {
+  return peer === apacheKafka ? value : `${value} (${peer})`;
 }
 
 /** The quotient of a row's two values. Below 1, Millrace's value is the worse one. */

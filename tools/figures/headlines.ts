@@ -1,7 +1,7 @@
 /** The README's table: the headline rows of the results page, and Millrace's worst row from any of its tables. */
-import { labelOf, quotientOf, tableLines, valuesOf, verdictOf, words } from './cells.ts';
-import { type Reports, type Result, reportsOf, resultsOf } from './results.ts';
-import { apacheKafka, type Language, resultTables } from './rows.ts';
+import { labelOf, quotientOf, tableLines, valuesOf, verdictOf, withPeer, words } from './cells.ts';
+import { allResults, type Reports, type Result } from './results.ts';
+import { apacheKafka, type Language } from './rows.ts';
 
 const isLoss = ({ judged }: Result): boolean => judged?.verdict === 'worse';
 
@@ -11,24 +11,27 @@ const isLoss = ({ judged }: Result): boolean => judged?.verdict === 'worse';
  */
 function worstOf<T extends Result>(results: readonly T[]): T | undefined {
   const losses = results.filter(isLoss);
-  const candidates = losses.length > 0 ? losses : results.filter(({ row, judged }) => judged !== null && !row.isPooled);
+  const candidates = losses.length > 0 ? losses : results.filter(({ row, judged }) => judged !== null && !row.pooledOf);
   return candidates.toSorted((a, b) => quotientOf(a.judged!) - quotientOf(b.judged!))[0];
 }
 
+/** The median of the rounds' p99 can hide stalls, so it never stands without the pooled p99. */
+function valuesWithPooled(result: Result, results: readonly Result[], language: Language): string[] {
+  const values = valuesOf(result, language);
+  const pooled = results.find(({ row }) => row.pooledOf === result.row);
+  if (pooled === undefined) return values;
+  return valuesOf(pooled, language).map((value, side) => `${values[side]} (${words[language].pooled} ${value})`);
+}
+
 export function renderHeadlines(reports: Reports, language: Language): string {
-  const results = resultTables.flatMap(({ rows, peer }) =>
-    resultsOf(rows, reportsOf(rows, reports)).map((result) => ({ ...result, peer })),
-  );
+  const results = allResults(reports);
   const worst = worstOf(results);
-  const shown = [...results.filter((each) => each.row.isHeadline && each !== worst), ...(worst ? [worst] : [])];
+  const headlines = results.filter((each) => each.row.headline !== undefined && each !== worst);
+  const shown = [...headlines.toSorted((a, b) => a.row.headline! - b.row.headline!), ...(worst ? [worst] : [])];
   const rows = shown.map((result) => {
-    const [ours, peer] = valuesOf(result, language);
-    return [
-      `${result === worst ? words[language].worst : ''}${labelOf(result, language)}`,
-      ours,
-      result.peer === apacheKafka ? peer : `${peer} (${result.peer})`,
-      verdictOf(result, language),
-    ];
+    const [ours, peer] = valuesWithPooled(result, results, language);
+    const label = `${result === worst ? words[language].worst : ''}${labelOf(result, language)}`;
+    return [label, ours, withPeer(peer, result), verdictOf(result, language)];
   });
   return tableLines([words[language].workload, 'Millrace', apacheKafka, words[language].verdict], rows).join('\n');
 }

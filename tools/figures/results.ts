@@ -5,7 +5,7 @@ import { latencyFigures, summaryOf } from '#bench/harness/results/summary.ts';
 import { defaultSignificance, type FigureVerdict, judgeFigure } from '#bench/harness/results/verdict.ts';
 import { unsustainedWarning } from '#bench/harness/scenarios/figures.ts';
 import { originOf, publishedRuns } from '#bench/published/runs.ts';
-import { anyRate, type ResultRow } from './rows.ts';
+import { anyRate, type ResultRow, type ResultTable, resultTables } from './rows.ts';
 
 export type Reports = ReadonlyMap<string, BenchReport>;
 
@@ -16,7 +16,7 @@ const partitionsInUse = /^([\d,]+) of [\d,]+ partitions in use/;
 
 /** A setting of the run, as its report states it. */
 export interface Condition {
-  readonly kind: 'records' | 'connections' | 'inUse';
+  readonly kind: 'records' | 'connections' | 'inUse' | 'withRecords';
   readonly amount: string;
 }
 
@@ -33,6 +33,18 @@ export interface Result {
   readonly warnings: readonly string[];
   /** The clusters that fell behind the row's fixed rate. */
   readonly behind: readonly string[];
+}
+
+export interface TableResult extends Result {
+  readonly peer: string;
+}
+
+export function resultsOfTable({ rows, peer }: Omit<ResultTable, 'marker'>, reports: Reports): TableResult[] {
+  return resultsOf(rows, reportsOf(rows, reports)).map((result) => ({ ...result, peer }));
+}
+
+export function allResults(reports: Reports): TableResult[] {
+  return resultTables.flatMap((table) => resultsOfTable(table, reports));
 }
 
 /** The reports of these rows. Throws if they come from different commits or machines. */
@@ -69,7 +81,7 @@ function resultOf(row: ResultRow, report: BenchReport | undefined): Result | nul
   if (report === undefined || first === undefined) return null;
   const listed = report.measurements.filter(({ name }) => name === first.name);
   const [ours, peer] = [0, 1].map((index) => listed.find(({ cluster }) => cluster === report.clusters[index]?.name));
-  const summarize = row.isPooled ? pooledFiguresOf : mediansOf;
+  const summarize = row.pooledOf ? pooledFiguresOf : mediansOf;
   const { warmSeconds } = publishedRuns.find(({ name }) => name === row.run)!;
   const isCold = peer !== undefined && warmUpOf(report, peer.cluster) < warmSeconds;
   const warnings = [
@@ -82,7 +94,7 @@ function resultOf(row: ResultRow, report: BenchReport | undefined): Result | nul
   const isComparable = ours !== undefined && peer !== undefined && !isCold && !isBehind(peer);
   return {
     row,
-    condition: conditionOf(first),
+    condition: conditionOf(row, first),
     values: [ours, peer].map((each) => each && summarize(each)[row.figure]),
     rounds: first.rounds.length,
     nodeCpuSeconds: figures.filter(([name]) => name.startsWith(nodeCpuPrefix(row.figure))).map(([, value]) => value),
@@ -105,8 +117,8 @@ function isBehind({ warnings }: Measurement): boolean {
   return warnings.some((text) => text.startsWith(unsustainedWarning));
 }
 
-function conditionOf({ name, workload }: Measurement): Condition | null {
+function conditionOf({ isMostlyEmpty }: ResultRow, { name, workload }: Measurement): Condition | null {
   const [rate, inUse] = [rateInName.exec(name), partitionsInUse.exec(workload)];
   if (rate !== null) return { kind: rate[2] as Condition['kind'], amount: rate[1] };
-  return inUse && { kind: 'inUse', amount: inUse[1] };
+  return inUse && { kind: isMostlyEmpty ? 'withRecords' : 'inUse', amount: inUse[1] };
 }

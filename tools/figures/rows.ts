@@ -1,4 +1,4 @@
-/** The rows of the results page. The README shows the headlines in this order, and whichever row is worst. */
+/** The rows of the results pages. The README shows the headlines, and whichever row is worst. */
 
 export type Language = 'english' | 'chinese';
 export type Label = Readonly<Record<Language, string>>;
@@ -13,9 +13,12 @@ export interface ResultRow {
   readonly figure: string;
   readonly workload: Label;
   readonly quantity: Label;
-  readonly isHeadline?: boolean;
-  /** The percentile covers the records of all rounds. Every other row is the median of the rounds. */
-  readonly isPooled?: boolean;
+  /** Its position in the README's table. Of a p99, the README shows the pooled row. */
+  readonly headline?: number | undefined;
+  /** This row has the same percentile as that one, but over the records of all rounds. Other rows are medians. */
+  readonly pooledOf?: ResultRow;
+  /** Only the partitions in use have records. */
+  readonly isMostlyEmpty?: boolean;
   /** What a median p99 measures. Each such row also has a pooled one. */
   readonly latency?: Label;
   /** The closest figure that Confluent has published. The page explains how its conditions differ. */
@@ -40,7 +43,7 @@ function medianP99(figure: string, english: string, chinese: string): Labelled {
   return [figure, `${english}, median of the rounds' p99`, `${chinese}，各轮 p99 的中位数`, { latency }];
 }
 
-const headline = (figure: Labelled): Labelled => having(figure, { isHeadline: true });
+const headline = (position: number, figure: Labelled): Labelled => having(figure, { headline: position });
 const rate = (figure: string): Labelled => [figure, 'throughput', '吞吐量'];
 const cpu = (figure: string): Labelled => [figure, 'CPU time', 'CPU 时间'];
 const memory = (figure: string): Labelled => [figure, 'memory', '内存'];
@@ -63,16 +66,16 @@ function beside(measurement: string, english: string, chinese: string): ResultRo
 }
 
 /** CPU time is only compared at the highest rate. At a fixed rate, a slower broker saves some by batching more. */
-export const kafkaRows: readonly ResultRow[] = [
-  rows('keyed', ['Keyed records at the highest', ...keyed], headline(rate('records/s')), perRecord, brokerMemory),
+const loadRows: readonly ResultRow[] = [
+  rows('keyed', ['Keyed records at the highest', ...keyed], headline(1, rate('records/s')), perRecord, brokerMemory),
   rows('keyed', [`Keyed records at ${anyRate}`, ...keyed], p50, p99),
   rows(
     'produce',
     ['Produce', 'Produce, 128 KiB batches, 1 replica', '生产，128 KiB 批次，1 副本'],
-    headline(rate('produced MB/s')),
+    headline(4, rate('produced MB/s')),
     cpu('broker CPU for producing s/GB'),
   ),
-  rows('durable', ['Durable keyed records at the highest', ...durable], headline(rate('MB/s')), perRecord),
+  rows('durable', ['Durable keyed records at the highest', ...durable], headline(5, rate('MB/s')), perRecord),
   rows('durable', [`Durable keyed records at ${anyRate}`, ...durable], p50, p99),
   rows('single-records', ['produce-1', 'Produce, single records', '生产，单条消息'], rate('requests/s')),
   rows('java-producer', ['java-produce', 'Java producer', 'Java 生产者'], rate('records/s')),
@@ -83,11 +86,11 @@ export const kafkaRows: readonly ResultRow[] = [
     ['produce p50 ms', 'produce p50', '生产 p50'],
     medianP99('produce p99 ms', 'produce latency', '生产延迟'),
   ),
-  rows('latency', [`Latency at ${anyRate}`, 'One node', '单节点'], p50, headline(p99)),
+  rows('latency', [`Latency at ${anyRate}`, 'One node', '单节点'], p50, headline(6, p99)),
   rows(
     'connections',
     ['claim connections-5000', '5,000 clients', '5,000 个客户端'],
-    headline(medianP99('p99 us', 'produce latency', '生产延迟')),
+    medianP99('p99 us', 'produce latency', '生产延迟'),
   ),
   rows(
     'fleet',
@@ -98,7 +101,7 @@ export const kafkaRows: readonly ResultRow[] = [
     ],
     p50,
     p99,
-    headline(brokerMemory),
+    headline(7, ['broker memory MB', 'memory, with JVM heaps of 1 GB', '内存，JVM 堆为 1 GB']),
   ),
   rows('neighbours', ['A small topic', 'A small topic alone', '单独的小主题'], p50, p99),
   beside('bulk', 'bulk producers', '批量生产者'),
@@ -110,15 +113,18 @@ export const kafkaRows: readonly ResultRow[] = [
   beside('compaction', 'compaction', '日志压实'),
   rows(
     'failover',
-    ['cluster-failover leader', 'Leader process killed', 'leader 进程被终止'],
-    headline(['leader killed, produced ms', 'until a write succeeds', '直到写入成功']),
+    ['cluster-failover leader', 'Leader process killed, its host survives', 'leader 进程被终止，主机仍在运行'],
+    headline(8, ['leader killed, produced ms', 'until a write succeeds', '直到写入成功']),
   ),
   rows(
     'failover',
-    ['cluster-failover controller', 'Controller process killed', '控制器进程被终止'],
-    headline(['controller killed, topic made ms', 'until a topic is created', '直到主题创建成功']),
+    ['cluster-failover controller', 'Controller process killed, its host survives', '控制器进程被终止，主机仍在运行'],
+    ['controller killed, topic made ms', 'until a topic is created', '直到主题创建成功'],
   ),
   rows('start', ['start', 'Startup', '启动'], ['warm ms', 'until the first response', '直到首次响应']),
+].flat();
+
+const emptyRows: readonly ResultRow[] = [
   rows(
     'partitions-1',
     ['Life cycle', '2,000,000 partitions, 1 replica', '2,000,000 个分区，1 副本'],
@@ -131,21 +137,21 @@ export const kafkaRows: readonly ResultRow[] = [
     'partitions-3',
     ['Life cycle', '2,000,000 partitions, 3 replicas', '2,000,000 个分区，3 副本'],
     ...grown,
-    headline(having(shutdown, { confluentSeconds: 32 })),
-    restart,
+    having(shutdown, { confluentSeconds: 32 }),
+    headline(10, restart),
     ['kill -9 of a node, until its partitions in use are served s', 'failover of those in use', '使用中分区的故障转移'],
-    headline([
+    [
       'kill -9 of a node, until it leads no partition s',
       'failover of all partitions',
       '全部分区的故障转移',
       { confluentSeconds: 37 },
-    ]),
+    ],
     ['its restart, until it leads and serves again s', 'rejoin', '重新加入'],
     ['memory after the rejoin MB', 'memory after the rejoin', '重新加入后的内存'],
   ),
-].flat();
+].flatMap((own) => own.map((row) => ({ ...row, isMostlyEmpty: true })));
 
-const writtenFigures: Labelled[] = [
+const writtenFigures = (restartHeadline?: number): Labelled[] => [
   ['first records in all other partitions s', 'first records', '首批消息'],
   memory('memory of all nodes MB'),
   ['kill -9 of a node, until its partitions in use are served s', 'failover of those in use', '使用中分区的故障转移'],
@@ -166,7 +172,12 @@ const writtenFigures: Labelled[] = [
     'restart, until those in use are served',
     '重启，直到使用中的分区可用',
   ],
-  ['restart, until all partitions are in sync s', 'restart, until all are in sync', '重启，直到全部分区同步'],
+  [
+    'restart, until all partitions are in sync s',
+    'restart, until all are in sync',
+    '重启，直到全部分区同步',
+    { headline: restartHeadline },
+  ],
   [
     'recovery after kill -9, until all partitions are in sync s',
     'kill -9 of all nodes, until all are in sync',
@@ -175,20 +186,20 @@ const writtenFigures: Labelled[] = [
   ['reading every record back s', 'reading every record', '读取全部消息'],
 ];
 
-export const writtenRows: readonly ResultRow[] = [
+const writtenRows: readonly ResultRow[] = [
   rows(
     'partitions-compared',
     ['Life cycle', '6,000 written partitions, 3 replicas', '6,000 个有消息的分区，3 副本'],
-    ...writtenFigures,
+    ...writtenFigures(9),
   ),
   rows(
     'partitions-written',
     ['Life cycle', '200,000 written partitions, 3 replicas', '200,000 个有消息的分区，3 副本'],
-    ...writtenFigures,
+    ...writtenFigures(),
   ),
 ].flat();
 
-export const queueRows: readonly ResultRow[] = rows(
+const queueRows: readonly ResultRow[] = rows(
   'queue',
   ['job-queue', 'Jobs', '任务'],
   ['concurrency 1 jobs/s', 'processed at concurrency 1', '并发度为 1 时的处理速率'],
@@ -199,7 +210,7 @@ export const queueRows: readonly ResultRow[] = rows(
   medianP99('p99 us', 'from `add` to the handler', '从 `add` 到处理函数'),
 );
 
-export const mirrorRows: readonly ResultRow[] = [
+const mirrorRows: readonly ResultRow[] = [
   rows(
     'mirror',
     ['mirror-copying', 'Mirroring 6 partitions', '镜像 6 个分区'],
@@ -230,7 +241,7 @@ const bySize = ([codec, english, chinese]: Labelled): Labelled[] => [
 ];
 const everyday = (load: Labelled, ...figures: Labelled[]): ResultRow[] => rows('everyday', load, ...figures);
 
-export const everydayRows: readonly ResultRow[] = [
+const everydayRows: readonly ResultRow[] = [
   everyday(['produce-lz4', 'Produce, LZ4', '生产，LZ4'], ...ofRequests),
   everyday(['log-append-time', 'Produce, `LogAppendTime`', '生产，`LogAppendTime`'], ...ofRequests),
   ...codecs.flatMap(bySize).map(([load, english, chinese]) => {
@@ -259,7 +270,7 @@ const byShards = ([load, english, chinese]: Labelled, ...figures: Labelled[]): R
   ...rows('scaling', [`${load}-several`, `${english}, 4 shards`, `${chinese}，4 个分片`], ...figures),
 ];
 
-export const scalingRows: readonly ResultRow[] = [
+const scalingRows: readonly ResultRow[] = [
   byShards(['produce', 'Produce to 16 partitions', '向 16 个分区生产'], ...ofRequests),
   byShards(['list-offsets', 'List 50 end offsets', '查询 50 个末端位移'], ...ofRequests),
   byShards(['commit-offsets', 'Commit 100 offsets', '提交 100 个位移'], ...ofRequests),
@@ -267,8 +278,10 @@ export const scalingRows: readonly ResultRow[] = [
   byShards(['mixed', 'A node of a mixed cluster', '混合集群中的一个节点'], perRecord),
 ].flat();
 
+export const emulatedCores = [2, 4, 8];
+
 /** The only rows that do not come from a real disk, which their labels must say. */
-export const hostRows: readonly ResultRow[] = [4, 8].flatMap((cores) =>
+export const hostRows: readonly ResultRow[] = emulatedCores.flatMap((cores, index) =>
   rows(
     'hosts',
     [
@@ -276,13 +289,14 @@ export const hostRows: readonly ResultRow[] = [4, 8].flatMap((cores) =>
       `${keyed[0].replace('100', '96')}, hosts with ${cores} cores (emulated, logs in memory)`,
       `${keyed[1].replace('100', '96')}，${cores} 核主机（模拟，日志在内存中）`,
     ],
-    rate('records/s'),
+    // The README has the two real cores instead of the two emulated ones.
+    having(rate('records/s'), { headline: index === 0 ? undefined : index + 1 }),
     perRecord,
   ),
 );
 
 export interface ResultTable {
-  /** Names its place on the results page. */
+  /** Names its place on the second results page. */
   readonly marker: string;
   readonly peer: string;
   readonly rows: readonly ResultRow[];
@@ -290,21 +304,25 @@ export interface ResultTable {
 
 export const apacheKafka = 'Apache Kafka';
 
-function pooled(medians: readonly ResultRow[]): ResultRow[] {
-  return medians.flatMap(({ latency, ...row }) => {
-    if (latency === undefined) return [];
+/** Puts the pooled p99 after each median of the rounds' p99. */
+function withPooled(all: readonly ResultRow[]): ResultRow[] {
+  return all.flatMap((row) => {
+    const { latency, ...rest } = row;
+    if (latency === undefined) return [row];
+    const median = { ...row, headline: undefined };
     const quantity = { english: `${latency.english}, pooled p99`, chinese: `${latency.chinese}，各轮合并的 p99` };
-    return [{ ...row, quantity, isPooled: true, isHeadline: false }];
+    return [median, { ...rest, quantity, pooledOf: median }];
   });
 }
 
+/** All runs of one table must come from the same commit and machine. */
 export const resultTables: readonly ResultTable[] = [
-  { marker: 'figures', peer: apacheKafka, rows: kafkaRows },
-  { marker: 'pooled p99', peer: apacheKafka, rows: pooled(kafkaRows) },
+  { marker: 'figures', peer: apacheKafka, rows: withPooled(loadRows) },
+  { marker: 'empty partitions', peer: apacheKafka, rows: emptyRows },
   { marker: 'written partitions', peer: apacheKafka, rows: writtenRows },
   { marker: 'everyday work', peer: apacheKafka, rows: everydayRows },
   { marker: 'shards', peer: apacheKafka, rows: scalingRows },
   { marker: 'emulated hosts', peer: apacheKafka, rows: hostRows },
-  { marker: 'mirror', peer: 'MirrorMaker 2', rows: [...mirrorRows, ...pooled(mirrorRows)] },
-  { marker: 'job queue', peer: 'BullMQ', rows: [...queueRows, ...pooled(queueRows)] },
+  { marker: 'mirror', peer: 'MirrorMaker 2', rows: withPooled(mirrorRows) },
+  { marker: 'job queue', peer: 'BullMQ', rows: withPooled(queueRows) },
 ];

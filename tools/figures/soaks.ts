@@ -7,7 +7,7 @@ import type { Timeline } from '#bench/soak/soak.ts';
 import { verdictOf } from '#bench/soak/stability.ts';
 
 const soaks = [
-  { file: 'soak', what: 'Three real nodes', command: 'npm run soak' },
+  { file: 'soak', what: 'Three real nodes', command: 'npm run bench -- soak' },
   { file: 'simulated-day', what: 'Three simulated nodes', command: 'node test/simulation/day/main.ts' },
 ] as const;
 

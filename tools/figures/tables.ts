@@ -1,10 +1,10 @@
-/** The tables of the results page, with the interval of each verdict and the conditions of each run. */
+/** The tables of the results pages, with the interval of each verdict and the conditions of each run. */
 import { formatNumber } from '#bench/harness/results/figures.ts';
 import type { BenchReport } from '#bench/harness/results/report.ts';
 import { intervalText } from '#bench/harness/results/verdict.ts';
-import { labelOf, tableLines, valuesOf, verdictOf, words } from './cells.ts';
-import { type Reports, type Result, reportsOf, resultsOf, warmUpOf } from './results.ts';
-import type { ResultTable } from './rows.ts';
+import { labelOf, tableLines, valuesOf, verdictOf, withPeer, words } from './cells.ts';
+import { type Reports, type Result, reportsOf, resultsOfTable, type TableResult, warmUpOf } from './results.ts';
+import { apacheKafka, type ResultTable } from './rows.ts';
 
 /** Such a warning is spelled out in its row, and the others are marked with a dagger. */
 const blamesGenerator = (warning: string): boolean => /\bthe generator\b/i.test(warning);
@@ -21,11 +21,18 @@ function remarksOf(result: Result): string {
   return `${remarks.join('; ')}${warnings.every(blamesGenerator) ? '' : ' †'}`;
 }
 
-function cellsOf(result: Result): string[] {
-  const { nodeCpuSeconds } = result;
+export function detailedHead(peer = apacheKafka): string[] {
+  return [words.english.workload, 'Millrace', peer, words.english.verdict, '99% interval'];
+}
+
+/** `headPeer` is the one that the table's head names. The interval of a pooled p99 would be that of the rounds' p99. */
+export function detailedCells(result: TableResult, headPeer = apacheKafka): string[] {
+  const { row, judged, nodeCpuSeconds } = result;
   const [ours, peer] = valuesOf(result, 'english');
   const cpu = nodeCpuSeconds.length === 0 ? '' : ` (CPU ${nodeCpuSeconds.map(formatNumber).join(' + ')})`;
-  return [labelOf(result, 'english'), ours + cpu, peer, remarksOf(result)];
+  const interval = judged === null || row.pooledOf ? null : intervalText(judged);
+  const named = result.peer === headPeer ? peer : withPeer(peer, result);
+  return [labelOf(result, 'english'), ours + cpu, named, remarksOf(result), interval ?? ''];
 }
 
 function originLines(reports: Reports): string[] {
@@ -50,16 +57,18 @@ function notesOf(run: string, report: BenchReport, results: readonly Result[]): 
   ];
 }
 
-/** Throws if the runs come from several commits. */
-export function renderResults({ rows, peer }: Omit<ResultTable, 'marker'>, all: Reports): string {
+/** The rows that pass `isShown`, and the notes on the runs of all. Throws if those come from several commits. */
+export function renderResults(
+  table: Omit<ResultTable, 'marker'>,
+  all: Reports,
+  isShown: (result: TableResult) => boolean,
+): string {
+  const { rows, peer } = table;
+  const results = resultsOfTable(table, all);
+  const cells = results.filter(isShown).map((each) => detailedCells(each, peer));
+  const lines = cells.length === 0 ? [] : tableLines(detailedHead(peer), cells);
   const reports = reportsOf(rows, all);
-  const results = resultsOf(rows, reports);
-  const head = [words.english.workload, 'Millrace', peer, words.english.verdict];
-  // The intervals and notes of pooled percentiles would repeat those of the rounds' p99.
-  if (rows.every(({ isPooled }) => isPooled)) return tableLines(head, results.map(cellsOf)).join('\n');
-  const intervalOf = ({ row, judged }: Result) => (judged === null || row.isPooled ? null : intervalText(judged));
-  const cells = results.map((each) => [...cellsOf(each), intervalOf(each) ?? '']);
   const byRun = Map.groupBy(results, ({ row }) => row.run);
   const notes = [...reports].flatMap(([run, report]) => notesOf(run, report, byRun.get(run)!));
-  return [...tableLines([...head, '99% interval'], cells), ...originLines(reports), ...notes].join('\n').trimEnd();
+  return [...lines, ...originLines(reports), ...notes].join('\n').trim();
 }

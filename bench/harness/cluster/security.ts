@@ -18,6 +18,7 @@ import { makeAuthority, makeCertificate } from '#features/common/certificates/is
 import { connectTo } from '#features/common/connect.ts';
 import type { LocalNode } from '#features/common/local-cluster/layout.ts';
 
+export const clientPrincipal = 'User:CN=client';
 const host = '127.0.0.1';
 const grants = [
   ['Topic', ['Create', 'Delete', 'Describe', 'Read', 'Write']],
@@ -66,7 +67,7 @@ export class LocalSecurity {
         resourceType: aclResource[resource],
         resourceName: resource === 'Cluster' ? clusterName : prefix,
         patternType: resource === 'Cluster' ? aclPattern.literal : aclPattern.prefixed,
-        principal: 'User:CN=client',
+        principal: clientPrincipal,
         host: '*',
         operation: aclOperation[operation],
         permissionType: aclPermission.allow,

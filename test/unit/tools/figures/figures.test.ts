@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { type BenchReport, costlyGeneratorWarning, type Measurement } from '#bench/harness/results/report.ts';
 import { unsustainedWarning } from '#bench/harness/scenarios/figures.ts';
 import { publishedRuns, readPublished } from '#bench/published/runs.ts';
+import { conclusionOf, contradictions, renderConclusions, renderEvidence } from '#tools/figures/conclusions.ts';
+import { renderCoresChart } from '#tools/figures/cores-chart.ts';
 import { renderHeadlines } from '#tools/figures/headlines.ts';
 import { freshFiles, withFigures } from '#tools/figures/main.ts';
 import { resultsOf } from '#tools/figures/results.ts';
@@ -16,7 +18,10 @@ type Stored = [string, BenchReport];
 
 const allRows = resultTables.flatMap(({ rows }) => rows);
 const runs = [...new Set(allRows.map(({ run }) => run))];
-const pageOf = (...reports: Stored[]) => resultTables.map((table) => renderResults(table, new Map(reports))).join('\n');
+const detailsOf = (...reports: Stored[]) =>
+  resultTables.map((table) => renderResults(table, new Map(reports), (each) => !conclusionOf(each))).join('\n');
+/** Both results pages. */
+const pageOf = (...reports: Stored[]) => `${renderEvidence(new Map(reports))}\n${detailsOf(...reports)}`;
 const readmeOf = (...reports: Stored[]) => renderHeadlines(new Map(reports), 'english');
 const worstOf = (...reports: Stored[]) =>
   readmeOf(...reports)
@@ -66,8 +71,9 @@ function stalled(report: Stored): Stored {
 
 /** A row of the README has the cells of a row of the results page, and its factor is the quotient of its numbers. */
 function assertIsShortFormOf(line: string, page: readonly string[]): void {
-  const [label, ours, peer, verdict] = cellsOf(line.replace(/\*\*.*\*\* | \((BullMQ|MirrorMaker 2)\)/g, ''));
-  const detailed = page.find((each) => each.startsWith(`| ${label} | ${ours} | ${peer} |`));
+  const plain = (text: string) => text.replace(/\*\*.*\*\* | \((BullMQ|MirrorMaker 2|pooled [^)]*)\)/g, '');
+  const [label, ours, peer, verdict] = cellsOf(plain(line));
+  const detailed = page.find((each) => plain(each).startsWith(`| ${label} | ${ours} | ${peer} |`));
   assert.ok(detailed !== undefined, line);
   assert.match(verdict, /^([\d.]+× (better|worse)|equal|inconclusive|not compared)$/);
   if (verdict === 'not compared') assert.match(peer, /not measured|Confluent/);
@@ -84,7 +90,7 @@ test('the figures in the docs match the stored results', () => {
 });
 
 test('results/ has only what the results page cites', () => {
-  const page = readSource('docs/reference/performance.md');
+  const page = readSource('docs/reference/performance.md') + readSource('docs/reference/measurements.md');
   const files = listFiles().filter((path) => path.startsWith('results/'));
   const isCited = (path: string): boolean => {
     const name = /^results\/published\/([\w-]+)\.(json|svg)$/.exec(path)?.[1];
@@ -130,7 +136,7 @@ test("the README's rows match the results page, in both languages", () => {
       assert.deepEqual(chinese.match(/\d+/g)!.sort(), english.match(/\d+/g)!.sort());
       const missing = allRows.filter((row) => !paired.some(([run]) => run === row.run));
       assert.equal(page.filter((line) => /^\|[^|]+\| not measured \|/.test(line)).length, missing.length);
-      assert.equal(page.filter((line) => line.startsWith('|')).length, 2 * resultTables.length + allRows.length);
+      assert.equal(page.filter((line) => /^\| (?!workload |--- )/.test(line)).length, allRows.length);
     }),
     { numRuns: 40 },
   );
@@ -153,32 +159,34 @@ test('the factor on both pages is the quotient of the medians, even if the pairs
 test('an undecided difference is inconclusive on both pages, and latencies are in milliseconds', () => {
   const report = stored('connections', [20, 50, 50, 200, 300]);
   const row = /5,000 clients: produce latency, median of the rounds' p99 \| 0\.05 ms \| 0\.1 ms \| inconclusive \|/;
-  for (const text of [pageOf(report), readmeOf(report)]) assert.match(text, row);
+  assert.match(pageOf(report), row);
+  assert.match(readmeOf(stored('latency', [20, 50, 50, 200, 300])), /One node.*p99 .* \| inconclusive \|/);
 });
 
 test('rounds that exclude a large difference are equal, in both languages', () => {
-  const report = stored('connections', [99, 100, 101, 100, 102]);
-  for (const text of [pageOf(report), readmeOf(report)]) assert.match(text, /5,000 clients.*p99 .* \| equal \|/);
+  const report = stored('latency', [99, 100, 101, 100, 102]);
+  for (const text of [pageOf(report), readmeOf(report)]) assert.match(text, /One node.*p99 .* \| equal \|/);
   assert.match(renderHeadlines(new Map([report]), 'chinese'), /持平/);
-  assert.doesNotMatch(renderHeadlines(new Map([stored('connections', [20, 50, 50, 200, 300])]), 'chinese'), /持平/);
+  assert.doesNotMatch(renderHeadlines(new Map([stored('latency', [20, 50, 50, 200, 300])]), 'chinese'), /持平/);
 });
 
 test('every row of an emulated run says so, also as the worst row of the README', () => {
   const emulated = allRows.filter(({ run }) => publishedRuns.find(({ name }) => name === run)?.isEmulated);
-  assert.equal(emulated.length, 4);
+  assert.equal(emulated.length, 6);
   for (const { workload } of emulated) assert.match(workload.english, /emulated, logs in memory/);
-  assert.match(worstOf(stored('hosts', 50)), /4 cores \(emulated, logs in memory\): throughput .* 2\.0× worse/);
+  assert.match(worstOf(stored('hosts', 50)), /2 cores \(emulated, logs in memory\): throughput .* 2\.0× worse/);
 });
 
 test("Confluent's figure is named as such, and has no factor", () => {
   const [run, report] = stored('partitions-3', 20);
   const measurements = [{ ...report.measurements[0], workload: '7,000 of 2,000,000 partitions in use' }];
-  const lines = readmeOf([run, { ...report, measurements }]).split('\n');
-  const workload = '2,000,000 partitions, 3 replicas, 7,000 partitions in use';
-  assert.deepEqual(lines.slice(-2), [
-    `| ${workload}: controlled shutdown | 20 s | 32 s (published by Confluent) | not compared |`,
-    `| ${workload}: failover of all partitions | 20 s | 37 s (published by Confluent) | not compared |`,
+  const alone: Stored = [run, { ...report, measurements }];
+  const workload = '2,000,000 partitions, 3 replicas, only 7,000 with records';
+  assert.deepEqual(pageOf(alone).match(/.*Confluent.*/g), [
+    `| ${workload}: controlled shutdown | 20 s | 32 s (published by Confluent) |  |  |`,
+    `| ${workload}: failover of all partitions | 20 s | 37 s (published by Confluent) |  |  |`,
   ]);
+  assert.equal(worstOf(alone), `| ${workload}: restart of all nodes | 20 s | not measured | not compared |`);
 });
 
 test('the worst row comes from any table, names its peer, and is shown once', () => {
@@ -186,7 +194,7 @@ test('the worst row comes from any table, names its peer, and is shown once', ()
   assert.match(worstOf(start, stored('everyday', 300)), /^\| \*\*Our worst row.* Produce, LZ4.* \| 3\.0× worse \|$/);
   assert.match(worstOf(start, stored('scaling', 300)), /1 shard.* \| 3\.0× worse \|$/);
   assert.match(worstOf(start, stored('queue', 50)), /Jobs.* \| 50 jobs\/s \| 100 jobs\/s \(BullMQ\) \| 2\.0× worse/);
-  assert.equal(readmeOf(start, stored('connections', 300)).match(/5,000 clients/g)!.length, 1);
+  assert.equal(readmeOf(start, stored('failover', 300)).match(/Leader process/g)!.length, 1);
 });
 
 test('a decided loss is worse than any undecided row, which in turn is worse than a win', () => {
@@ -198,8 +206,8 @@ test('a decided loss is worse than any undecided row, which in turn is worse tha
 test("a stall shows in the pooled p99 but not in the median of the rounds' p99, and only counts if it is decided", () => {
   const once = stalled(stored('latency', [100, 100, 100, 100, 1000]));
   assert.match(pageOf(once), /^\| One node.*median of the rounds' p99 \| 100 ms \| 100 ms \| inconclusive \|/m);
-  assert.match(pageOf(once), /^\| One node.*pooled p99 \| [\d,]{3,} ms \| 100 ms \| inconclusive \|$/m);
-  assert.doesNotMatch(readmeOf(once), /pooled/);
+  assert.match(pageOf(once), /^\| One node.*pooled p99 \| [\d,]{3,} ms \| 100 ms \| inconclusive \| +\|$/m);
+  assert.doesNotMatch(worstOf(once), /pooled p99/);
   const always = stalled(stored('latency', 150));
   assert.match(worstOf(always, stored('start', 200)), /pooled p99 \| [\d,]{3,} ms \| 100 ms \| 10(\.0)?× worse \|$/);
 });
@@ -214,10 +222,13 @@ test("every median of the rounds' p99 has a pooled p99, which is never made up f
     pageOf(changed(stored('connections', 50), 'Millrace', { pooled }));
   assert.match(
     pooledAs({ 'p99 us': 25 }),
-    /^\| 5,000 clients.*pooled p99 \| 0\.025 ms \| 0\.1 ms \| 4\.0× better \|$/m,
+    /^\| 5,000 clients.*pooled p99 \| 0\.025 ms \| 0\.1 ms \| 4\.0× better \| +\|$/m,
   );
   assert.match(pooledAs({ 'p99 us': 25 }), /^\| 5,000 clients.*rounds' p99 \| 0\.05 ms \| 0\.1 ms \| 2\.0× better /m);
-  assert.match(pooledAs(undefined), /^\| 5,000 clients.*pooled p99 \| not measured \| 0\.1 ms \| not compared \|$/m);
+  assert.match(
+    pooledAs(undefined),
+    /^\| 5,000 clients.*pooled p99 \| not measured \| 0\.1 ms \| not compared \| +\|$/m,
+  );
 });
 
 test("a pooled p99 does not show the interval of the rounds' p99 as its own", () => {
@@ -256,4 +267,35 @@ test('results of several commits are refused, and Apache Kafka without a warm-up
 test('a row says so if the generator was its limit', () => {
   const page = pageOf(stored('produce', 100, { warnings: [costlyGeneratorWarning] }));
   assert.match(page, /^\| Produce.* \| equal; limited by the generator \|/m);
+});
+
+test('the conclusions follow from the stored results, and a row that contradicts one is named', () => {
+  assert.deepEqual(contradictions(readPublished()), []);
+  assert.equal(renderConclusions().split('\n').length, 10);
+  const about = (report: Stored) => contradictions(new Map([report])).filter((text) => text.includes('Startup'));
+  assert.deepEqual(about(stored('start', 10)), []);
+  assert.match(about(stored('start', 300))[0], /^"Failover" does not follow from "Startup.*, which is worse$/);
+  assert.match(about(stored('keyed', 10))[0], /which is not compared$/);
+});
+
+test('every decided loss is on the first page, with its peer, and a row in no conclusion is on the second', () => {
+  const reports = [stored('start', 300), stored('queue', 50), stored('single-records', 300)];
+  const [, losses] = renderEvidence(new Map(reports)).split('### Where Millrace loses');
+  assert.match(losses, /^\| Startup.* 3\.0× worse/m);
+  assert.match(losses, /^\| Jobs.* \| 100 jobs\/s \(BullMQ\) \| 2\.0× worse/m);
+  assert.doesNotMatch(detailsOf(...reports), /× worse \|/);
+  assert.match(detailsOf(...reports), /^\| Produce, single records.* 3\.0× better/m);
+});
+
+test("the README has no median of the rounds' p99 without the pooled one", () => {
+  const report = changed(stored('connections', 300), 'Millrace', { pooled: { 'p99 us': 200 } });
+  assert.match(worstOf(report), /rounds' p99 \| 0\.3 ms \(pooled 0\.2 ms\) \| 0\.1 ms \(pooled 0\.1 ms\) \|/);
+  assert.doesNotMatch(readmeOf(stored('latency', 50), stored('start', 300)), /rounds' p99/);
+});
+
+test('the chart over cores has both brokers, and is not drawn from a part of the hosts', () => {
+  const [run, report] = stored('hosts', 150);
+  assert.match(renderCoresChart(new Map([[run, report]]))!, /emulated, logs in memory.*Millrace.*Apache Kafka/s);
+  const measurements = report.measurements.slice(0, -1);
+  assert.equal(renderCoresChart(new Map([[run, { ...report, measurements }]])), null);
 });

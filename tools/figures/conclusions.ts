@@ -1,0 +1,121 @@
+/** The conclusions with which the results page begins. Each has its rows, and the verdicts for which it is true. */
+import type { FigureVerdict } from '#bench/harness/results/verdict.ts';
+import { labelOf, tableLines } from './cells.ts';
+import { allResults, type Reports, type TableResult } from './results.ts';
+import type { ResultRow } from './rows.ts';
+import { detailedCells, detailedHead } from './tables.ts';
+
+interface Conclusion {
+  readonly title: string;
+  readonly text: string;
+  readonly has: (row: ResultRow) => boolean;
+  /** The verdicts of its rows that agree with the text. Without them, the text compares nothing. */
+  readonly verdicts?: readonly FigureVerdict['verdict'][];
+}
+
+const from =
+  (run: string, quantity = /^/, measurement = /^/) =>
+  (row: ResultRow): boolean =>
+    row.run === run && quantity.test(row.quantity.english) && measurement.test(row.measurement);
+const either =
+  (...selectors: Conclusion['has'][]) =>
+  (row: ResultRow): boolean =>
+    selectors.some((has) => has(row));
+
+const findings: readonly Conclusion[] = [
+  {
+    title: 'Replicated records',
+    text: 'Three nodes carry more keyed records than Apache Kafka, with less CPU time and memory.',
+    has: from('keyed', /^/, /highest/),
+    verdicts: ['better'],
+  },
+  {
+    title: 'More cores',
+    text: 'The lead holds on emulated hosts with up to eight cores. No real host with more than two was measured.',
+    has: from('hosts', /throughput/),
+    verdicts: ['better'],
+  },
+  {
+    title: 'Large batches',
+    text: 'Without replication, the kernel or the client is the limit, and both brokers are about equally fast.',
+    has: either(from('produce', /throughput/), from('java-producer')),
+    verdicts: ['same', 'unclear'],
+  },
+  {
+    title: 'Durable writes',
+    text: 'If every write must reach the disk, the lead is larger, because partitions share their flushes.',
+    has: from('durable', /^/, /highest/),
+    verdicts: ['better'],
+  },
+  {
+    title: 'Light loads',
+    text: 'Latency is lower, and so is memory, against the default heap of Apache Kafka.',
+    has: either(from('latency'), from('fleet')),
+    verdicts: ['better'],
+  },
+  {
+    title: 'Neighbours',
+    text: 'Bulk producers, reconnect storms and compaction delay a small topic less.',
+    has: from('neighbours', /^/, /bulk|reconnect|compaction/),
+    verdicts: ['better'],
+  },
+  {
+    title: 'Failover',
+    text: 'A killed process is replaced much sooner, provided that its host survives and closes its connections.',
+    has: either(from('failover'), from('start')),
+    verdicts: ['better'],
+  },
+  {
+    title: 'Partitions with records',
+    text: 'In a single run with the same number on both brokers, Millrace failed over, rejoined and restarted sooner.',
+    has: from('partitions-compared', /failover|kill -9, all|restart, until all/),
+  },
+  {
+    title: 'Millions of partitions',
+    text: 'Two million work if nearly all are empty, but a restart takes minutes. A tenth as many were tried with records.',
+    has: either(
+      from('partitions-3', /shutdown|restart|failover of all|^rejoin/),
+      from('partitions-written', /first records|restart, until all/),
+    ),
+  },
+];
+
+/** Its rows are whichever are decided against Millrace, from any table. */
+const losses: Conclusion = {
+  title: 'Where Millrace loses',
+  text: 'These are all the rows that were decided against it.',
+  has: () => false,
+};
+const conclusions = [...findings, losses];
+
+const findingOf = ({ row }: TableResult) => findings.find(({ has }) => has(row));
+
+/** Undefined for the rows of the second page. */
+export function conclusionOf(result: TableResult): Conclusion | undefined {
+  return result.judged?.verdict === 'worse' ? losses : findingOf(result);
+}
+
+/** Names each row whose verdict makes the text of its conclusion untrue. */
+export function contradictions(reports: Reports): string[] {
+  return allResults(reports).flatMap((result) => {
+    const { title, verdicts } = findingOf(result) ?? losses;
+    const verdict = result.judged?.verdict;
+    if (verdicts === undefined || (verdict !== undefined && verdicts.includes(verdict))) return [];
+    return [`"${title}" does not follow from "${labelOf(result, 'english')}", which is ${verdict ?? 'not compared'}`];
+  });
+}
+
+export function renderConclusions(): string {
+  const anchorOf = (title: string): string => title.toLowerCase().replaceAll(' ', '-');
+  return conclusions.map(({ title, text }, at) => `${at + 1}. **[${title}](#${anchorOf(title)}).** ${text}`).join('\n');
+}
+
+/** A section with a table for each conclusion. */
+export function renderEvidence(reports: Reports): string {
+  const results = Map.groupBy(allResults(reports), conclusionOf);
+  const sections = conclusions.map((conclusion) => {
+    const rows = results.get(conclusion)?.map((result) => detailedCells(result));
+    return [`### ${conclusion.title}`, '', ...(rows === undefined ? ['None.'] : tableLines(detailedHead(), rows))];
+  });
+  return sections.map((lines) => lines.join('\n')).join('\n\n');
+}

@@ -43,11 +43,17 @@ export interface NodeThreads {
   readonly count: number;
   readonly totals: SharedArrayBuffer;
   readonly shard: number;
+  shardsInUse(): number;
 }
 
 /** Short tasks on separate threads, which are started when first needed and stop when idle. */
 export class BackgroundPool implements BatchJobs, CleaningJobs {
-  readonly inlineRate: RateLimiter | undefined;
+  private readonly threads: NodeThreads;
+  private readonly rate = new RateLimiter(
+    systemClock,
+    () => batchLimits.inlineCostPerSecond,
+    batchLimits.inlineBurstMs,
+  );
   private readonly logger: Logger;
   /** The shared state words of the log directories, by path. */
   private readonly directoryStates: ReadonlyMap<string, SharedArrayBuffer>;
@@ -68,17 +74,25 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     logger: Logger,
     directoryStates: ReadonlyMap<string, SharedArrayBuffer>,
     logLevel: CleanLogTask['logLevel'],
-    { count, totals, shard }: NodeThreads = { count: 1, totals: NodeTotal.allocate(1), shard: 0 },
+    threads: NodeThreads = { count: 1, totals: NodeTotal.allocate(1), shard: 0, shardsInUse: () => 1 },
   ) {
+    const { count, totals, shard } = threads;
     this.pool = new SharedPool(count, new NodeTotal(totals, 'batchJobs', shard));
     this.payloads = new SharedPool(count, new NodeTotal(totals, 'payloadJobs', shard), {
       resourceLimits: { maxOldGenerationSizeMb: payloadLimits.heapMb },
     });
-    const { inlineCostPerSecond, inlineBurstMs } = batchLimits;
-    this.inlineRate = count > 1 ? new RateLimiter(systemClock, () => inlineCostPerSecond, inlineBurstMs) : undefined;
+    this.threads = threads;
     this.logger = logger;
     this.directoryStates = directoryStates;
     this.logLevel = logLevel;
+  }
+
+  /**
+   * Each shard in use needs a core, and the node's other threads and the network need one. Threads that compete for those
+   * evict each other's compression tables from the caches, which can halve the throughput.
+   */
+  get inlineRate(): RateLimiter | undefined {
+    return this.threads.count > this.threads.shardsInUse() + 1 ? this.rate : undefined;
   }
 
   checkBatch(

@@ -315,8 +315,8 @@ export const batchLimits = {
   inlineCompressionCost: 320 * kib,
   compressionCostPerTurn: mib,
   /**
-   * What a shard spends on recompression over a longer time, if other cores can take the rest. That does not apply to
-   * batches below `minOffloadedCost`, which cost less than passing them to another thread.
+   * What a shard spends on recompression over a longer time, if free cores can take the rest. That does not apply to
+   * batches below `minOffloadedCost` plus their size, which cost less than passing them to another thread.
    */
   inlineCostPerSecond: 64 * mib,
   inlineBurstMs: 32,

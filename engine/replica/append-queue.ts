@@ -198,23 +198,24 @@ export class AppendQueue {
     const { validation } = this.target;
     const expectedBytes = result.batchBytes * this.inflationRatio;
     if (validation.schemas?.ofPayloads === true) return false;
-    if (!keepsCodec(validation, result.codec) && !this.isAffordable(this.costOf(expectedBytes))) return false;
+    if (!keepsCodec(validation, result.codec) && !this.isAffordable(expectedBytes)) return false;
     return expectedBytes <= batchLimits.nativeInlineInflateBytes && inflatedBytes < batchLimits.inflatedBytesPerTurn;
   }
 
   /** The status stays `needs-recompress` if the batch is too expensive for the shard. */
   private recompressHere(bytes: Uint8Array, from: number, records: Uint8Array): ValidationStatus {
+    if (!this.isAffordable(records.length)) return 'needs-recompress';
     const cost = this.costOf(records.length);
-    if (!this.isAffordable(cost)) return 'needs-recompress';
     compressionCost += cost;
-    if (cost >= batchLimits.minOffloadedCost) this.host.jobs.inlineRate?.record(cost);
+    if (isWorthOffloading(cost, records.length)) this.host.jobs.inlineRate?.record(cost);
     const { checksum, compression } = this.host;
     return recompressBatch(bytes.subarray(from), records, this.target.validation, checksum, compression, result);
   }
 
-  private isAffordable(cost: number): boolean {
+  private isAffordable(recordBytes: number): boolean {
+    const cost = this.costOf(recordBytes);
     if (cost > batchLimits.inlineCompressionCost || compressionCost >= batchLimits.compressionCostPerTurn) return false;
-    return cost < batchLimits.minOffloadedCost || (this.host.jobs.inlineRate?.waitMs() ?? 0) === 0;
+    return !isWorthOffloading(cost, recordBytes) || (this.host.jobs.inlineRate?.waitMs() ?? 0) === 0;
   }
 
   private costOf(recordBytes: number): number {
@@ -260,7 +261,10 @@ export class AppendQueue {
       // A schema may arrive while an earlier batch waits for it, and the result would then be outdated.
       if (target.validation.schemas !== null || target.appendError(append) !== 0) return;
       // A steady stream of cheap batches would otherwise never return to the shard.
-      if (this.costOf(this.expectedBytesOf(append)) < batchLimits.minOffloadedCost) return;
+      const expectedBytes = this.expectedBytesOf(append);
+      const cost = this.costOf(expectedBytes);
+      const hasFreeCore = this.host.jobs.inlineRate !== undefined;
+      if (hasFreeCore ? !isWorthOffloading(cost, expectedBytes) : cost <= batchLimits.inlineCompressionCost) return;
       this.checkedAheadCount++;
       if (checks.has(append)) continue;
       this.stagedMs = this.host.clock.wallMs();
@@ -479,3 +483,8 @@ const verdictCode: Readonly<Record<Exclude<ProducerVerdict, 'ok' | 'duplicate'>,
   'invalid-txn-state': errorCode.INVALID_TXN_STATE,
   'transaction-coordinator-fenced': errorCode.TRANSACTION_COORDINATOR_FENCED,
 };
+
+/** Passing a batch to another thread and back has a fixed cost, and one for each byte of its records. */
+function isWorthOffloading(cost: number, recordBytes: number): boolean {
+  return cost >= batchLimits.minOffloadedCost + recordBytes;
+}

@@ -49,7 +49,7 @@ export interface ReplicationQuota {
 
 /** Work on single batches that would hold up a shard. It is done in the background pool. */
 export interface BatchJobs {
-  /** Limits the `Compression.costOf` that the shard spends itself. Absent if no other core could take the work. */
+  /** Limits the `Compression.costOf` that the shard spends itself. Absent while no core is free to take the work. */
   readonly inlineRate?: Pick<RateLimiter, 'record' | 'waitMs'> | undefined;
   /**
    * Decompresses and validates a batch, checks its schemas if the topic requires that, and recompresses it if the topic

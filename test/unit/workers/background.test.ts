@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { Piscina } from 'piscina';
 import { type CompressionCodec, compressionCodec } from '#engine/base/codec.ts';
 import { batchHeaderBytes } from '#engine/protocol/batch-layout.ts';
+import { NodeTotal } from '#engine/threads/node-total.ts';
 import { BackgroundPool } from '#workers/background.ts';
 import { type PackedTask, unpackTask } from '#workers/batch-job.ts';
 import { validationConfig } from '../../support/samples/validation-config.ts';
@@ -70,4 +71,12 @@ test('batches that are expensive to recompress get jobs of their own, so that se
   assert.deepEqual(await jobSizesFor(compressionCodec.gzip, 4), [4], 'cheaper batches still share a job');
   assert.deepEqual(await jobSizesFor(compressionCodec.gzip, 16), [2, 2], 'small batches are divided by their cost');
   assert.deepEqual(await jobSizesFor(compressionCodec.none, 100), [4], 'the batches keep their codec');
+});
+
+test('a shard limits its own recompression only while a core is free', () => {
+  const isLimited = (count: number, shards: number): boolean => {
+    const threads = { count, totals: NodeTotal.allocate(1), shard: 0, shardsInUse: () => shards };
+    return new BackgroundPool(new MemoryLogger(), new Map(), 'warn', threads).inlineRate !== undefined;
+  };
+  assert.deepEqual([isLimited(2, 1), isLimited(3, 1), isLimited(8, 6), isLimited(8, 7)], [false, true, true, false]);
 });

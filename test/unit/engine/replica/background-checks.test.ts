@@ -88,13 +88,19 @@ test('batches of one partition are recompressed at once, and appended in order w
 });
 
 test('the cheap batches behind an expensive one stay on the shard', async () => {
-  const { state, queue, push } = recompressingPartition(Number.POSITIVE_INFINITY);
-  await push(1);
-  state.cost = batchLimits.minOffloadedCost - 1;
-  for (const count of [2, 3, 4]) await push(count);
-  await state.running[0]();
-  queue.submit();
-  assert.deepEqual([state.running.length, state.staged.length], [1, 4]);
+  const outcomeOf = async (cost: number, rate?: number): Promise<number[]> => {
+    const { state, queue, push } = recompressingPartition(Number.POSITIVE_INFINITY, rate);
+    await push(1);
+    state.cost = cost;
+    for (const count of [2, 3, 4]) await push(count);
+    await state.running[0]();
+    queue.submit();
+    return [state.running.length, state.staged.length];
+  };
+  const { minOffloadedCost, inlineCompressionCost } = batchLimits;
+  assert.deepEqual(await outcomeOf(minOffloadedCost, 1), [1, 4]);
+  assert.deepEqual(await outcomeOf(inlineCompressionCost, 1), [4, 1]);
+  assert.deepEqual(await outcomeOf(inlineCompressionCost), [1, 4], 'no core is free');
 });
 
 test('a batch is not rejected while a job still reads its memory', async () => {
@@ -111,18 +117,19 @@ test('a batch is not rejected while a job still reads its memory', async () => {
 });
 
 test('a shard that has spent its share on recompression leaves all but the cheapest batches to the pool', async () => {
-  const outcomeOf = async (cost: number, pauseMs: number, rate?: number): Promise<number[]> => {
+  const outcomeOf = async (cost: number, pauseMs: number, rate?: number, secondCount = 2): Promise<number[]> => {
     const { state, push } = recompressingPartition(cost, rate);
     await push(1);
     state.nowMs += pauseMs;
-    await push(2);
+    await push(secondCount);
     return [state.staged.length, state.running.length];
   };
-  const cost = batchLimits.minOffloadedCost;
+  const cost = batchLimits.minOffloadedCost + 500;
   assert.deepEqual(await outcomeOf(cost, 999, cost), [1, 1]);
   assert.deepEqual(await outcomeOf(cost, 1000, cost), [2, 0]);
-  assert.deepEqual(await outcomeOf(cost - 1, 0, cost), [2, 0]);
-  assert.deepEqual(await outcomeOf(cost, 0), [2, 0], 'there is no other core');
+  assert.deepEqual(await outcomeOf(batchLimits.minOffloadedCost, 0, cost), [2, 0]);
+  assert.deepEqual(await outcomeOf(cost, 0, cost, 100), [2, 0], 'a larger batch costs more to pass on');
+  assert.deepEqual(await outcomeOf(cost, 0), [2, 0], 'no core is free');
 });
 
 test('a transaction marker behind an expensive batch is not given to the background pool', async () => {

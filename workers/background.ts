@@ -43,7 +43,7 @@ export interface NodeThreads {
   readonly count: number;
   readonly totals: SharedArrayBuffer;
   readonly shard: number;
-  shardsInUse(): number;
+  coresWithoutShard(): number;
 }
 
 /** Short tasks on separate threads, which are started when first needed and stop when idle. */
@@ -74,7 +74,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
     logger: Logger,
     directoryStates: ReadonlyMap<string, SharedArrayBuffer>,
     logLevel: CleanLogTask['logLevel'],
-    threads: NodeThreads = { count: 1, totals: NodeTotal.allocate(1), shard: 0, shardsInUse: () => 1 },
+    threads: NodeThreads = { count: 1, totals: NodeTotal.allocate(1), shard: 0, coresWithoutShard: () => 0 },
   ) {
     const { count, totals, shard } = threads;
     this.pool = new SharedPool(count, new NodeTotal(totals, 'batchJobs', shard));
@@ -92,7 +92,7 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
    * evict each other's compression tables from the caches, which can halve the throughput.
    */
   get inlineRate(): RateLimiter | undefined {
-    return this.threads.count > this.threads.shardsInUse() + 1 ? this.rate : undefined;
+    return this.threads.count > 1 && this.threads.coresWithoutShard() > 1 ? this.rate : undefined;
   }
 
   checkBatch(

@@ -158,7 +158,7 @@ class ShardThread {
       count: task.backgroundThreads,
       totals: task.start.nodeTotals,
       shard: task.start.memory.mesh.self,
-      shardsInUse: () => this.shard.metadata.placement.shardsInUse,
+      coresWithoutShard: () => task.cores - this.shard.metadata.placement.shardsInUse,
     });
     this.descriptors = new DescriptorCache(task.descriptorBudget);
     this.toMetrics = threadLink(task, 'metrics', task.start.memory.mesh.self);

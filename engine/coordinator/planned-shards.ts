@@ -19,11 +19,14 @@ export function plannedShards(config: BrokerConfig): number {
   return shardCount(config, cores, memoryBytes);
 }
 
+export function nodeCores({ values }: BrokerConfig): number {
+  return values.number('millrace.cores') || hostResources().cores;
+}
+
 /** The number of threads that recompress and validate batches at a time. */
-export function backgroundThreads({ values }: BrokerConfig): number {
-  const { cores, memoryBytes } = hostResources();
-  const affordable = Math.floor(memoryBytes / memoryBytesPerBackgroundThread);
-  return Math.max(1, Math.min(values.number('millrace.cores') || cores, affordable));
+export function backgroundThreads(config: BrokerConfig): number {
+  const affordable = Math.floor(hostResources().memoryBytes / memoryBytesPerBackgroundThread);
+  return Math.max(1, Math.min(nodeCores(config), affordable));
 }
 
 /** The number of shards that `millrace.shards.min` keeps in use. */

@@ -22,7 +22,7 @@ import { Handoffs, type HandoffsOptions } from './handoff.ts';
 import type { NodeDirectory } from './log-directories.ts';
 import { Milestones } from './milestones.ts';
 import type { NodeOptions } from './node-options.ts';
-import { backgroundThreads } from './planned-shards.ts';
+import { backgroundThreads, nodeCores } from './planned-shards.ts';
 import type { ShardFailures } from './shard-failures.ts';
 import { ShardPool, type ShardRunner } from './shard-pool.ts';
 import { ShardScaler } from './shard-scaler.ts';
@@ -263,6 +263,7 @@ export class ShardThreads {
       })),
       descriptorBudget: descriptorBudget(openFileLimit(), maxConnections, placement.homeShards),
       backgroundThreads: backgroundThreads(config),
+      cores: nodeCores(config),
       clientLines: failures.clientLines,
       logLevels: logLevels.buffer,
       tls: this.options.stores.materials,

@@ -263,8 +263,8 @@ export class AppendQueue {
       // A steady stream of cheap batches would otherwise never return to the shard.
       const expectedBytes = this.expectedBytesOf(append);
       const cost = this.costOf(expectedBytes);
-      const hasFreeCore = this.host.jobs.inlineRate !== undefined;
-      if (hasFreeCore ? !isWorthOffloading(cost, expectedBytes) : cost <= batchLimits.inlineCompressionCost) return;
+      const usesFreeCore = this.host.jobs.inlineRate !== undefined && isWorthOffloading(cost, expectedBytes);
+      if (cost <= batchLimits.inlineCompressionCost && !usesFreeCore) return;
       this.checkedAheadCount++;
       if (checks.has(append)) continue;
       this.stagedMs = this.host.clock.wallMs();

@@ -28,6 +28,8 @@ export interface ShardTask {
   readonly descriptorBudget: number;
   /** The number of background threads that all shards share. */
   readonly backgroundThreads: number;
+  /** The cores that the node may use. */
+  readonly cores: number;
   /** The memory that the `ClientLog`s of all threads share. */
   readonly clientLines: SharedArrayBuffer;
   /** The buffer of the node's `LogLevels`. */

@@ -74,9 +74,10 @@ test('batches that are expensive to recompress get jobs of their own, so that se
 });
 
 test('a shard limits its own recompression only while a core is free', () => {
-  const isLimited = (count: number, shards: number): boolean => {
-    const threads = { count, totals: NodeTotal.allocate(1), shard: 0, shardsInUse: () => shards };
+  const isLimited = (count: number, spareCores: number): boolean => {
+    const threads = { count, totals: NodeTotal.allocate(1), shard: 0, coresWithoutShard: () => spareCores };
     return new BackgroundPool(new MemoryLogger(), new Map(), 'warn', threads).inlineRate !== undefined;
   };
-  assert.deepEqual([isLimited(2, 1), isLimited(3, 1), isLimited(8, 6), isLimited(8, 7)], [false, true, true, false]);
+  assert.deepEqual([isLimited(2, 1), isLimited(3, 2), isLimited(8, 1)], [false, true, false]);
+  assert.deepEqual([isLimited(2, 7), isLimited(1, 7)], [true, false], 'memory limits the threads');
 });

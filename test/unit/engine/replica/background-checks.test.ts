@@ -88,11 +88,11 @@ test('batches of one partition are recompressed at once, and appended in order w
 });
 
 test('the cheap batches behind an expensive one stay on the shard', async () => {
-  const outcomeOf = async (cost: number, rate?: number): Promise<number[]> => {
+  const outcomeOf = async (cost: number, rate?: number, counts = [2, 3, 4]): Promise<number[]> => {
     const { state, queue, push } = recompressingPartition(Number.POSITIVE_INFINITY, rate);
     await push(1);
     state.cost = cost;
-    for (const count of [2, 3, 4]) await push(count);
+    for (const count of counts) await push(count);
     await state.running[0]();
     queue.submit();
     return [state.running.length, state.staged.length];
@@ -101,6 +101,8 @@ test('the cheap batches behind an expensive one stay on the shard', async () => 
   assert.deepEqual(await outcomeOf(minOffloadedCost, 1), [1, 4]);
   assert.deepEqual(await outcomeOf(inlineCompressionCost, 1), [4, 1]);
   assert.deepEqual(await outcomeOf(inlineCompressionCost), [1, 4], 'no core is free');
+  // The shard cannot take these, although their cost for each byte is too low to make the pool worthwhile.
+  assert.deepEqual(await outcomeOf(inlineCompressionCost + 1, 1, [30_000, 30_001, 30_002]), [4, 1]);
 });
 
 test('a batch is not rejected while a job still reads its memory', async () => {

@@ -36,7 +36,10 @@ export class BenchCluster {
     const home = name === 'peer' ? makeTempDir('millrace-peer-') : undefined;
     if (home !== undefined) writeApacheHome(home, options.javaMemory);
     const setup = { parent: logRoot(options.logRoot), properties: propertiesOf(name, options), home, timeoutMs };
-    return new BenchCluster(name, await LocalNodes.start({ ...setup, count: brokers, controllers, later, securedPrefix: options.securedPrefix }));
+    return new BenchCluster(
+      name,
+      await LocalNodes.start({ ...setup, count: brokers, controllers, later, securedPrefix: options.securedPrefix }),
+    );
   }
 
   /** The client port and the latest process of a node that has been started. */

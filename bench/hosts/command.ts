@@ -20,7 +20,7 @@ import { logRoot } from '../peer/node-properties.ts';
 import { withLogRoot } from '../steps.ts';
 import { SlowCores } from './slow-cores.ts';
 
-const usage = `usage: npm run bench -- hosts [options]   needs root and the cpu controller of cgroup v1; about seventeen minutes
+const usage = `usage: npm run bench -- hosts [options]   needs root and the cpu controller of cgroup v1; about eight minutes for each number of cores
   --cores N,…         the cores of each emulated host (4,8)
   --total PERCENT     of one real core, which all emulated cores add up to (120); the clients have the rest
   --out FILE          the report, for \`millrace bench report\` (results/hosts.json)

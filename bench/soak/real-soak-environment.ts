@@ -11,8 +11,8 @@ import { aclOperation, aclPattern, aclPermission, aclResource, clusterName } fro
 import { clientSettings, connectTo } from '#features/common/connect.ts';
 import { readPropertiesFile } from '#features/common/properties-file.ts';
 import { BenchCluster } from '../cluster/cluster.ts';
-import { clientPrincipal } from '../harness/cluster/security.ts';
 import { cpuSeconds, residentMb } from '../harness/cluster/process-stats.ts';
+import { clientPrincipal } from '../harness/cluster/security.ts';
 import { RetriableFailure } from './soak-client.ts';
 import { type Link, lastingNode, type SoakEnvironment, soakProperties } from './soak-environment.ts';
 
@@ -38,7 +38,11 @@ export class RealSoakEnvironment implements SoakEnvironment, AsyncDisposable {
   }
 
   /** The logs and the tier are stored under `root`. */
-  static async start(root: string, more: Readonly<Record<string, string>>, isSecured: boolean): Promise<RealSoakEnvironment> {
+  static async start(
+    root: string,
+    more: Readonly<Record<string, string>>,
+    isSecured: boolean,
+  ): Promise<RealSoakEnvironment> {
     const tier = join(root, 'tier');
     mkdirSync(tier);
     const properties = {
@@ -59,7 +63,9 @@ export class RealSoakEnvironment implements SoakEnvironment, AsyncDisposable {
 
   async link(clientId: string): Promise<Link> {
     const bootstrap = `127.0.0.1:${this.cluster.targetOf(lastingNode).port}`;
-    const client = await connect({ ...this.clientSettings, bootstrap, clientId, callTimeoutMs }).catch(ignoreClientError);
+    const client = await connect({ ...this.clientSettings, bootstrap, clientId, callTimeoutMs }).catch(
+      ignoreClientError,
+    );
     if (client === null) throw new RetriableFailure(`node ${lastingNode} takes no connection`);
     return {
       send: (node, key, newestVersion, request) =>

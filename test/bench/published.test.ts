@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renewRun } from '#bench/published/renew.ts';
 import { publishedRuns, readPublished } from '#bench/published/runs.ts';
-import { kafkaRows, writtenRows } from '#tools/figures/rows.ts';
+import { resultTables } from '#tools/figures/rows.ts';
 import { renderResults } from '#tools/figures/tables.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 
@@ -24,7 +24,8 @@ for (const [name, options] of Object.entries(scaledDown)) {
     const run = publishedRuns.find((each) => each.name === name)!;
     const command = `${run.command.replace(/200000+/, '6')} ${options}`;
     assert.ok(renewRun({ ...run, command }, { to, disk: to, 'no-peer': true, rounds: '1', seconds: '1' }, output));
-    const rows = [...kafkaRows, ...writtenRows].filter((row) => row.run === name);
+    const rows = resultTables.flatMap((table) => table.rows).filter((row) => row.run === name);
+    assert.ok(rows.length > 0);
     const table = renderResults({ rows, peer: 'Apache Kafka' }, readPublished(to));
     assert.equal(table.match(/^\|[^|]+\| [\d,.]+ \S+ [|(]/gm)?.length, rows.length, table);
     const timedSteps = process.platform === 'linux' ? timedStepsOf[name] : undefined;

@@ -9,7 +9,7 @@ import { isInMemory } from '#bench/memory-disk.ts';
 import { readOptions } from '#bench/options.ts';
 import { Progress } from '#bench/progress.ts';
 import { readPublished } from '#bench/published/runs.ts';
-import { kafkaRows } from '#tools/figures/rows.ts';
+import { resultTables } from '#tools/figures/rows.ts';
 import { renderResults } from '#tools/figures/tables.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
@@ -196,7 +196,7 @@ test('`bench figures` stores a report for the results page, and --go-on skips th
   const { code, stderr } = await bench(...words);
   if (isInMemory(directory)) return assert.match(stderr, /is in memory/);
   assert.equal(code, 0, stderr);
-  const table = renderResults({ rows: kafkaRows, peer: 'Apache Kafka' }, readPublished(directory));
+  const table = renderResults(resultTables[0], readPublished(directory));
   assert.match(table, /^\| Startup.* \| [\d,.]+ ms \| not measured \|/m);
   assert.match((await bench(...words, 'fleet', '--go-on', '--list')).stdout, /^fleet .*\n$/);
 });

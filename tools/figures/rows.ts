@@ -270,7 +270,7 @@ const byShards = ([load, english, chinese]: Labelled, ...figures: Labelled[]): R
   ...rows('scaling', [`${load}-several`, `${english}, 4 shards`, `${chinese}，4 个分片`], ...figures),
 ];
 
-const scalingRows: readonly ResultRow[] = [
+export const scalingRows: readonly ResultRow[] = [
   byShards(['produce', 'Produce to 16 partitions', '向 16 个分区生产'], ...ofRequests),
   byShards(['list-offsets', 'List 50 end offsets', '查询 50 个末端位移'], ...ofRequests),
   byShards(['commit-offsets', 'Commit 100 offsets', '提交 100 个位移'], ...ofRequests),

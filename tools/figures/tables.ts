@@ -61,7 +61,7 @@ function notesOf(run: string, report: BenchReport, results: readonly Result[]): 
 export function renderResults(
   table: Omit<ResultTable, 'marker'>,
   all: Reports,
-  isShown: (result: TableResult) => boolean,
+  isShown: (result: TableResult) => boolean = () => true,
 ): string {
   const { rows, peer } = table;
   const results = resultsOfTable(table, all);

@@ -185,8 +185,11 @@ export function brokerConfigWarnings(config: BrokerConfig): string[] {
   return warnings;
 }
 
-/** An idle shard takes a quarter of this; the rest is for its buffers and its share of the page cache. */
-const memoryBytesPerShard = 128 * 1024 * 1024;
+/**
+ * The memory that the process needs without shards, and that each saturated shard adds, with a margin. More shards
+ * than fit would get the node killed at its peak load, which is when the scaler starts them.
+ */
+const memoryBytesOf = { process: 256 * 1024 * 1024, shard: 192 * 1024 * 1024 };
 
 /**
  * The number of shards. By default, one core is left for kernel networking, the coordinator, background threads and
@@ -203,7 +206,8 @@ export function shardCount(
   const max = values.number('millrace.shards.max');
   if (configuredShards !== null && max > 0) return Math.min(configuredShards, max);
   const wanted = configuredShards === null ? cores - 1 : Math.min(configuredShards, cores);
-  return Math.max(1, Math.min(wanted, Math.floor(memoryBytes / memoryBytesPerShard)));
+  const affordable = Math.floor((memoryBytes - memoryBytesOf.process) / memoryBytesOf.shard);
+  return Math.max(1, Math.min(wanted, affordable));
 }
 
 /** The configuration for `npm start` without a file: one combined node that accepts only local connections. */

@@ -133,11 +133,11 @@ test("millrace.cores overrides the host's core count, and low memory reduces the
   const count = (pairs: string, memoryMb: number) =>
     shardCount(parseBrokerConfig(withPairs(pairs)), 2, memoryMb * 2 ** 20);
   assert.deepEqual(
-    [64, 1024, 65_536].map((memoryMb) => count('millrace.cores=64', memoryMb)),
-    [1, 8, 63],
+    [64, 639, 640, 1023, 1024, 2048, 65_536].map((memoryMb) => count('millrace.cores=64', memoryMb)),
+    [1, 1, 2, 3, 4, 9, 63],
   );
   assert.deepEqual(
-    [512, 65_536].map((memoryMb) => count('millrace.cores=64 ; num.io.threads=8', memoryMb)),
+    [1024, 65_536].map((memoryMb) => count('millrace.cores=64 ; num.io.threads=8', memoryMb)),
     [4, 8],
   );
   assert.equal(count('num.io.threads=8 ; millrace.shards.max=8', 512), 8);

@@ -19,6 +19,11 @@ export function plannedShards(config: BrokerConfig): number {
   return shardCount(config, cores, memoryBytes);
 }
 
+/** The maximum number of shards that the cores and the configuration would allow with enough memory. */
+export function shardsWithEnoughMemory(config: BrokerConfig): number {
+  return shardCount(config, hostResources().cores);
+}
+
 export function nodeCores({ values }: BrokerConfig): number {
   return values.number('millrace.cores') || hostResources().cores;
 }

@@ -195,7 +195,7 @@ const memoryBytesOf = { process: 256 * 1024 * 1024, shard: 192 * 1024 * 1024 };
  * The number of shards. By default, one core is left for kernel networking, the coordinator, background threads and
  * local clients. num.io.threads is honoured up to the number of cores: nearly every server.properties sets it to 8, and
  * shards that share a core stall each other on every cross-shard batch. Low memory reduces the number.
- * `millrace.shards.max` overrides both num.io.threads and its cap.
+ * `millrace.shards.max` caps it too, and together with num.io.threads it replaces the caps of cores and memory.
  */
 export function shardCount(
   { configuredShards, values }: BrokerConfig,
@@ -205,7 +205,7 @@ export function shardCount(
   const cores = values.number('millrace.cores') || hostCores;
   const max = values.number('millrace.shards.max');
   if (configuredShards !== null && max > 0) return Math.min(configuredShards, max);
-  const wanted = configuredShards === null ? cores - 1 : Math.min(configuredShards, cores);
+  const wanted = configuredShards === null ? Math.min(cores - 1, max || cores) : Math.min(configuredShards, cores);
   const affordable = Math.floor((memoryBytes - memoryBytesOf.process) / memoryBytesOf.shard);
   return Math.max(1, Math.min(wanted, affordable));
 }

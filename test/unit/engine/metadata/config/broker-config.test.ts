@@ -127,6 +127,7 @@ test('the shard limit is millrace.shards.max, else num.io.threads up to the core
   const counts = (pairs: string) => [1, 2, 16].map((cores) => shardCount(parseBrokerConfig(withPairs(pairs)), cores));
   assert.deepEqual(counts('num.io.threads=3'), [1, 2, 3]);
   assert.deepEqual(counts('num.io.threads=8 ; millrace.shards.max=4'), [4, 4, 4]);
+  assert.deepEqual(counts('millrace.shards.max=4'), [1, 1, 4]);
 });
 
 test("millrace.cores overrides the host's core count, and low memory reduces the shard count", () => {

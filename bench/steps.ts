@@ -82,7 +82,8 @@ export function runParts(parts: Readonly<Record<string, Measure>>, defaults: rea
   return runMain(async () => {
     const own = ['--ballast-gb', '0', '--log-root', logRoot(undefined), ...defaults];
     const options = readOptions([...own, ...process.argv.slice(2)], hostname());
-    if (options === null) return void process.stdout.write(usage);
+    if (options === null)
+      return void process.stdout.write(`${usage}\n--only selects among: ${Object.keys(parts).join(', ')}\n`);
     const texts = options.only.split(',').map((text) => currentWorkloadName(text));
     const chosen = Object.entries(parts).filter(([name]) => texts.some((text) => name.includes(text)));
     await runSteps(chosen.map(([name, measure]) => ({ name, options, measure })));

@@ -8,7 +8,7 @@ import type { BenchReport } from '../harness/results/report.ts';
 import { limitOf } from '../harness/results/scaling.ts';
 import { reportLines } from '../harness/results/tables.ts';
 import { keyedWorkload } from '../harness/scenarios/keyed.ts';
-import type { runRound } from '../harness/scenarios/round.ts';
+import { runRound } from '../harness/scenarios/round.ts';
 import { RoundTopics } from '../harness/scenarios/round-topics.ts';
 import { Runner } from '../harness/scenarios/runner.ts';
 import { roundWithHostLoad, shardProperties } from '../harness/scenarios/scaling.ts';
@@ -78,13 +78,13 @@ async function measureHosts(hosts: Hosts, options: Options, signal: AbortSignal)
   const home = stack.adopt(mkdtempSync(join(tmpdir(), 'millrace-bench-kafka-')), (path) =>
     rmSync(path, { recursive: true }),
   );
-  if (options.peer) writeApacheHome(home, ['-Xmx1G', '-Xms1G', `-XX:ActiveProcessorCount=${cores}`]);
+  if (options.peer) writeApacheHome(home, apacheFlags(hosts));
   const clusters: OwnCluster[] = [
     ...(options.ours ? [{ name: 'Millrace', properties: shardProperties(Math.max(1, cores - 1)) }] : []),
     ...(options.peer ? [{ name: 'Apache Kafka', home, properties: apacheThreads(cores) }] : []),
   ];
   const nodes = { nodes: nodeCount, directory: logRoot(options.logRoot), nodeProperties: options.properties };
-  const load = { topicPrefix: 'millrace-bench', maxDiskBytes: Math.floor(totalmem() / 3), threads: clientThreads };
+  const load = { topicPrefix: 'millrace-bench', maxDiskBytes: Math.floor(totalmem() / 2), threads: clientThreads };
   const session = new Session({ clusters, ...nodes, ...load, isSecured: false, isConfirmed: true }, process, signal);
   const { rounds, seconds, maxSeconds, warmSeconds, warmUpSeconds } = options;
   const warmUps = { warmUpSeconds: options.ours ? warmUpSeconds : warmSeconds, secondWarmUpSeconds: warmSeconds };
@@ -104,6 +104,11 @@ async function measureHosts(hosts: Hosts, options: Options, signal: AbortSignal)
   return { ...report, warnings: report.warnings.filter((text) => !text.includes('--dir')) };
 }
 
+/** The JVM's goal for pauses grows as the cores slow down, or it would shrink its young generation to meet it. */
+function apacheFlags({ cores, share }: Hosts): string[] {
+  return ['-Xmx1G', '-Xms1G', `-XX:ActiveProcessorCount=${cores}`, `-XX:MaxGCPauseMillis=${Math.round(20 / share)}`];
+}
+
 /** Apache Kafka's defaults suit four cores. An operator would raise them on a larger host. */
 function apacheThreads(cores: number): Record<string, string> {
   return {
@@ -112,14 +117,22 @@ function apacheThreads(cores: number): Record<string, string> {
   };
 }
 
-/** Warm-ups and the creation and deletion of topics run at full speed, because they would take many times as long. */
+/**
+ * Warm-ups, the creation and deletion of topics, and their first records run at full speed. That work would take many
+ * times as long on the slow cores, and much of a round.
+ */
 function slowRound(slowCores: SlowCores): typeof runRound {
   return async (context, target, plan) => {
     if (plan.isWarmUp) return roundWithHostLoad(context, target, plan);
     const local = target.local!;
     const topics = new RoundTopics(target);
+    const roomBytes = Math.floor(target.disk.roundBytes / nodeCount);
+    const leadIn = await runRound(context, target, { ...plan, topics, seconds: 1, maxBytes: roomBytes / 10 });
+    if (leadIn.lost + leadIn.duplicates + leadIn.reordered > 0)
+      throw new Error('a lead-in read other records than it wrote');
+    const maxBytes = roomBytes - topics.bytes;
     const beforeLoad = () => slowCores.limit(local.ids.map((id) => local.pidOf(id)!));
-    const outcome = await roundWithHostLoad(context, target, { ...plan, topics, beforeLoad }).finally(() =>
+    const outcome = await roundWithHostLoad(context, target, { ...plan, topics, maxBytes, beforeLoad }).finally(() =>
       slowCores.release(),
     );
     await topics.delete();

@@ -74,9 +74,9 @@ export function writeApacheHome(directory: string, memory: readonly string[] = h
   writeFileSync(join(directory, 'bin/kafka-server-start.sh'), `#!/bin/sh\nexec java ${quoted} "$@"\n`, { mode: 0o755 });
 }
 
-/** The arguments of `java` before the properties file. It writes the logging configuration into the directory. */
+/** The arguments of `java` before the properties file, where `memory` overrides `flags`. It writes the logging configuration into the directory. */
 function brokerArgs(directory: string, memory: readonly string[] = heap): string[] {
-  return [...memory, ...flags, logFlag(directory), '-cp', classpath(), 'kafka.Kafka'];
+  return [...flags, ...memory, logFlag(directory), '-cp', classpath(), 'kafka.Kafka'];
 }
 
 function logFlag(directory: string): string {

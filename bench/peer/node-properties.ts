@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '#test/support/nodes/free-port.ts';
+import { shardProperties } from '../harness/scenarios/scaling.ts';
 import type { Options } from '../options.ts';
 
 export interface NodeFiles {
@@ -17,12 +18,6 @@ export interface NodeFiles {
 /** Defaults to an in-memory file system if there is one, so that the disk does not dominate the measurement. */
 export function logRoot(asked: string | undefined): string {
   return asked ?? (existsSync('/dev/shm') ? '/dev/shm' : tmpdir());
-}
-
-/** The properties that keep this number of shards in use, however many cores the host has. */
-export function shardProperties(shards: number): Record<string, string> {
-  const count = String(shards);
-  return { 'num.io.threads': count, 'millrace.shards.max': count, 'millrace.shards.min': count };
 }
 
 /** Apache Kafka keeps its default number of request threads, whatever `shards` is. */

@@ -1,7 +1,7 @@
 /** The columns of the table: which broker runs, with which properties. */
 import { basename, resolve } from 'node:path';
+import { shardProperties } from '../harness/scenarios/scaling.ts';
 import { readCount } from '../options.ts';
-import { shardProperties } from '../peer/node-properties.ts';
 
 export interface Column {
   /** Names the column in the table and in the results. It never holds a path. */

@@ -25,6 +25,9 @@ export interface ScalingPlan {
   readonly adjust: (options: SessionOptions) => SessionOptions;
 }
 
+/** The default warm-up for each node of Apache Kafka. */
+const jvmWarmUpSeconds = 60;
+
 /** The powers of two below the number of cores, and that number. */
 export function defaultShardCounts(cores: number): number[] {
   const counts: number[] = [];
@@ -73,11 +76,26 @@ export async function measureScaling(session: Session, timing: Timing, plan: Sca
       if (step > 0 && hasShards(cluster))
         await session.recreateNodesOf(index, { properties: shardProperties(shardCount) });
     }
-    const isSecondWarm = step > 0 && clusters.length > 1 && !hasShards(clusters[1]);
     const name = `Keyed records with ${countText(shardCount, 'shard')}`;
-    const runner = new Runner(session, isSecondWarm ? { ...timing, secondWarmUpSeconds: undefined } : timing, name);
+    const runner = new Runner(session, timingOfStep(timing, step, session.options), name);
     await runner.add({ name, kind: 'end-to-end', workload, shardCount, round: roundWithHostLoad });
   }
+}
+
+/**
+ * Apache Kafka gets its long warm-up only once, because its nodes stay. Without one, its line would rise over the steps
+ * as its code is compiled.
+ */
+export function timingOfStep(
+  timing: Timing,
+  step: number,
+  options: Pick<SessionOptions, 'clusters' | 'nodes'>,
+): Timing {
+  const [, second] = options.clusters;
+  if (second === undefined || hasShards(second)) return timing;
+  const usualSeconds =
+    timing.warmUpSeconds === 0 ? 0 : Math.max(timing.warmUpSeconds, jvmWarmUpSeconds * options.nodes);
+  return { ...timing, secondWarmUpSeconds: step > 0 ? undefined : (timing.secondWarmUpSeconds ?? usualSeconds) };
 }
 
 /** Adds the figures that show whether the clients or the host's cores were the limit. */

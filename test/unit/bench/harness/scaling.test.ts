@@ -9,6 +9,7 @@ import {
   type ScalingFlags,
   scalingPlanOf,
   shardProperties,
+  timingOfStep,
 } from '#bench/harness/scenarios/scaling.ts';
 import { sessionOptionsOf } from '#bench/harness/settings.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
@@ -67,4 +68,18 @@ test('the terminal and the page say at which steps the clients or the cores were
   assert.match(cores, /cores were the limit for a at 2 shards,/);
   assert.deepEqual(others, []);
   assert.ok(reportLines(report).includes(clients) && pageOf(report).includes(clients));
+});
+
+test('Apache Kafka warms up for a minute per node before the first step, unless the user says otherwise', () => {
+  const timing = { seconds: 3, rounds: 5, warmUpSeconds: 15 };
+  const options = { clusters: [{ name: 'Millrace' }, { name: 'Apache Kafka', home: '/opt/none' }], nodes: 3 };
+  const secondsOf = (more: object, step: number, clusters = options.clusters) =>
+    timingOfStep({ ...timing, ...more }, step, { ...options, clusters }).secondWarmUpSeconds;
+  assert.deepEqual([secondsOf({}, 0), secondsOf({}, 1)], [180, undefined]);
+  assert.deepEqual(
+    [secondsOf({ secondWarmUpSeconds: 5 }, 0), secondsOf({ secondWarmUpSeconds: 5 }, 1)],
+    [5, undefined],
+  );
+  assert.deepEqual([secondsOf({ warmUpSeconds: 0 }, 0), secondsOf({ warmUpSeconds: 300 }, 0)], [0, 300]);
+  assert.equal(secondsOf({ secondWarmUpSeconds: 5 }, 1, [{ name: 'a' }, { name: 'b' }]), 5);
 });

@@ -11,9 +11,10 @@ import { tempDirFor } from '../support/nodes/temp-dir.ts';
 const root = join(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
-/** The commands that start a node or talk to one, without prompts and comments. */
+/** The commands of the first section that start a node or talk to one, without prompts and comments. */
 function commandsOf(page: string): string[] {
-  const lines = page.matchAll(/^ {4}(?:\$ )?(npm start|npm run cluster.*?|.*bin\/millrace .*?)(?: +#.*)?$/gm);
+  const [, firstSection] = page.split(/^## /m);
+  const lines = firstSection.matchAll(/^ {4}(?:\$ )?(npm start|npm run cluster.*?|.*bin\/millrace .*?)(?: +#.*)?$/gm);
   return [...lines].map(([, command]) => command);
 }
 

@@ -56,8 +56,8 @@ const shutdown: Labelled = ['controlled shutdown of all nodes s', 'controlled sh
 const restart: Labelled = ['restart, until the partitions in use are served s', 'restart of all nodes', '重启全部节点'];
 const keyed = ['Keyed 1 kB records, 100 partitions, 3 replicas', '1 kB 带键消息，100 个分区，3 副本'] as const;
 const durable = [
-  'Durable keyed records (`flush.messages=1`), 3 replicas',
-  '持久化的带键消息（`flush.messages=1`），3 副本',
+  'Durable keyed records (`flush.messages=1`), 3 replicas on one disk',
+  '持久化的带键消息（`flush.messages=1`），3 副本共用一块磁盘',
 ] as const;
 
 function beside(measurement: string, english: string, chinese: string): ResultRow[] {
@@ -113,7 +113,11 @@ const loadRows: readonly ResultRow[] = [
   beside('compaction', 'compaction', '日志压实'),
   rows(
     'failover',
-    ['cluster-failover leader', 'Leader process killed, its host survives', 'leader 进程被终止，主机仍在运行'],
+    [
+      'cluster-failover leader',
+      'Leader process killed, its host survives, session timeout of 9 s',
+      'leader 进程被终止，主机仍在运行，会话超时 9 秒',
+    ],
     headline(8, ['leader killed, produced ms', 'until a write succeeds', '直到写入成功']),
   ),
   rows(

@@ -106,7 +106,7 @@ export const usage = `usage: npm run bench -- [options]            the suite: ab
        npm run bench -- against [--help]     \`millrace bench\` on Millrace and Apache Kafka
        npm run bench -- cluster [--help]     clusters of three nodes: produce, latency, fail-over
        npm run bench -- shards [--help]      the cost of fixed loads with 1, 4 and 16 shards: about twelve minutes
-       npm run bench -- hosts [--help]       emulated hosts with four and eight cores: about seventeen minutes
+       npm run bench -- hosts [--help]       emulated hosts with four and eight cores: about twenty minutes
        npm run bench -- NAME [--help]        claims, everyday, micro, mirror, partitions, queue, scaling or soak
        npm run bench -- report [--help]      an HTML page of results
        npm run bench -- compare A B [--help] what is better, worse, or the same

@@ -20,16 +20,16 @@ import { logRoot } from '../peer/node-properties.ts';
 import { withLogRoot } from '../steps.ts';
 import { SlowCores } from './slow-cores.ts';
 
-const usage = `usage: npm run bench -- hosts [options]   needs root and the cpu controller of cgroup v1; about eight minutes for each number of cores
+const usage = `usage: npm run bench -- hosts [options]   needs root and the cpu controller of cgroup v1; about eleven minutes for each number of cores
   --cores N,…         the cores of each emulated host (4,8)
   --total PERCENT     of one real core, which all emulated cores add up to (120); the clients have the rest
   --out FILE          the report, for \`millrace bench report\` (results/hosts.json)
   --warm S            the minimum warm-up of Apache Kafka, at full speed (210)
-  --warm-up S         that of Millrace (20)
+  --warm-up S         that of Millrace (210)
   --rounds N (6) --seconds S (10) --partitions N (96) --max-time S --no-ours --no-peer --property k=v   as in the suite
   --log-root DIR      a directory in memory
 `;
-const defaults = '--rounds 6 --seconds 10 --warm 210 --warm-up 20 --partitions 96 --ballast-gb 0'.split(' ');
+const defaults = '--rounds 6 --seconds 10 --warm 210 --warm-up 210 --partitions 96 --ballast-gb 0'.split(' ');
 const nodeCount = 3;
 const clientThreads = 2;
 

@@ -71,7 +71,7 @@ export const publishedRuns: readonly PublishedRun[] = [
   },
   { ...run('everyday', 45, 15, 0, 'everyday/main.ts'), isOnRequest: true },
   { ...run('scaling', 13, 15, 0, 'scaling/main.ts'), isOnRequest: true },
-  { ...run('hosts', 25, threeNodes, 0, 'main.ts hosts --cores 2,4,8'), isOnRequest: true, isEmulated: true },
+  { ...run('hosts', 33, threeNodes, 0, 'main.ts hosts --cores 2,4,8'), isOnRequest: true, isEmulated: true },
   {
     ...run('replicated', 10, threeNodes, 130, `main.ts against -- claims --only streams ${rounds}`),
     isOnRequest: true,

@@ -18,7 +18,7 @@ import { exitStatus, exitWithError } from './exit.ts';
 import { threadDumper } from './log-threads.ts';
 import { Node } from './node.ts';
 import { notifySystemdReady } from './notify-systemd.ts';
-import { shardsWithEnoughMemory } from './planned-shards.ts';
+import { logMemoryForShards } from './planned-shards.ts';
 import type { Settings } from './settings.ts';
 import type { ShardRunner } from './shard-pool.ts';
 import { printStart } from './start-line.ts';
@@ -198,10 +198,7 @@ function logStart(node: Node, config: BrokerConfig, natives: string, logger: Log
     },
     `Millrace ${version}, node ${config.nodeId} of cluster ${clusterId}`,
   );
-  const withEnoughMemory = shardsWithEnoughMemory(config);
-  if (config.isBroker && shards < withEnoughMemory) {
-    logger.info({ shards, withEnoughMemory }, 'the available memory limits the number of shards');
-  }
+  if (config.isBroker) logMemoryForShards(config, logger);
   for (const { path, disk, isClean, logsWord } of directories) {
     const logs = Atomics.load(new Int32Array(logsWord), 0);
     const state = disk.isOnline() ? 'online' : 'offline';

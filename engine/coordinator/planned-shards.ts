@@ -1,6 +1,7 @@
+import type { Logger } from '../base/logger.ts';
 import { availableCores } from '../io/available-cores.ts';
 import { availableMemory } from '../io/available-memory.ts';
-import { type BrokerConfig, shardCount } from '../metadata/config/broker-config.ts';
+import { type BrokerConfig, coreCount, shardCount, shardsThatFit } from '../metadata/config/broker-config.ts';
 
 /** Read once, because the thread pool and the node must agree even if a quota changes during the start. */
 let host: { readonly cores: number; readonly memoryBytes: number } | undefined;
@@ -19,13 +20,27 @@ export function plannedShards(config: BrokerConfig): number {
   return shardCount(config, cores, memoryBytes);
 }
 
-/** The maximum number of shards that the cores and the configuration would allow with enough memory. */
-export function shardsWithEnoughMemory(config: BrokerConfig): number {
-  return shardCount(config, hostResources().cores);
+/** Logs if the host's memory reduces the number of shards, or is too little for those that are configured. */
+export function logMemoryForShards(config: BrokerConfig, logger: Logger): void {
+  const { cores, memoryBytes } = hostResources();
+  const shards = plannedShards(config);
+  const fit = shardsThatFit(memoryBytes);
+  const withEnoughMemory = shardCount(config, cores);
+  if (shards > fit) {
+    logger.warn(
+      { shards, fit },
+      'the node may run out of memory when its shards are saturated: add memory, or lower millrace.shards.max',
+    );
+  } else if (shards < withEnoughMemory) {
+    logger.info(
+      { shards, withEnoughMemory },
+      'the available memory limits the number of shards: add memory, or set both num.io.threads and millrace.shards.max',
+    );
+  }
 }
 
-export function nodeCores({ values }: BrokerConfig): number {
-  return values.number('millrace.cores') || hostResources().cores;
+export function nodeCores(config: BrokerConfig): number {
+  return coreCount(config, hostResources().cores);
 }
 
 /** The number of threads that recompress and validate batches at a time. */

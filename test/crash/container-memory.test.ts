@@ -46,11 +46,33 @@ async function beginProducing(port: number): Promise<Socket> {
   return socket;
 }
 
-test('a node stays within a 300 MB container limit with 300 slow producers', async (t) => {
+async function canLimitMemory(): Promise<boolean> {
   const [program, ...args] = limited;
   const request = 'process.stdout.write(String(process.constrainedMemory()))';
   const tried = await runCommand(program, [...args, process.execPath, '-e', request]).catch(() => null);
-  if (tried?.stdout !== String(limitBytes)) return void skipForWant(t, 'a system that lets us mount file systems');
+  return tried?.stdout === String(limitBytes);
+}
+
+test('a node logs that its container has memory for fewer shards than its cores or its settings ask for', async (t) => {
+  if (!(await canLimitMemory())) return void skipForWant(t, 'a system that lets us mount file systems');
+  const loggedWith = async (properties: Record<string, string>) => {
+    const without = ['num.io.threads', 'millrace.shards.max', 'millrace.shards.min'].filter(
+      (key) => !(key in properties),
+    );
+    const node = await startMillrace({ behind: limited, properties, without }, t);
+    await node.stop();
+    return node.lines
+      .filter((line) => line.includes('add memory'))
+      .map((line) => JSON.parse(line))
+      .map(({ level, shards, fit, withEnoughMemory }) => [level, shards, fit ?? withEnoughMemory]);
+  };
+  assert.deepEqual(await loggedWith({ 'millrace.cores': '8' }), [['info', 1, 7]]);
+  assert.deepEqual(await loggedWith({ 'millrace.cores': '8', 'millrace.shards.min': '2' }), [['warn', 2, 1]]);
+  assert.deepEqual(await loggedWith({ 'millrace.cores': '2' }), []);
+});
+
+test('a node stays within a 300 MB container limit with 300 slow producers', async (t) => {
+  if (!(await canLimitMemory())) return void skipForWant(t, 'a system that lets us mount file systems');
   const node = await startMillrace({ behind: limited }, t);
   const producers = await Promise.all(Array.from({ length: 300 }, () => beginProducing(node.port)));
   const client = await NodeClient.connect(node.port, t);

@@ -191,23 +191,35 @@ export function brokerConfigWarnings(config: BrokerConfig): string[] {
  */
 const memoryBytesOf = { process: 256 * 1024 * 1024, shard: 192 * 1024 * 1024 };
 
+/** An operator who asks for shards with `millrace.shards.min` gets them if each has this much, as in release 0.8.0. */
+const memoryBytesPerRequiredShard = 128 * 1024 * 1024;
+
+/** How many saturated shards fit into a node's memory. A node always has one. */
+export function shardsThatFit(memoryBytes: number): number {
+  return Math.max(1, Math.floor((memoryBytes - memoryBytesOf.process) / memoryBytesOf.shard));
+}
+
 /**
  * The number of shards. By default, one core is left for kernel networking, the coordinator, background threads and
  * local clients. num.io.threads is honoured up to the number of cores: nearly every server.properties sets it to 8, and
  * shards that share a core stall each other on every cross-shard batch. Low memory reduces the number.
  * `millrace.shards.max` caps it too, and together with num.io.threads it replaces the caps of cores and memory.
  */
-export function shardCount(
-  { configuredShards, values }: BrokerConfig,
-  hostCores: number,
-  memoryBytes = Number.POSITIVE_INFINITY,
-): number {
-  const cores = values.number('millrace.cores') || hostCores;
+export function shardCount(config: BrokerConfig, hostCores: number, memoryBytes = Number.POSITIVE_INFINITY): number {
+  const { configuredShards, values } = config;
+  const cores = coreCount(config, hostCores);
   const max = values.number('millrace.shards.max');
   if (configuredShards !== null && max > 0) return Math.min(configuredShards, max);
   const wanted = configuredShards === null ? Math.min(cores - 1, max || cores) : Math.min(configuredShards, cores);
-  const affordable = Math.floor((memoryBytes - memoryBytesOf.process) / memoryBytesOf.shard);
-  return Math.max(1, Math.min(wanted, affordable));
+  const required = Math.min(
+    values.number('millrace.shards.min'),
+    Math.floor(memoryBytes / memoryBytesPerRequiredShard),
+  );
+  return Math.max(1, Math.min(wanted, Math.max(required, shardsThatFit(memoryBytes))));
+}
+
+export function coreCount({ values }: BrokerConfig, hostCores: number): number {
+  return values.number('millrace.cores') || hostCores;
 }
 
 /** The configuration for `npm start` without a file: one combined node that accepts only local connections. */

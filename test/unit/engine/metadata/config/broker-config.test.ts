@@ -142,6 +142,10 @@ test("millrace.cores overrides the host's core count, and low memory reduces the
     [4, 8],
   );
   assert.equal(count('num.io.threads=8 ; millrace.shards.max=8', 512), 8);
+  assert.deepEqual(
+    [256, 512, 1024, 65_536].map((memoryMb) => count('millrace.cores=8 ; millrace.shards.min=6', memoryMb)),
+    [2, 4, 6, 7],
+  );
 });
 
 test('log.dirs overrides log.dir, and the metadata log defaults to the first directory', () => {

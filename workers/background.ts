@@ -88,8 +88,9 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   }
 
   /**
-   * Each shard in use needs a core, and the node's other threads and the network need one. Threads that compete for those
-   * evict each other's compression tables from the caches, which can halve the throughput.
+   * Each shard in use needs a core, and the node's other threads and the network need one. A background thread that
+   * shares a core with them evicts their compression tables from the caches, which can halve the throughput. A pool of
+   * one thread would be no faster than the shard.
    */
   get inlineRate(): RateLimiter | undefined {
     return this.threads.count > 1 && this.threads.coresWithoutShard() > 1 ? this.rate : undefined;

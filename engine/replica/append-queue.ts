@@ -68,9 +68,9 @@ let compressionCost = 0;
 
 /**
  * A partition's pending appends, in arrival order. While the first batch is being decompressed, recompressed or
- * schema-validated in the background, the rest wait, and those that need recompression get it meanwhile. Other partitions
- * are unaffected. While the log is searched for the original of a retried batch, only the later batches of that producer
- * wait.
+ * schema-validated in the background, the rest wait, and those that need the pool too are recompressed meanwhile. Other
+ * partitions are unaffected. While the log is searched for the original of a retried batch, only the later batches of
+ * that producer wait.
  */
 export class AppendQueue {
   private readonly target: AppendTarget;
@@ -260,10 +260,10 @@ export class AppendQueue {
       if (!isValidatable || keepsCodec(target.validation, batchCodec(append.bytes, append.from))) return;
       // A schema may arrive while an earlier batch waits for it, and the result would then be outdated.
       if (target.validation.schemas !== null || target.appendError(append) !== 0) return;
-      // A steady stream of cheap batches would otherwise never return to the shard.
       const expectedBytes = this.expectedBytesOf(append);
       const cost = this.costOf(expectedBytes);
       const usesFreeCore = this.host.jobs.inlineRate !== undefined && isWorthOffloading(cost, expectedBytes);
+      // A steady stream of cheap batches would otherwise never return to the shard.
       if (cost <= batchLimits.inlineCompressionCost && !usesFreeCore) return;
       this.checkedAheadCount++;
       if (checks.has(append)) continue;

@@ -46,12 +46,13 @@ test('the scaling benchmark prints each result before its next step, and charts 
 });
 
 test('the help of a benchmark does not promise the default server, which other commands use', async () => {
-  for (const words of ['--help', 'produce --help', 'scaling --help']) {
+  for (const words of ['--help', 'produce --help', 'partitions --help']) {
     assert.match(
       (await bench(words)).stdout.replace(/\s+/g, ' '),
       /--server <host:port> the cluster to measure \(default: nodes/,
     );
   }
+  assert.doesNotMatch((await bench('scaling --help')).stdout, /^ +--(server|against|start-at) /m);
   assert.match((await runOurs(run, ['status', '--help'], '')).stdout, /127\.0\.0\.1:9092/);
 });
 

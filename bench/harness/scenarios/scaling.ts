@@ -2,6 +2,8 @@
 import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { availableMemory } from '#engine/io/available-memory.ts';
+import { shardsThatFit } from '#engine/metadata/config/broker-config.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import type { TargetFlags, TimingFlags, WorkloadFlags } from '../flags.ts';
@@ -21,9 +23,12 @@ export type ScalingFlags = TargetFlags & TimingFlags & WorkloadFlags & { readonl
 export interface ScalingPlan {
   readonly shardCounts: readonly number[];
   readonly workload: Workload;
+  readonly warnings: readonly string[];
   /** Prepares the session for the first step. Throws CommandError. */
   readonly adjust: (options: SessionOptions) => SessionOptions;
 }
+
+export const scalingNodes = 3;
 
 /** The default warm-up for each node of Apache Kafka. */
 const jvmWarmUpSeconds = 60;
@@ -46,9 +51,22 @@ function hasShards({ home }: OwnCluster): boolean {
 }
 
 /** Throws CommandError. */
-export function scalingPlanOf(flags: ScalingFlags, cores = availableParallelism()): ScalingPlan {
+export function scalingPlanOf(
+  flags: ScalingFlags,
+  cores = availableParallelism(),
+  memoryBytes = availableMemory(),
+): ScalingPlan {
   if (flags.startAt !== undefined) throw new CommandError('--start-at cannot be used with `scaling`');
-  const shardCounts = [...new Set(flags.shards ?? defaultShardCounts(cores))].sort((a, b) => a - b);
+  // Saturated shards that do not fit would get a node killed in the last steps. The clients get the share of one node.
+  const nodeCount = (flags.nodes ?? scalingNodes) * (flags.againstHome === undefined ? 1 : 2);
+  const maxShards = shardsThatFit(memoryBytes / (nodeCount + 1));
+  const shardCounts = [...new Set(flags.shards ?? defaultShardCounts(Math.min(cores, maxShards)))].sort(
+    (a, b) => a - b,
+  );
+  const isMemoryShort = Math.max(...(flags.shards ?? [cores])) > maxShards;
+  const warnings = isMemoryShort
+    ? [`This host has memory for only ${countText(maxShards, 'shard')} on each node.`]
+    : [];
   const threads = flags.threads ?? Math.max(minDefaultThreads, threadsOf(flags));
   const properties = shardProperties(shardCounts[0]);
   const adjust = (options: SessionOptions): SessionOptions => {
@@ -58,7 +76,7 @@ export function scalingPlanOf(flags: ScalingFlags, cores = availableParallelism(
     const clusters = options.clusters.map((each) => (hasShards(each) ? { ...each, properties } : each));
     return { ...options, clusters, threads };
   };
-  return { shardCounts, workload: { ...keyedWorkload({ ...flags, threads }), rate: null }, adjust };
+  return { shardCounts, workload: { ...keyedWorkload({ ...flags, threads }), rate: null }, adjust, warnings };
 }
 
 /** Apache Kafka's nodes stay, and take turns with Millrace in every step, so its line shows the machine's drift too. */
@@ -69,6 +87,7 @@ export async function measureScaling(session: Session, timing: Timing, plan: Sca
   for (const { name } of clusters.filter((each) => !hasShards(each))) {
     session.warnings.push(`${name} has no shards, so it ran with the same threads in every step.`);
   }
+  session.warnings.push(...plan.warnings);
   const excess = shardCounts.filter((count) => count > availableParallelism());
   if (excess.length > 0) session.warnings.push(`This host has too few cores for ${excess.join(' or ')} shards.`);
   for (const [step, shardCount] of shardCounts.entries()) {

@@ -15,7 +15,7 @@ import { latencyStepCount, measureLatency } from '#bench/harness/scenarios/laten
 import { measureNeighbours, type NeighbourFlags } from '#bench/harness/scenarios/neighbours.ts';
 import { readWorkloadFile } from '#bench/harness/scenarios/openmessaging.ts';
 import { Runner, type Timing } from '#bench/harness/scenarios/runner.ts';
-import { measureScaling, type ScalingFlags, scalingPlanOf } from '#bench/harness/scenarios/scaling.ts';
+import { measureScaling, type ScalingFlags, scalingNodes, scalingPlanOf } from '#bench/harness/scenarios/scaling.ts';
 import { Session, type SessionOptions } from '#bench/harness/session.ts';
 import { type NodeDefaults, sessionOptionsOf, workloadOf } from '#bench/harness/settings.ts';
 import { CommandError } from '#features/common/command-error.ts';
@@ -94,7 +94,7 @@ export async function scaling(context: Context, command: Command): Promise<void>
     throw new CommandError('`scaling` starts its own nodes, so it takes no --server, MILLRACE_SERVER or --against');
   }
   const plan = scalingPlanOf(flags);
-  await inSession(context, command, { nodes: 3, adjust: plan.adjust }, (session) =>
+  await inSession(context, command, { nodes: scalingNodes, adjust: plan.adjust }, (session) =>
     measureScaling(session, timingOf(flags), plan),
   );
 }

@@ -90,7 +90,16 @@ function addProductionLoads(bench: Command, context: Context): void {
 
 function addScaling(bench: Command, context: Context): void {
   const counts = (text: string): number[] => text.split(',').map((each) => wholeNumber(1, limits.shards)(each));
-  withTimingOptions(withSecurityOption(withClusterOptions(bench.command('scaling'), 3), 'none'))
+  const scaling = bench.command('scaling');
+  // These options concern existing clusters, and are refused.
+  const isHidden = ({ long }: Option) => ['--server', '--against', '--against-config', '--start-at'].includes(long!);
+  const help = scaling.createHelp();
+  withTimingOptions(withSecurityOption(withClusterOptions(scaling, 3), 'none'))
+    .configureHelp({
+      ...bench.configureHelp(),
+      visibleOptions: (command) => help.visibleOptions(command).filter((option) => !isHidden(option)),
+      visibleGlobalOptions: (command) => help.visibleGlobalOptions(command).filter((option) => !isHidden(option)),
+    })
     .description('measure the highest rate of keyed records with 1, 2, 4 and more shards, on nodes that it starts')
     .optionsGroup('Workload options:')
     .option('--shards <count,...>', 'the shards of each node (default: 1, 2, 4 and so on, up to the cores)', counts)

@@ -35,6 +35,20 @@ test('the shards double up to the number of cores, which is always measured', ()
   assert.deepEqual(scalingPlanOf({ ...flags, shards: [4, 1, 4] }).shardCounts, [1, 4]);
 });
 
+test('the default steps fit into the memory that the nodes share, and too little memory is named', () => {
+  const planOf = (more: Partial<ScalingFlags>, gigabytes: number) => {
+    const { shardCounts, warnings } = scalingPlanOf({ ...flags, ...more }, 8, gigabytes * 2 ** 30);
+    return [shardCounts, warnings];
+  };
+  const warning = 'This host has memory for only 4 shards on each node.';
+  assert.deepEqual(planOf({}, 8), [[1, 2, 4, 8], []]);
+  assert.deepEqual(planOf({}, 4), [[1, 2, 4], [warning]]);
+  assert.deepEqual(planOf({ nodes: 1 }, 4), [[1, 2, 4, 8], []]);
+  assert.deepEqual(planOf({ againstHome: '/opt/kafka' }, 7), [[1, 2, 4], [warning]]);
+  assert.deepEqual(planOf({ shards: [6] }, 4), [[6], [warning]]);
+  assert.deepEqual(planOf({ shards: [4] }, 4), [[4], []]);
+});
+
 test('the clients have several threads, and Apache Kafka keeps its default threads', () => {
   const { clusters, threads } = scalingPlanOf(flags).adjust({ ...options, clusters: [...options.clusters, apache] });
   assert.deepEqual(clusters, [{ name: 'Millrace', properties: shardProperties(1) }, apache]);

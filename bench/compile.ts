@@ -2,22 +2,18 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 
 const root = resolve(import.meta.dirname, '..');
 
 /** Returns the path of the executable. */
 export function compile(source: string): string {
-  return compileCached(source, '', []);
+  return compileCached(join(root, 'bench', source), '', []);
 }
 
-/** Returns the path of a shared library for loading into other programs. */
-export function compileLibrary(source: string): string {
-  return compileCached(source, '.so', ['-shared', '-fPIC', '-ldl']);
-}
-
-function compileCached(source: string, suffix: string, flags: readonly string[]): string {
-  const path = join(root, 'bench', source);
+/** Returns the path of the output, which ends with `suffix`. */
+export function compileCached(path: string, suffix: string, flags: readonly string[]): string {
+  const source = relative(root, path);
   const digest = digestOf(path);
   const directory = join(root, '.cache/bench');
   const program = join(directory, `${source.replaceAll('/', '-').replace(/\.c$/, '')}-${digest}${suffix}`);

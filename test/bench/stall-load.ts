@@ -1,11 +1,10 @@
 /**
  * Repeatedly stalls one of two log directories, and measures the effect on producers to the other directory and on
- * group members. The stall is injected inside the broker process (bench/stall/stall.c).
+ * group members. The stall is injected inside the broker process (test/crash/preload/stall.c).
  */
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Broker, startBroker } from '#bench/brokers.ts';
-import { compileLibrary } from '#bench/compile.ts';
 import { batchOf } from '#bench/load/batches.ts';
 import { maxHeartbeatLatencyMs } from '#bench/load/classic-members.ts';
 import { type FrameSet, produceFrames } from '#bench/load/frames.ts';
@@ -18,6 +17,7 @@ import type { NodeFiles } from '#bench/peer/node-properties.ts';
 import type { Progress } from '#bench/progress.ts';
 import type { Figures, Measured } from '#bench/report.ts';
 import { type Measurable, measuredRounds, sidesOf } from '#bench/rounds.ts';
+import { preloadLibrary } from '../crash/preload/library.ts';
 
 const stallMs = 500;
 const everyMs = 2000;
@@ -37,7 +37,7 @@ const stallSwitchPath = (files: NodeFiles): string => join(files.directory, 'sta
 function stallEnv(files: NodeFiles): Readonly<Record<string, string>> {
   writeFileSync(stallSwitchPath(files), '0');
   return {
-    LD_PRELOAD: compileLibrary('stall/stall.c'),
+    LD_PRELOAD: preloadLibrary('stall'),
     STALL_SWITCH: stallSwitchPath(files),
     STALL_DIRECTORY: files.logDirectories[1],
     STALL_MS: String(stallMs),

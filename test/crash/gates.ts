@@ -3,17 +3,17 @@ import assert from 'node:assert/strict';
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { compileLibrary } from '#bench/compile.ts';
 import { fetch, type NodeClient, produce } from '../support/clients/calls.ts';
 import { batchOf } from '../support/clients/messages.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
+import { preloadLibrary } from './preload/library.ts';
 
 /** Some of these share each log directory with a held partition. */
 export const others = [0, 1, 2, 3];
 export const [smallBytes, largeBytes] = [100, 600_000];
 
-/** The gates of one node (bench/stall/hold.c). */
+/** The gates of one node (test/crash/preload/hold.c). */
 export class Gates {
   readonly home: string;
   private readonly path: string;
@@ -27,7 +27,7 @@ export class Gates {
   /** With two log directories a shard never writes by itself, which would block it once (docs/decisions/0021). */
   member(id: number) {
     const { home, path } = this;
-    const behind = ['env', `LD_PRELOAD=${compileLibrary('stall/hold.c')}`, `HOLD_GATES=${home}`, `HOLD_PATH=${path}`];
+    const behind = ['env', `LD_PRELOAD=${preloadLibrary('hold')}`, `HOLD_GATES=${home}`, `HOLD_PATH=${path}`];
     const properties = {
       'log.dirs': `${home}/a,${home}/b`,
       'num.io.threads': '1',

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { compileLibrary } from '#bench/compile.ts';
 import { connect } from '#client/client.ts';
 import { setGroupOffsets } from '#client/groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -20,6 +19,7 @@ import { mountSmall, unmount } from '../support/nodes/small-file-system.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { TieredTopic, tieredAtOnce, tieringProperties } from '../support/nodes/tiered-topic.ts';
 import { eventually, until } from '../support/nodes/until.ts';
+import { preloadLibrary } from './preload/library.ts';
 
 const mib = 1 << 20;
 const ids = [1, 2, 3];
@@ -90,7 +90,7 @@ test('a hung disk loses its leaderships, and regains them', { skip: process.plat
   const [data, toggle] = [join(home, 'data'), join(home, 'switch')];
   writeFileSync(toggle, '0');
   const stalls = [`STALL_SWITCH=${toggle}`, `STALL_DIRECTORY=${data}/t-0`, 'STALL_MS=4000', 'STALL_EVERY_MS=4000'];
-  const behind = ['env', `LD_PRELOAD=${compileLibrary('stall/stall.c')}`, ...stalls];
+  const behind = ['env', `LD_PRELOAD=${preloadLibrary('stall')}`, ...stalls];
   const properties = { ...patient, 'leader.imbalance.check.interval.seconds': '1' };
   const sick = { id: 1, behind, properties: { ...properties, 'log.dirs': data, 'millrace.log.dir.timeout.ms': '500' } };
   const cluster = await TestCluster.start([sick, { id: 2, properties }, { id: 3, properties }], t);

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { compileLibrary } from '#bench/compile.ts';
 import { NodeClient, produce } from '../support/clients/calls.ts';
 import { setFault, stalledWriteFile } from '../support/nodes/fault-files.ts';
 import { findProgram } from '../support/nodes/find-program.ts';
@@ -12,6 +11,7 @@ import { skipForWant } from '../support/nodes/skip.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 import { testBatch } from '../support/worlds/log-fixture.ts';
+import { preloadLibrary } from './preload/library.ts';
 
 const faultyNode = join(import.meta.dirname, '../support/nodes/faulty-disk-node.ts');
 /** More than the threads of libuv's pool for one shard and two directories. */
@@ -86,7 +86,7 @@ test('system calls that hang in one directory neither block the shard nor exhaus
   // The stall lasts for decades, so only killing the node ends it.
   const stallMs = String(10 ** 12);
   const env = {
-    LD_PRELOAD: compileLibrary('stall/stall.c'),
+    LD_PRELOAD: preloadLibrary('stall'),
     STALL_SWITCH: toggle,
     STALL_DIRECTORY: stalling,
     STALL_MS: stallMs,

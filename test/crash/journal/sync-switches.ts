@@ -1,10 +1,10 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { compileLibrary } from '#bench/compile.ts';
 import { findProgram } from '../../support/nodes/find-program.ts';
 import { skipForWant } from '../../support/nodes/skip.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
+import { preloadLibrary } from '../preload/library.ts';
 
 type Switch = 'trace' | 'opens' | 'fail' | 'reject-open' | 'reject-write';
 
@@ -13,7 +13,7 @@ export function canObserveSyncs(t: TestContext): boolean {
   return (process.platform === 'linux' && findProgram('cc') !== null) || skipForWant(t, 'cc on Linux');
 }
 
-/** The switches of one node (bench/stall/syncs.c). */
+/** The switches of one node (test/crash/preload/syncs.c). */
 export class SyncSwitches {
   /** The command that the node runs behind. */
   readonly behind: readonly string[];
@@ -22,7 +22,7 @@ export class SyncSwitches {
   /** @param path a part of the paths to which the switches apply. */
   constructor(t: TestContext, path = '/') {
     this.home = tempDirFor(t, 'millrace-syncs-');
-    const library = compileLibrary('stall/syncs.c');
+    const library = preloadLibrary('syncs');
     this.behind = ['env', `LD_PRELOAD=${library}`, `SYNC_SWITCHES=${this.home}`, `SYNC_PATH=${path}`];
   }
 

@@ -31,9 +31,9 @@ const findings: readonly Conclusion[] = [
   },
   {
     title: 'More cores',
-    text: 'The lead holds on emulated hosts with up to eight cores. No real host with more than two was measured.',
+    text: 'On emulated hosts, the lead shrinks from two cores to eight, because each shard adds cost. No real host with more than two was measured.',
     has: from('hosts', /throughput/),
-    verdicts: ['better'],
+    verdicts: ['better', 'same'],
   },
   {
     title: 'Large batches',

@@ -18,6 +18,7 @@ import { exitStatus, exitWithError } from './exit.ts';
 import { threadDumper } from './log-threads.ts';
 import { Node } from './node.ts';
 import { notifySystemdReady } from './notify-systemd.ts';
+import { logMemoryForShards } from './planned-shards.ts';
 import type { Settings } from './settings.ts';
 import type { ShardRunner } from './shard-pool.ts';
 import { printStart } from './start-line.ts';
@@ -197,6 +198,7 @@ function logStart(node: Node, config: BrokerConfig, natives: string, logger: Log
     },
     `Millrace ${version}, node ${config.nodeId} of cluster ${clusterId}`,
   );
+  if (config.isBroker) logMemoryForShards(config, logger);
   for (const { path, disk, isClean, logsWord } of directories) {
     const logs = Atomics.load(new Int32Array(logsWord), 0);
     const state = disk.isOnline() ? 'online' : 'offline';

@@ -46,12 +46,13 @@ test('the scaling benchmark prints each result before its next step, and charts 
 });
 
 test('the help of a benchmark does not promise the default server, which other commands use', async () => {
-  for (const words of ['--help', 'produce --help', 'scaling --help']) {
+  for (const words of ['--help', 'produce --help', 'partitions --help']) {
     assert.match(
       (await bench(words)).stdout.replace(/\s+/g, ' '),
       /--server <host:port> the cluster to measure \(default: nodes/,
     );
   }
+  assert.doesNotMatch((await bench('scaling --help')).stdout, /^ +--(server|against|start-at) /m);
   assert.match((await runOurs(run, ['status', '--help'], '')).stdout, /127\.0\.0\.1:9092/);
 });
 
@@ -92,6 +93,6 @@ test('the published run on emulated hosts yields the rows for its cores', (t) =>
   const hosts = publishedRuns.find(({ name }) => name === 'hosts')!;
   const command = `${hosts.command} --cores 4 --partitions 3 --warm-up 0`;
   assert.ok(renewRun({ ...hosts, command }, { to, 'no-peer': true, rounds: '1', seconds: '1' }, process.stderr.fd));
-  const table = renderResults({ rows: hostRows, peer: 'Apache Kafka' }, readPublished(to));
+  const table = renderResults({ rows: hostRows, peer: 'Apache Kafka' }, readPublished(to), () => true);
   assert.equal(table.match(/4 cores \(emulated, logs in memory\): [\w ]+ \| [\d,.]+ /g)?.length, 2, table);
 });

@@ -9,6 +9,7 @@ import {
   type ScalingFlags,
   scalingPlanOf,
   shardProperties,
+  timingOfStep,
 } from '#bench/harness/scenarios/scaling.ts';
 import { sessionOptionsOf } from '#bench/harness/settings.ts';
 import '../../../support/nodes/no-cloud-credentials.ts';
@@ -32,6 +33,20 @@ function reportOf(...measurements: ReturnType<typeof step>[]): BenchReport {
 test('the shards double up to the number of cores, which is always measured', () => {
   assert.deepEqual([1, 2, 6, 8].map(defaultShardCounts), [[1], [1, 2], [1, 2, 4, 6], [1, 2, 4, 8]]);
   assert.deepEqual(scalingPlanOf({ ...flags, shards: [4, 1, 4] }).shardCounts, [1, 4]);
+});
+
+test('the default steps fit into the memory that the nodes share, and too little memory is named', () => {
+  const planOf = (more: Partial<ScalingFlags>, gigabytes: number) => {
+    const { shardCounts, warnings } = scalingPlanOf({ ...flags, ...more }, 8, gigabytes * 2 ** 30);
+    return [shardCounts, warnings];
+  };
+  const warning = 'This host has memory for only 4 shards on each node.';
+  assert.deepEqual(planOf({}, 8), [[1, 2, 4, 8], []]);
+  assert.deepEqual(planOf({}, 4), [[1, 2, 4], [warning]]);
+  assert.deepEqual(planOf({ nodes: 1 }, 4), [[1, 2, 4, 8], []]);
+  assert.deepEqual(planOf({ againstHome: '/opt/kafka' }, 7), [[1, 2, 4], [warning]]);
+  assert.deepEqual(planOf({ shards: [6] }, 4), [[6], [warning]]);
+  assert.deepEqual(planOf({ shards: [4] }, 4), [[4], []]);
 });
 
 test('the clients have several threads, and Apache Kafka keeps its default threads', () => {
@@ -67,4 +82,18 @@ test('the terminal and the page say at which steps the clients or the cores were
   assert.match(cores, /cores were the limit for a at 2 shards,/);
   assert.deepEqual(others, []);
   assert.ok(reportLines(report).includes(clients) && pageOf(report).includes(clients));
+});
+
+test('Apache Kafka warms up for a minute per node before the first step, unless the user says otherwise', () => {
+  const timing = { seconds: 3, rounds: 5, warmUpSeconds: 15 };
+  const options = { clusters: [{ name: 'Millrace' }, { name: 'Apache Kafka', home: '/opt/none' }], nodes: 3 };
+  const secondsOf = (more: object, step: number, clusters = options.clusters) =>
+    timingOfStep({ ...timing, ...more }, step, { ...options, clusters }).secondWarmUpSeconds;
+  assert.deepEqual([secondsOf({}, 0), secondsOf({}, 1)], [180, undefined]);
+  assert.deepEqual(
+    [secondsOf({ secondWarmUpSeconds: 5 }, 0), secondsOf({ secondWarmUpSeconds: 5 }, 1)],
+    [5, undefined],
+  );
+  assert.deepEqual([secondsOf({ warmUpSeconds: 0 }, 0), secondsOf({ warmUpSeconds: 300 }, 0)], [0, 300]);
+  assert.equal(secondsOf({ secondWarmUpSeconds: 5 }, 1, [{ name: 'a' }, { name: 'b' }]), 5);
 });

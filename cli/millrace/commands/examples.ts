@@ -160,6 +160,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   'millrace bench neighbours': ['millrace bench neighbours --only bulk reconnects --intensity 2'],
   'millrace bench backlog': ['millrace bench backlog --backlog 10GB --rate 50000'],
+  'millrace bench scaling': ['millrace bench scaling', 'millrace bench scaling --nodes 1 --against-home /opt/kafka'],
   'millrace bench partitions': [
     'millrace bench partitions 20000 200000 --nodes 3 --in-use 7000',
     'millrace bench partitions 200000 --nodes 3 --in-use 2000 --written',

@@ -7,7 +7,7 @@ import { Flusher } from './append/flusher.ts';
 import { recallBatches } from './append/producer-recent-batches.ts';
 import { beginEpoch } from './append/restored-producers.ts';
 import { inOrder } from './common/continuation.ts';
-import { type Finished, type LogDone, LogError, violationOf } from './common/log-error.ts';
+import { closedError, type Finished, type LogDone, LogError, violationOf } from './common/log-error.ts';
 import type { CleaningJobs, CleaningReport, CleaningSettings } from './compaction/cleaning-request.ts';
 import { CompactedCopy } from './compaction/compacted-copy.ts';
 import { type CleaningPlan, planCleaning } from './compaction/plan-cleaning.ts';
@@ -85,6 +85,10 @@ export class PartitionLog extends LogStatus {
   get isIdle(): boolean {
     const { writes, flushes, maintenance } = this.state;
     return this.#appender.isIdle && !writes.isBusy && !flushes.isBusy && maintenance.cleaning === null;
+  }
+
+  get isClosed(): boolean {
+    return this.state.isClosed;
   }
 
   get isExportable(): boolean {
@@ -467,8 +471,9 @@ export class PartitionLog extends LogStatus {
   #exclusively(task: (finish: Finished) => void, done: Finished, keepsRecords = false): void {
     const { state } = this;
     this.#withLocks((finish) => {
-      const violation = state.violation();
-      if (violation !== null) return finish(violation);
+      // The directory of a retired log may already be that of a recreated topic, whose files the task would change.
+      const refusal = state.isClosed && !keepsRecords ? closedError(state.directory) : state.violation();
+      if (refusal !== null) return finish(refusal);
       if (!keepsRecords) state.forgetEnd();
       state.enter('changing');
       return task((error) => {

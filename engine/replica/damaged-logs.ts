@@ -84,6 +84,8 @@ export function resignInconsistent(partition: Partition): void {
  * would fail too, and no repair in place reaches an offline log. So that replica is replicated again.
  */
 export function truncationFailed(partition: Partition, error: Error): void {
+  // A replica that was removed meanwhile has not failed.
+  if (!partition.isOnline && error instanceof LogError && error.reason === 'closed') return;
   partition.host.logger.error({ err: error, partition: partition.name }, 'a log could not be truncated');
   const isCorrupt = isBadSector(error) || (error instanceof LogError && error.reason === 'corrupt');
   const isLocal = partition.disk?.isOnline() === true;

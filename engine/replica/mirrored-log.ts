@@ -115,11 +115,15 @@ function startLogInsideBatch(partition: Partition, baseOffset: number, batches: 
   const { log } = partition;
   const { logStartOffset } = log;
   const stage = (next: Finished): void => {
-    stageCopies(partition, batches);
-    log.submit(next);
+    // The replica may have been removed during the truncation.
+    if (log.isClosed) next(null);
+    else {
+      stageCopies(partition, batches);
+      log.submit(next);
+    }
   };
   inOrder([(next) => log.truncateFully(baseOffset, next), stage], (error) => {
-    if (error === null) {
+    if (error === null && !log.isClosed) {
       log.setHighWatermark(logStartOffset);
       log.deleteRecordsBefore(logStartOffset);
     }

@@ -90,6 +90,32 @@ test('truncation moves only backwards, skipping only forwards, and followers do 
   await isFollowerAt(102);
 });
 
+const filesOf = (disk: { contents(): object }) => Object.keys(disk.contents()).filter((path) => path.endsWith('.log'));
+
+for (const [what, action, change] of [
+  ['skips ahead', skip, { offset: 200 }],
+  ['starts inside a batch', append, { batches: batchAt(100) }],
+] as const) {
+  test(`a replica that is removed while it ${what} changes no more files, and reports no failure`, async () => {
+    let interruptedCount = 0;
+    for (let delayMs = 0; delayMs < 12; delayMs++) {
+      const { cluster, partition, send, alter } = await mirrored({ diskMs: 1 });
+      await alter(skip, { offset: 101 });
+      const { log } = partition;
+      const response = send(action, change);
+      if (delayMs > 0) await cluster.run(delayMs);
+      partition.forget(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      await cluster.finish(new Promise((done) => log.retire('0'.repeat(32), done)));
+      const retired = filesOf(cluster.disks.get(1)!);
+      if ((await cluster.finish(response)).errorCode !== 0) interruptedCount++;
+      const errors = cluster.logger.lines.filter(({ level }) => level === 'error');
+      assert.deepEqual([cluster.failures, errors], [[], []], `after ${delayMs} ms`);
+      assert.deepEqual(filesOf(cluster.disks.get(1)!), retired, `after ${delayMs} ms`);
+    }
+    assert.ok(interruptedCount > 1);
+  });
+}
+
 const openTransaction = { producerId: 7n, producerEpoch: 2, baseSequence: 0, isTransactional: true };
 
 test('stopping aborts the open transactions, and succeeds when the followers have the markers', async () => {

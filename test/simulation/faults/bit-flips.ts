@@ -2,6 +2,7 @@
  * Flips a random bit in a stopped node's files, and starts the node. If startup fails, the error must name the file,
  * which the operator then restores. Partition segments and indexes are covered by ../corruption and ./damage.ts.
  */
+import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { metaPropertiesFileName } from '#engine/quorum/meta-properties.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
@@ -18,6 +19,17 @@ export const flipPaths = [
 
 function kindOf(path: string): string {
   return path.replace(/^.*\/[\d-]*/, path.startsWith(metadataLogDirectory) ? 'metadata ' : '');
+}
+
+/** The manual promises to correct a metadata batch only up to 64 KiB. After a flip in a larger one, the node fetches the log. */
+function isUncorrectable(path: string, intact: Uint8Array, positionBytes: number): boolean {
+  if (!/^metadata \.(log|checkpoint)$/.test(kindOf(path))) return false;
+  let endBytes = 0;
+  for (const { length } of splitBatches(intact)) {
+    endBytes += length;
+    if (positionBytes < endBytes) return length > 64 * 1024;
+  }
+  return false;
 }
 
 export class BitFlips {
@@ -53,7 +65,7 @@ export class BitFlips {
 
   private flip(node: SimulatedNode): void {
     const { random, flipped } = this;
-    const { coverage, trace } = this.cluster.world;
+    const { checkers, coverage, trace } = this.cluster.world;
     const files = Object.entries(node.disk.contents()).filter(
       ([path, { length }]) =>
         length > 0 && !/^\.(log|\w*index)/.test(kindOf(path)) && !flipped.has(`${node.id}/${path}`),
@@ -67,6 +79,7 @@ export class BitFlips {
     if (path === metaPropertiesFileName) flipped.add(`${node.id}/${path}`);
     coverage.count(flipIn(kind));
     trace.note(`${node.id}: bit ${bit} at ${positionBytes} of ${path} is flipped`);
+    if (isUncorrectable(path, intact, positionBytes)) checkers.tell((checker) => checker.damaged?.(node.id, path));
     this.last = { node, path, intact };
     restartWith(node, path, positionBytes, Uint8Array.of(intact[positionBytes]! ^ (1 << bit)));
   }

@@ -106,6 +106,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withLosses: true }, [1_156_949], 'an unreadable block that held only zeros is repaired'],
   [{ withLosses: true }, [930_056], 'a corrupt header does not end a closed log inside its last batch'],
   [{ ...data, withMirror: true }, [54], 'a mirrored replica may be removed while its log starts inside a batch'],
+  [{ withFlips: true }, [500_978], 'the model lets a node fetch the metadata after a flip in a large batch'],
   [{ withHosts: true }, [29], 'a voter does not take records that its leader has just deleted for a fork'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];

@@ -317,10 +317,13 @@ export class PartitionReplication {
   }
 
   private submitAlterPartition(): void {
-    submitAlterPartition(this.partition, this.partition.host, () => {
-      this.advanceHighWatermark();
-      // A follower that is now outside the ISR asks to join with its next fetch.
-      this.partition.followerWaiters.fireWatches();
-    });
+    submitAlterPartition(this.partition, this.partition.host, () => this.isrChangeEnded());
+  }
+
+  /** The controller has accepted or rejected a change of the ISR. */
+  isrChangeEnded(): void {
+    this.advanceHighWatermark();
+    // A follower that is now outside the ISR asks to join with its next fetch.
+    this.partition.followerWaiters.fireWatches();
   }
 }

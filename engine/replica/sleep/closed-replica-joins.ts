@@ -4,6 +4,7 @@ import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { type IsrPartition, submitAlterPartition } from '../alter-partition.ts';
 import type { ReplicaHost } from '../host.ts';
 import { Leadership } from '../leadership.ts';
+import type { Partition } from '../partition.ts';
 
 const noLog = { logStartOffset: 0, logEndOffset: 0 };
 
@@ -34,13 +35,15 @@ class JoiningPartition implements IsrPartition {
 export class ClosedReplicaJoins {
   private readonly metadata: SharedMetadata;
   private readonly host: ReplicaHost;
+  private readonly peek: (row: PartitionRow) => Partition | undefined;
   private readonly joining = new Map<PartitionRow, JoiningPartition>();
   /** The followers that have asked to join a leader that was elected uncleanly. */
   private readonly knownEmpty = new Map<PartitionRow, readonly NodeId[]>();
 
-  constructor(metadata: SharedMetadata, host: ReplicaHost) {
+  constructor(metadata: SharedMetadata, host: ReplicaHost, peek: (row: PartitionRow) => Partition | undefined) {
     this.metadata = metadata;
     this.host = host;
+    this.peek = peek;
   }
 
   leadershipOf(row: PartitionRow): Leadership | null {
@@ -65,8 +68,11 @@ export class ClosedReplicaJoins {
     if (!leadership.resume(expansions.of(row), nowMs) && leadership.expansion(follower, logEndOffset) === null) return;
     const joining = new JoiningPartition(this.metadata, row, leadership);
     this.joining.set(row, joining);
-    // If the partition was opened meanwhile, the image with the new ISR moves its high watermark.
-    submitAlterPartition(joining, this.host, () => {});
+    submitAlterPartition(joining, this.host, () => {
+      // No image follows a rejection, so the idle follower of a partition that was opened meanwhile would never ask again.
+      const opened = this.peek(row);
+      if (opened?.isOnline === true && opened.leadership === leadership) opened.replication.isrChangeEnded();
+    });
   }
 
   /**

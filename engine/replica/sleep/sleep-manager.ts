@@ -57,7 +57,7 @@ export class SleepManager implements SleepStateHost {
     this.lastMarkerMs = parts.restartedAtMs ?? 0;
     this.wakeList = new WakeList(parts.shard, 1 + parts.environment.random.below(0x7ffffffe));
     this.followers = new SleepingFollowers(replicas, parts.host, options, (partition) => this.check(partition));
-    this.joins = new ClosedReplicaJoins(parts.metadata, parts.host);
+    this.joins = new ClosedReplicaJoins(parts.metadata, parts.host, (row) => replicas.peek(row));
     this.leaders = new ClosedLeaders(replicas, parts.host, this.joins, (row) => this.followers.openLater(row));
   }
 

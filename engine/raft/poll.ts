@@ -144,7 +144,9 @@ function fetchFromAnyone(core: RaftCore) {
   const responding = voters.filter(({ id }) => !silentHosts.has(id));
   const isChoosy = responding.length > 0 && responding.length < voters.length;
   for (const [id, peer] of core.peers) {
-    if (peer.request !== null && !(isChoosy && silentHosts.has(id)) && !core.due(peer.deadlineMs)) return;
+    // A bootstrap server, whose ID is negative, may be the unreachable host, and would then cost a request timeout.
+    const mayBeSilent = isChoosy && (id < 0 || silentHosts.has(id));
+    if (peer.request !== null && !mayBeSilent && !core.due(peer.deadlineMs)) return;
   }
   const { bootstrapServers } = core.options;
   // A voter must not acknowledge records that it has yet to compare.

@@ -26,7 +26,7 @@ export const hostMutations = [
   {
     name: 'an observer waits for the response of an unreachable leader',
     file: 'engine/raft/poll.ts',
-    from: '!(isChoosy && silentHosts.has(id))',
+    from: '!mayBeSilent',
     to: 'true',
   },
 ].map((mutation) => ({ ...mutation, seeds: 150, withHosts: true }));

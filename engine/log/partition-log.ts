@@ -78,7 +78,7 @@ export class PartitionLog extends LogStatus {
   }
 
   forCopies(): CompactedCopy {
-    return new CompactedCopy(this.state, (task, done) => this.#exclusively(task, done));
+    return new CompactedCopy(this.state, (task, done) => this.#unlessClosed(task, done));
   }
 
   /** Nothing is staged, in flight or waiting. */
@@ -377,17 +377,17 @@ export class PartitionLog extends LogStatus {
   /** Makes `offset` the next one. Nothing may be staged. With a `reason`, a stray log keeps the removed records. */
   truncateTo(offset: number, done: Finished, reason: StrayReason | null = null): void {
     const stray = reason === null ? null : new StrayLog(this.state, () => reason);
-    this.#exclusively((finish) => truncateLog(this.state, offset, finish, stray), done);
+    this.#unlessClosed((finish) => truncateLog(this.state, offset, finish, stray), done);
   }
 
   /** Removes every record; the next one gets `offset`. Nothing may be staged. */
   truncateFully(offset: number, done: Finished): void {
-    this.#exclusively((finish) => truncateWholeLog(this.state, offset, finish), done);
+    this.#unlessClosed((finish) => truncateWholeLog(this.state, offset, finish), done);
   }
 
   /** Removes every record, and durably restarts the log with the given epochs and producers. Nothing may be staged. */
   beginWith(beginning: LogBeginning, done: Finished): void {
-    this.#exclusively((finish) => beginLog(this.state, beginning, finish), done);
+    this.#unlessClosed((finish) => beginLog(this.state, beginning, finish), done);
   }
 
   readBeginning(done: LogDone<LogBeginning>): void {
@@ -467,13 +467,17 @@ export class PartitionLog extends LogStatus {
     this.#exclusively((finish) => renameDirectory(this.state, directory, finish), done, true);
   }
 
+  /** The directory of a retired log may already be that of a recreated topic, whose files the task would change. */
+  #unlessClosed(task: (finish: Finished) => void, done: Finished): void {
+    this.#exclusively((finish) => (this.isClosed ? finish(closedError(this.state.directory)) : task(finish)), done);
+  }
+
   /** Runs a task that may leave the parts of the log in disagreement until it has succeeded. */
   #exclusively(task: (finish: Finished) => void, done: Finished, keepsRecords = false): void {
     const { state } = this;
     this.#withLocks((finish) => {
-      // The directory of a retired log may already be that of a recreated topic, whose files the task would change.
-      const refusal = state.isClosed && !keepsRecords ? closedError(state.directory) : state.violation();
-      if (refusal !== null) return finish(refusal);
+      const violation = state.violation();
+      if (violation !== null) return finish(violation);
       if (!keepsRecords) state.forgetEnd();
       state.enter('changing');
       return task((error) => {

@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { completed, promised } from '../../base/promised.ts';
 import { rollSegment } from '../append/roll.ts';
 import { inOrder } from '../common/continuation.ts';
-import { type Finished, LogError } from '../common/log-error.ts';
+import { closedError, type Finished, LogError } from '../common/log-error.ts';
 import { fileSuffix } from '../files/file-names.ts';
 import { endOffsetOf, requiredEndOffset } from '../lookup/gaps.ts';
 import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
@@ -49,7 +49,10 @@ export class LogRepair {
 
   /** See `restoreProducersAgain`. The caller keeps appends away. */
   restoreProducers(): Promise<void> {
-    return completed((done) => this.locks.exclusively((finish) => restoreProducersAgain(this.state, finish), done));
+    const { state } = this;
+    const task = (finish: Finished): void =>
+      state.isClosed ? finish(closedError(state.directory)) : restoreProducersAgain(state, finish);
+    return completed((done) => this.locks.exclusively(task, done));
   }
 
   /** Returns up to `maxCount` segments, starting with the one that contains `offset`. */

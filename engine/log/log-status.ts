@@ -27,6 +27,10 @@ export class LogStatus {
     this.state = state;
   }
 
+  get isClosed(): boolean {
+    return this.state.isClosed;
+  }
+
   /** Path of the partition's directory in its log directory. */
   get directory(): string {
     return this.state.directory;

@@ -87,10 +87,6 @@ export class PartitionLog extends LogStatus {
     return this.#appender.isIdle && !writes.isBusy && !flushes.isBusy && maintenance.cleaning === null;
   }
 
-  get isClosed(): boolean {
-    return this.state.isClosed;
-  }
-
   get isExportable(): boolean {
     const { retention, isCleaningPaused } = this.state.maintenance;
     return this.isIdle && retention === null && !isCleaningPaused;

@@ -31,6 +31,12 @@ export class LogStatus {
     return this.state.isClosed;
   }
 
+  /** The log is being restarted at a later offset, which its files do not show yet. */
+  get isRestarting(): boolean {
+    const { phase, offsets } = this.state;
+    return phase === 'changing' && offsets.flushedOffset < offsets.logEndOffset && this.sizeBytes === 0;
+  }
+
   /** Path of the partition's directory in its log directory. */
   get directory(): string {
     return this.state.directory;

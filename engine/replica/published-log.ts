@@ -72,6 +72,9 @@ export class PublishedLog {
 
   changed(reason: LogChange): void {
     if (reason !== 'appended' && reason !== 'end') this.unlist();
+    // If the shard or the process died before the log's first segment exists, a row with the new high watermark would
+    // make the log seem to have lost records. The restart announces its own end.
+    if (this.current?.isRestarting === true) return;
     if (reason === 'appended') this.advanced();
     if (reason === 'end' || reason === 'truncated') this.end();
     if (reason === 'start' || reason === 'truncated') this.start();

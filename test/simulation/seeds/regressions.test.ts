@@ -109,6 +109,11 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withFlips: true }, [500_978], 'the model lets a node fetch the metadata after a flip in a large batch'],
   [{ ...data, withDisks: true }, [500_279], 'a follower that was rejected while its leader opened the log asks again'],
   [{ withHosts: true }, [501_869], 'an observer does not wait for a bootstrap server that may be the failed host'],
+  [
+    { ...data, withMirror: true, withHandoffs: true },
+    [510_055],
+    'a shard may die while a log restarts at a later offset',
+  ],
   [{ withHosts: true }, [29], 'a voter does not take records that its leader has just deleted for a fork'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];

@@ -32,7 +32,8 @@ export function summaryOf(state: LogState): LogSummary | null {
 /** A segment whose records have no timestamps ages from its last write. */
 function timeOf({ maxTimestampMs, writtenMs }: Segment): number {
   const timeMs = maxTimestampMs >= 0 ? maxTimestampMs : writtenMs;
-  return timeMs > 0 ? timeMs : oldestTime.unknown;
+  // A corrupt time index, or a producer that counts nanoseconds, gives a time that the shared columns cannot hold.
+  return timeMs > 0 ? Math.min(timeMs, Number.MAX_SAFE_INTEGER) : oldestTime.unknown;
 }
 
 /** Null if the batch is not in the active segment, or is not known, as after a truncation. */

@@ -233,11 +233,17 @@ function declareRound(round: number): void {
     );
     await Promise.all(nodes.map((node) => node.start()));
 
-    assert.deepEqual(await misreadCells(t, cluster), []);
-    await scrub(cluster);
-    await assertWhole(t, cluster);
-    await assertLeadsWell(t, cluster);
-    await cluster.informed();
+    try {
+      assert.deepEqual(await misreadCells(t, cluster), []);
+      await scrub(cluster);
+      await assertWhole(t, cluster);
+      await assertLeadsWell(t, cluster);
+      await cluster.informed();
+    } finally {
+      // A shard's crash is the cause of any error above, or goes unnoticed if no connection was open at that moment.
+      const crashes = nodes.flatMap(({ running }) => running.lines.filter((line) => line.includes('a shard died')));
+      assert.deepEqual(crashes, []);
+    }
     assert.deepEqual(
       nodes.filter(({ isRunning }) => !isRunning),
       [],

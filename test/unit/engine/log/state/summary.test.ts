@@ -36,6 +36,12 @@ test('a summary describes the end of the log, and is the same after a recovery',
   assert.equal(recovered.oldestMs, 4000);
 });
 
+test('a timestamp in nanoseconds fits into a summary, and still lies in the future', async () => {
+  const stored = await storedLog(2, () => ({ timestampMs: 1.8e18 }));
+  const { oldestMs } = (await open(stored)).summary!;
+  assert.equal(oldestMs, Number.MAX_SAFE_INTEGER);
+});
+
 test('a log with pending work or any doubt has no summary', async () => {
   const changes: Record<string, (log: PartitionLog) => unknown> = {
     'an uncommitted record': (log) => appendTo(log),

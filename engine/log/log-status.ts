@@ -31,10 +31,9 @@ export class LogStatus {
     return this.state.isClosed;
   }
 
-  /** The log is being restarted at a later offset, which its files do not show yet. */
+  /** See `LogState.isRestarting`. */
   get isRestarting(): boolean {
-    const { phase, offsets } = this.state;
-    return phase === 'changing' && offsets.flushedOffset < offsets.logEndOffset && this.sizeBytes === 0;
+    return this.state.isRestarting;
   }
 
   /** Path of the partition's directory in its log directory. */

@@ -50,6 +50,14 @@ export class PublishedLog {
     return !this.ownsRow;
   }
 
+  /**
+   * The offsets of a restarting log are published only when its first segment exists. After a crash or a failed write
+   * before that, they would make the log seem to have lost records.
+   */
+  private get mayPublishOffsets(): boolean {
+    return this.ownsRow && !this.log.isRestarting;
+  }
+
   forget(): void {
     this.unlist();
     this.ownsRow = false;
@@ -72,9 +80,6 @@ export class PublishedLog {
 
   changed(reason: LogChange): void {
     if (reason !== 'appended' && reason !== 'end') this.unlist();
-    // If the shard or the process died before the log's first segment exists, a row with the new high watermark would
-    // make the log seem to have lost records. The restart announces its own end.
-    if (this.current?.isRestarting === true) return;
     if (reason === 'appended') this.advanced();
     if (reason === 'end' || reason === 'truncated') this.end();
     if (reason === 'start' || reason === 'truncated') this.start();
@@ -88,7 +93,7 @@ export class PublishedLog {
    */
   private advanced(): void {
     const { log, runtime, row } = this;
-    if (this.isForgotten) return;
+    if (!this.mayPublishOffsets) return;
     if (log.removalCount !== this.measuredRemovalCount) this.end();
     else if (log.logEndOffset === this.publishedEndOffset) runtime.setHighWatermark(row, log.highWatermark);
     else this.setEnd(this.sizeBeforeAppends + log.appendedBytes);
@@ -110,7 +115,7 @@ export class PublishedLog {
 
   private end(): void {
     const { log } = this;
-    if (this.isForgotten) return;
+    if (!this.mayPublishOffsets) return;
     this.setEnd(this.measure());
     if (log.cleanedOffset === this.publishedCleanedOffset) return;
     this.publishedCleanedOffset = log.cleanedOffset;
@@ -118,7 +123,7 @@ export class PublishedLog {
   }
 
   private start(): void {
-    if (this.isForgotten) return;
+    if (!this.mayPublishOffsets) return;
     this.runtime.setStart(this.row, this.log.logStartOffset, this.measure());
     // Segments below the log start offset are deleted at the next retention check.
     this.runtime.setNextRetentionMs(this.row, 0);
@@ -126,7 +131,7 @@ export class PublishedLog {
 
   recoveryPoint(): void {
     const { recoveryPoint } = this.log;
-    if (recoveryPoint === this.publishedRecoveryPoint || this.isForgotten) return;
+    if (recoveryPoint === this.publishedRecoveryPoint || !this.mayPublishOffsets) return;
     this.publishedRecoveryPoint = recoveryPoint;
     this.runtime.setRecoveryPoint(this.row, recoveryPoint);
   }

@@ -28,7 +28,10 @@ export function createFirstSegment(state: LogState, done: Finished): void {
       (next) => state.files.sync(next),
     ],
     (error) => {
-      if (error === null) state.offsets.flush(baseOffset);
+      if (error === null) {
+        state.offsets.flush(baseOffset);
+        state.setRestarting(false);
+      }
       done(error);
     },
   );

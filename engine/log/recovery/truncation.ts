@@ -110,6 +110,7 @@ function removeAll(state: LogState, offset: number, baseOffset: number, done: Fi
   state.forgetPositions();
   state.epochs.clear();
   state.producers.clear(offset);
+  state.setRestarting(baseOffset > state.offsets.logEndOffset && !state.startsAtSnapshot);
   state.offsets.restartAt(offset);
   // If a file already shows the offset, it stays, so that the offset is on disk at every moment.
   const kept =

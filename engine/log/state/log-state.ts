@@ -92,6 +92,8 @@ class State {
   hadBrokenEnd = false;
   /** The segments are as a flush and a close have left them, so a log that is only read closes without another flush. */
   isAsClosed = false;
+  /** The log has restarted at a later offset, which no file shows yet. It stays so if its first segment is not created. */
+  isRestarting = false;
   /** The CRC of the batch that was last staged or loaded, and the offset after it; -1 if the log has changed since. */
   lastBatchChecksum = 0;
   lastBatchEndOffset = -1;
@@ -228,6 +230,10 @@ class State {
   forgetEnd(): void {
     this.isAsClosed = false;
     this.lastBatchEndOffset = -1;
+  }
+
+  setRestarting(isRestarting: boolean): void {
+    this.isRestarting = isRestarting;
   }
 
   fail(error: LogFailure): void {

@@ -1,4 +1,5 @@
 import { type LogSummary, oldestTime } from '../../base/log-summary.ts';
+import { largestTimestampMs } from '../lookup/segment-age.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { LogState } from './log-state.ts';
 
@@ -30,10 +31,9 @@ export function summaryOf(state: LogState): LogSummary | null {
 }
 
 /** A segment whose records have no timestamps ages from its last write. */
-function timeOf({ maxTimestampMs, writtenMs }: Segment): number {
-  const timeMs = maxTimestampMs >= 0 ? maxTimestampMs : writtenMs;
-  // A corrupt time index, or a producer that counts nanoseconds, gives a time that the shared columns cannot hold.
-  return timeMs > 0 ? Math.min(timeMs, Number.MAX_SAFE_INTEGER) : oldestTime.unknown;
+function timeOf(segment: Segment): number {
+  const timeMs = segment.maxTimestampMs >= 0 ? largestTimestampMs(segment) : segment.writtenMs;
+  return timeMs > 0 ? timeMs : oldestTime.unknown;
 }
 
 /** Null if the batch is not in the active segment, or is not known, as after a truncation. */
@@ -55,7 +55,7 @@ function isSettled(state: LogState): boolean {
   const isInDoubt = state.expectedEnd.value !== null || state.recoveredStrays.value.length > 0;
   // Only a log that ends beyond everything that compaction has relied on needs no check against its source.
   const isCopying = oldCopies.length > 0 || isSettingAside || compaction.compactedOffset > offsets.logEndOffset;
-  const isPlain = !state.config.isTiered && !state.delayFile.value && state.failure === null;
+  const isPlain = !state.config.isTiered && !state.delayFile.value && state.failure === null && !state.isRestarting;
   // Only opening the log removes the files that a stopped process has left.
   const hasDeletedFiles = Number.isFinite(state.removalDueMs);
   return isCommitted && isPlain && !isDamaged && !isInDoubt && !isCopying && !hasDeletedFiles;

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DiskError } from '#engine/base/disk.ts';
 import { markerEpochOf, mirrorEpochLead } from '#engine/base/mirror.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { MirroredLogChange } from '#engine/protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';
 import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
+import { flushAndClose } from '#engine/replica/close-log.ts';
 import { alterMirroredLog } from '#engine/replica/mirrored-log.ts';
 import { type TestBatch, testBatch, testTopicId } from '../../../support/worlds/log-fixture.ts';
 import type { ReplicaClusterOptions } from '../../../support/worlds/replica-cluster.ts';
@@ -130,6 +132,30 @@ test('a log that skips ahead publishes its new high watermark only when a file s
   assert.ok(earlyCount > 0);
   await cluster.finish(response);
   assert.equal(runtime.highWatermark(partition.identity.row), 200);
+});
+
+test('a log that could not create its first segment publishes no new offset when it is closed', async (t) => {
+  const { cluster, partition, alter } = await mirrored();
+  const { metadata, replicas } = cluster.nodes.get(1)!.shards[0];
+  await alter(append, { batches: batchAt(0) });
+  const disk = cluster.disks.get(1)!;
+  const write = disk.write.bind(disk);
+  t.mock.method(disk, 'write', ((file, positionBytes, buffers, done) => {
+    if (file.path.endsWith('200.log')) done(new DiskError('ENOSPC', 'write', file.path), 0);
+    else write(file, positionBytes, buffers, done);
+  }) satisfies typeof write);
+  assert.equal((await alter(skip, { offset: 200 })).errorCode, errorCode.KAFKA_STORAGE_ERROR);
+  await cluster.finish(new Promise((done) => flushAndClose(partition, replicas.moves, done)));
+  const { row } = partition.identity;
+  assert.deepEqual([metadata.runtime.logStartOffset(row), metadata.runtime.highWatermark(row)], [2, 2]);
+  assert.ok(metadata.runtime.recoveryPoint(row) <= 2);
+  assert.equal(partition.log.summary, null);
+});
+
+test('a timestamp beyond 2^53 is described as one that the mirror can decode', async () => {
+  const { alter } = await mirrored();
+  await alter(append, { batches: batchAt(0, { timestampMs: 1.8e18 }) });
+  assert.equal((await alter(describe)).maxTimestampMs, Number.MAX_SAFE_INTEGER);
 });
 
 const openTransaction = { producerId: 7n, producerEpoch: 2, baseSequence: 0, isTransactional: true };

@@ -36,7 +36,7 @@ test('a summary describes the end of the log, and is the same after a recovery',
   assert.equal(recovered.oldestMs, 4000);
 });
 
-test('a timestamp in nanoseconds fits into a summary, and still lies in the future', async () => {
+test('a timestamp beyond 2^53 is limited to what a summary can hold', async () => {
   const stored = await storedLog(2, () => ({ timestampMs: 1.8e18 }));
   const { oldestMs } = (await open(stored)).summary!;
   assert.equal(oldestMs, Number.MAX_SAFE_INTEGER);

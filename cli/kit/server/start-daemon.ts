@@ -21,8 +21,8 @@ const lookAgainMs = 50;
 /** How much of the log's tail is searched for the reason. */
 const lastBytes = 64 * 1024;
 
-/** Takes the arguments of `kafka-server-start.sh`. Throws CommandError. */
-export async function startDaemon([file, ...rest]: readonly string[]): Promise<void> {
+/** Takes the arguments of `kafka-server-start.sh`, and returns the file of the node's output. Throws CommandError. */
+export async function startDaemon([file, ...rest]: readonly string[]): Promise<string> {
   if (file === undefined || file.startsWith('-'))
     throw new UsageError(usage, 'the first argument must be a properties file');
   const { nodeId } = readBrokerConfig(file, overridesOf(rest));
@@ -47,6 +47,7 @@ export async function startDaemon([file, ...rest]: readonly string[]): Promise<v
   }
   writeFileSync(join(logDirectory, `kafkaServer-${nodeId}.pid`), `${child.pid}\n`);
   child.unref();
+  return log;
 }
 
 /** Resolves once the node counts as started. Does not keep the process alive. */

@@ -148,7 +148,13 @@ async function writeLines(
     if (failure !== null) break;
   }
   await producer.flush();
+  if (isUnknownTopic(failure))
+    throw new CommandError(`${failure.message} If the topic is new, run \`millrace topic create\` first.`);
   if (failure !== null) throw failure;
+}
+
+function isUnknownTopic(error: unknown): error is KafkaError {
+  return error instanceof KafkaError && error.code === errorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 /** The count is unknown for a topic that the first record will auto-create. */
@@ -156,7 +162,7 @@ async function countPartitions(client: Client, topic: string): Promise<number> {
   try {
     return (await client.admin.topic(topic)).partitions.length;
   } catch (error) {
-    if (error instanceof KafkaError && error.code === errorCode.UNKNOWN_TOPIC_OR_PARTITION) return Infinity;
+    if (isUnknownTopic(error)) return Infinity;
     throw error;
   }
 }

@@ -59,6 +59,13 @@ function removalSteps({ nodes }: WrittenNodes): string[] {
   ];
 }
 
+const firstUseSteps = [
+  '  millrace status --wait 60',
+  'Create each topic before its first use, and give each application a user:',
+  '  millrace topic create orders',
+  '  millrace app add shop --produce orders --consume orders',
+];
+
 function startSteps({ plan, nodes }: WrittenNodes, { directory, add }: InitFlags): string[] {
   const [{ id, host }] = nodes;
   // A relative path must look neither like an option nor like a remote file.
@@ -73,6 +80,6 @@ function startSteps({ plan, nodes }: WrittenNodes, { directory, add }: InitFlags
     `  ssh root@${host} millrace node bootstrap ${how}`,
     add ? 'Then give it partitions:' : 'Nodes refuse clients until all controllers have started. Then:',
     `  . ${local(adminFolder, adminFiles.environment)}`,
-    add ? `  millrace node add ${id}` : '  millrace status --wait 60',
+    ...(add ? [`  millrace node add ${id}`] : firstUseSteps),
   ];
 }

@@ -43,7 +43,8 @@ export async function startLocally(
   words: readonly string[],
 ): Promise<void> {
   work.say(`Starting node ${id} in the background.`);
-  await startDaemon(words);
+  const log = await startDaemon(words);
+  work.say(`Node ${id} runs, and writes its output to ${log}. \`millrace stop --node-id ${id}\` stops it.`);
 }
 
 /**

@@ -87,7 +87,7 @@ export function renewRun(run: PublishedRun, values: Partial<Values>, stdout = 1)
   try {
     const args = [...own, ...shared, ...output, ...timing];
     if (!runScript(`bench/${script}`, args, stdout)) throw new Error('its command failed');
-    const directory = values.to ?? (values['no-peer'] || run.isUnpublished ? scratch : publishedDirectory);
+    const directory = values.to ?? (values['no-peer'] ? scratch : publishedDirectory);
     mkdirSync(directory, { recursive: true });
     // The time series would be most of the file.
     writeFileSync(join(directory, `${name}.json`), `${JSON.stringify({ ...readReport(file), timelines: [] })}\n`);

@@ -20,8 +20,6 @@ export interface PublishedRun {
   readonly isOnRequest?: true;
   /** It emulates hosts, with the logs in memory. It takes no `--disk`, and writes its report to `--out`. */
   readonly isEmulated?: true;
-  /** No page cites it, so its result is only printed, unless `--to` is given. */
-  readonly isUnpublished?: true;
 }
 
 /** Warm-up in seconds. Three JVMs that share two cores need longer to compile their hot code. */
@@ -72,11 +70,6 @@ export const publishedRuns: readonly PublishedRun[] = [
   { ...run('everyday', 45, 15, 0, 'everyday/main.ts'), isOnRequest: true },
   { ...run('scaling', 13, 15, 0, 'scaling/main.ts'), isOnRequest: true },
   { ...run('hosts', 33, threeNodes, 0, 'main.ts hosts --cores 2,4,8'), isOnRequest: true, isEmulated: true },
-  {
-    ...run('replicated', 10, threeNodes, 130, `main.ts against -- claims --only streams ${rounds}`),
-    isOnRequest: true,
-    isUnpublished: true,
-  },
 ];
 
 /** The stored report of each run that has one. */

@@ -10,6 +10,7 @@ export const words = {
     verdict: 'Millrace is',
     better: 'better',
     worse: 'worse',
+    by: (factor: string, verdict: string) => `${factor} ${verdict}`,
     same: 'equal',
     unclear: 'inconclusive',
     once: 'measured once',
@@ -20,7 +21,7 @@ export const words = {
     colon: ': ',
     records: (amount: string) => `, ${amount} records/s`,
     connections: (amount: string) => `, ${amount} connections/s`,
-    inUse: (amount: string) => `, all but ${amount} idle`,
+    inUse: (amount: string) => `, ${amount} in use`,
     withRecords: (amount: string) => `, only ${amount} with records`,
     pooled: 'pooled',
   },
@@ -29,6 +30,7 @@ export const words = {
     verdict: 'Millrace 的表现',
     better: '领先',
     worse: '落后',
+    by: (factor: string, verdict: string) => `${verdict} ${factor}`,
     same: '持平',
     unclear: '无法判定',
     once: '仅测量一次',
@@ -39,7 +41,7 @@ export const words = {
     colon: '：',
     records: (amount: string) => `，每秒 ${amount} 条`,
     connections: (amount: string) => `，每秒 ${amount} 个连接`,
-    inUse: (amount: string) => `，除 ${amount} 个外均空闲`,
+    inUse: (amount: string) => `，${amount} 个在使用`,
     withRecords: (amount: string) => `，仅 ${amount} 个有消息`,
     pooled: '各轮合并',
   },
@@ -77,9 +79,14 @@ export function verdictOf({ judged, rounds }: Result, language: Language): strin
   // A single round decides nothing, so even a tenfold difference would otherwise be called inconclusive.
   if (rounds === 1) return words[language].once;
   if (judged.verdict === 'same' || judged.verdict === 'unclear') return words[language][judged.verdict];
-  const factor = Number.isFinite(Math.log(judged.ratio)) ? `${factorText(judged.ratio)}× ` : '';
-  return `${factor}${words[language][judged.verdict]}`;
+  const word = words[language][judged.verdict];
+  return Number.isFinite(Math.log(judged.ratio)) ? words[language].by(`${factorText(judged.ratio)}×`, word) : word;
 }
+
+/** Such a warning is spelled out in its row of the results page, and the others are marked with a dagger. */
+export const blamesGenerator = (warning: string): boolean => /\bthe generator\b/i.test(warning);
+
+export const daggerOf = ({ warnings }: Result): string => (warnings.every(blamesGenerator) ? '' : ' †');
 
 /** The second and third columns hold numbers. */
 export function tableLines(head: readonly string[], rows: readonly (readonly string[])[]): string[] {

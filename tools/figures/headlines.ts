@@ -1,5 +1,5 @@
 /** The README's table: the headline rows of the results page, and Millrace's worst row from any of its tables. */
-import { labelOf, quotientOf, tableLines, valuesOf, verdictOf, withPeer, words } from './cells.ts';
+import { daggerOf, labelOf, quotientOf, tableLines, valuesOf, verdictOf, withPeer, words } from './cells.ts';
 import { allResults, type Reports, type Result } from './results.ts';
 import { apacheKafka, type Language } from './rows.ts';
 
@@ -31,7 +31,7 @@ export function renderHeadlines(reports: Reports, language: Language): string {
   const rows = shown.map((result) => {
     const [ours, peer] = valuesWithPooled(result, results, language);
     const label = `${result === worst ? words[language].worst : ''}${labelOf(result, language)}`;
-    return [label, ours, withPeer(peer, result), verdictOf(result, language)];
+    return [label, ours, withPeer(peer, result), verdictOf(result, language) + daggerOf(result)];
   });
   return tableLines([words[language].workload, 'Millrace', apacheKafka, words[language].verdict], rows).join('\n');
 }

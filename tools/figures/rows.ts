@@ -71,7 +71,7 @@ const loadRows: readonly ResultRow[] = [
   rows('keyed', [`Keyed records at ${anyRate}`, ...keyed], p50, p99),
   rows(
     'produce',
-    ['Produce', 'Produce, 128 KiB batches, 1 replica', '生产，128 KiB 批次，1 副本'],
+    ['Produce', 'Produce, 128 KiB batches, 1 replica', '写入，128 KiB 批次，1 副本'],
     headline(4, rate('produced MB/s')),
     cpu('broker CPU for producing s/GB'),
   ),
@@ -101,7 +101,7 @@ const loadRows: readonly ResultRow[] = [
     ],
     p50,
     p99,
-    headline(7, ['broker memory MB', 'memory, with JVM heaps of 1 GB', '内存，JVM 堆为 1 GB']),
+    headline(7, ['broker memory MB', 'total memory, with JVM heaps of 1 GB', '总内存，JVM 堆为 1 GB']),
   ),
   rows('neighbours', ['A small topic', 'A small topic alone', '单独的小主题'], p50, p99),
   beside('bulk', 'bulk producers', '批量生产者'),
@@ -290,8 +290,8 @@ export const hostRows: readonly ResultRow[] = emulatedCores.flatMap((cores, inde
     'hosts',
     [
       `Hosts with ${cores} cores`,
-      `${keyed[0].replace('100', '96')}, hosts with ${cores} cores (emulated, logs in memory)`,
-      `${keyed[1].replace('100', '96')}，${cores} 核主机（模拟，日志在内存中）`,
+      `${keyed[0].replace('100', '96')}, a fixed CPU budget on ${cores} cores (emulated, logs in memory)`,
+      `${keyed[1].replace('100', '96')}，固定的 CPU 时间分给 ${cores} 个核心（模拟，日志在内存中）`,
     ],
     // The README has the two real cores instead of the two emulated ones.
     having(rate('records/s'), { headline: index === 0 ? undefined : index + 1 }),

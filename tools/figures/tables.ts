@@ -2,12 +2,10 @@
 import { formatNumber } from '#bench/harness/results/figures.ts';
 import type { BenchReport } from '#bench/harness/results/report.ts';
 import { intervalText } from '#bench/harness/results/verdict.ts';
-import { labelOf, tableLines, valuesOf, verdictOf, withPeer, words } from './cells.ts';
+import { blamesGenerator, daggerOf, labelOf, tableLines, valuesOf, verdictOf, withPeer, words } from './cells.ts';
 import { type Reports, type Result, reportsOf, resultsOfTable, type TableResult, warmUpOf } from './results.ts';
 import { apacheKafka, type ResultTable } from './rows.ts';
 
-/** Such a warning is spelled out in its row, and the others are marked with a dagger. */
-const blamesGenerator = (warning: string): boolean => /\bthe generator\b/i.test(warning);
 const marked = (warning: string): string => (blamesGenerator(warning) ? warning : `† ${warning}`);
 
 /** The verdict, and whatever qualifies it. */
@@ -18,7 +16,7 @@ function remarksOf(result: Result): string {
     ...behind.map((cluster) => `${cluster} did not sustain the rate`),
     ...(warnings.some(blamesGenerator) ? ['limited by the generator'] : []),
   ];
-  return `${remarks.join('; ')}${warnings.every(blamesGenerator) ? '' : ' †'}`;
+  return `${remarks.join('; ')}${daggerOf(result)}`;
 }
 
 export function detailedHead(peer = apacheKafka): string[] {

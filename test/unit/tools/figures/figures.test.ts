@@ -75,9 +75,9 @@ function assertIsShortFormOf(line: string, page: readonly string[]): void {
   const [label, ours, peer, verdict] = cellsOf(plain(line));
   const detailed = page.find((each) => plain(each).startsWith(`| ${label} | ${ours} | ${peer} |`));
   assert.ok(detailed !== undefined, line);
-  assert.match(verdict, /^([\d.]+× (better|worse)|equal|inconclusive|not compared)$/);
+  assert.match(verdict, /^([\d.]+× (better|worse)|equal|inconclusive|not compared)( †)?$/);
   if (verdict === 'not compared') assert.match(peer, /not measured|Confluent/);
-  else assert.equal(cellsOf(detailed)[3].replace(' †', ''), verdict);
+  else assert.equal(cellsOf(detailed)[3], verdict);
   if (!verdict.includes('×')) return;
   const quotient = Number.parseFloat(ours) / Number.parseFloat(peer);
   assert.ok(Math.abs(Number.parseFloat(verdict) / Math.max(quotient, 1 / quotient) - 1) < 0.06, line);
@@ -104,8 +104,7 @@ test('results/ has only what the results page cites', () => {
 });
 
 test('table rows and benchmark runs match, and the default runs take at most 110 minutes', () => {
-  const published = publishedRuns.filter(({ isUnpublished }) => !isUnpublished);
-  assert.deepEqual(new Set(runs), new Set(published.map(({ name }) => name)));
+  assert.deepEqual(new Set(runs), new Set(publishedRuns.map(({ name }) => name)));
   const usual = publishedRuns.filter(({ isOnRequest }) => !isOnRequest);
   assert.ok(usual.reduce((sum, { minutes }) => sum + minutes, 0) <= 110);
 });
@@ -249,10 +248,10 @@ test('a rate that the peer did not sustain gives no factor, but one that only Mi
   const behind = { warnings: [unsustainedWarning] };
   const peerBehind = changed(stored('latency', 50), 'Apache Kafka', behind);
   assert.match(pageOf(peerBehind), /^\| One node.* \| not compared; Apache Kafka did not sustain the rate † \| +\|$/m);
-  assert.match(readmeOf(peerBehind), /^\| One node.* \| 50 ms \| 100 ms \| not compared \|$/m);
+  assert.match(readmeOf(peerBehind), /^\| One node.* \| 50 ms \| 100 ms \| not compared † \|$/m);
   const oursBehind = changed(stored('latency', 500), 'Millrace', behind);
   assert.match(pageOf(oursBehind), /^\| One node.* \| 5\.0× worse; Millrace did not sustain the rate † \|/m);
-  assert.match(worstOf(oursBehind), /One node.* \| 5\.0× worse \|$/);
+  assert.match(worstOf(oursBehind), /One node.* \| 5\.0× worse † \|$/);
 });
 
 test('results of several commits are refused, and Apache Kafka without a warm-up gets no verdict', () => {

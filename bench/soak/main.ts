@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { exitOnSignals } from '../children.ts';
+import { monitorMachine, noiseFields } from '../harness/cluster/host-noise.ts';
 import { readProperties } from '../options.ts';
 import { runMain } from '../run-main.ts';
-import { reportVerdict, saverOf } from './outcome.ts';
+import { progressLine, reportVerdict, saverOf } from './outcome.ts';
 import { RealSoakEnvironment } from './real-soak-environment.ts';
 import { Soak } from './soak.ts';
 import { minRunBeats } from './stability.ts';
@@ -18,6 +19,9 @@ const usage = `usage: npm run bench -- soak [options]
   --secured        mutual TLS on all listeners, and ACLs
   --property k=v   for the nodes' server.properties; may be repeated
 `;
+
+/** About a minute. */
+const samplesPerSave = 6;
 
 await runMain(main);
 
@@ -43,7 +47,13 @@ async function main(): Promise<void> {
   const soak = new Soak(stage);
   const { timeline } = soak;
   process.stderr.write(`Three nodes run for ${minutes} min. ${values.out}.svg shows the timeline so far.\n`);
-  await soak.run(minutes * 60_000, () => timeline.samples.length % 6 === 0 && save(timeline));
+  const noiseOf = monitorMachine();
+  await soak.run(minutes * 60_000, () => {
+    if (timeline.samples.length % samplesPerSave !== 0) return;
+    save(timeline);
+    process.stderr.write(`${progressLine(timeline, minutes)}\n`);
+  });
   save(timeline);
+  for (const warning of noiseFields(noiseOf()).warnings) process.stdout.write(`Warning: ${warning}\n`);
   reportVerdict(timeline);
 }

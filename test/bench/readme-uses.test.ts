@@ -24,7 +24,7 @@ function shapesOf(text: string): string[] {
   const shapeOf = (line: string): string =>
     line
       .replace(/\b\d[\d,.]*\b/g, 'N')
-      .replace(/█+|\b(cores|clients)$/g, '')
+      .replace(/█+|\b(cores|clients|other programs)$/g, '')
       .replace(/ +/g, ' ');
   return text.split('\n').map((line) => shapeOf(line).trim());
 }

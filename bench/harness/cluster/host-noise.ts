@@ -1,6 +1,7 @@
 /** Detects other processes and CPU steal during a measurement. Reads /proc, so it works only on Linux. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { formatNumber } from '../results/figures.ts';
+import { otherProgramsWarning } from '../results/report.ts';
 import { statFields, ticksPerSecond } from './process-stats.ts';
 
 /** An idle system uses fewer cores than this. */
@@ -76,7 +77,7 @@ export function monitorMachine(): () => HostNoise {
     const after = look();
     const cores = (after.others - before.others) / ticksPerSecond() / ((after.atMs - before.atMs) / 1000);
     return {
-      warnings: cores > maxOtherCores ? [`other programs used ${formatNumber(cores)} cores.`] : [],
+      warnings: cores > maxOtherCores ? [`${otherProgramsWarning} ${formatNumber(cores)} cores.`] : [],
       stealShare: (after.stolen - before.stolen) / Math.max(1, after.all - before.all),
     };
   };

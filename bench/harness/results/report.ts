@@ -104,5 +104,8 @@ export function warmUpWarnings(warmUp: Measurement['warmUp']): string[] {
 /** When the generator shares the brokers' cores and costs more than they do, it hides most of their difference. */
 export const costlyGeneratorWarning = 'the generator used more CPU time than the brokers, so it limited the rate.';
 
+/** How the warning about the CPU time of other programs begins. */
+export const otherProgramsWarning = 'other programs used';
+
 /** How the warning about a saturated generator thread begins. */
 export const saturatedGeneratorWarning = 'the generator, not the cluster, limited';

@@ -1,7 +1,13 @@
 /** The results of `millrace bench scaling`: charts over the number of shards, and what limited the rate. */
 import { formatNumber } from './figures.ts';
 import type { Chart } from './line-chart.ts';
-import { type BenchReport, costlyGeneratorWarning, type Measurement, saturatedGeneratorWarning } from './report.ts';
+import {
+  type BenchReport,
+  costlyGeneratorWarning,
+  type Measurement,
+  otherProgramsWarning,
+  saturatedGeneratorWarning,
+} from './report.ts';
 import { summaryOf } from './summary.ts';
 
 export const busyCoresFigure = 'generator and brokers, share of all cores %';
@@ -25,10 +31,11 @@ const byCluster = (steps: readonly Measurement[]) => [...Map.groupBy(steps, ({ c
 const figureOf = (step: Measurement, figure: string): number => summaryOf(step)[figure] ?? Number.NaN;
 
 /** What limited the rate, if it was not the brokers. */
-export function limitOf(step: Measurement): 'clients' | 'cores' | null {
+export function limitOf(step: Measurement): 'clients' | 'cores' | 'other programs' | null {
   const blamesClients = (text: string) => text.startsWith(saturatedGeneratorWarning) || text === costlyGeneratorWarning;
   if (step.warnings.some(blamesClients)) return 'clients';
-  return figureOf(step, busyCoresFigure) >= fullHostPercent ? 'cores' : null;
+  if (figureOf(step, busyCoresFigure) >= fullHostPercent) return 'cores';
+  return step.warnings.some((text) => text.startsWith(otherProgramsWarning)) ? 'other programs' : null;
 }
 
 export function scalingCharts(report: BenchReport): Chart[] {

@@ -57,8 +57,10 @@ export function scalingPlanOf(
   memoryBytes = availableMemory(),
 ): ScalingPlan {
   if (flags.startAt !== undefined) throw new CommandError('--start-at cannot be used with `scaling`');
+  const nodes = flags.nodes ?? scalingNodes;
+  if ((flags.replicas ?? 0) > nodes) throw new CommandError(`--replicas ${flags.replicas} needs as many --nodes`);
   // Saturated shards that do not fit would get a node killed in the last steps. The clients get the share of one node.
-  const nodeCount = (flags.nodes ?? scalingNodes) * (flags.againstHome === undefined ? 1 : 2);
+  const nodeCount = nodes * (flags.againstHome === undefined ? 1 : 2);
   const maxShards = shardsThatFit(memoryBytes / (nodeCount + 1));
   const shardCounts = [...new Set(flags.shards ?? defaultShardCounts(Math.min(cores, maxShards)))].sort(
     (a, b) => a - b,

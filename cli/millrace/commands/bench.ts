@@ -97,6 +97,11 @@ function addScaling(bench: Command, context: Context): void {
   withTimingOptions(withSecurityOption(withClusterOptions(scaling, 3), 'none'))
     .configureHelp({
       ...bench.configureHelp(),
+      optionDescription: (option) =>
+        help
+          .optionDescription(option)
+          .replace(/^without --server: /, '')
+          .replace('half of the cores', 'half of the cores, and at least 2'),
       visibleOptions: (command) => help.visibleOptions(command).filter((option) => !isHidden(option)),
       visibleGlobalOptions: (command) => help.visibleGlobalOptions(command).filter((option) => !isHidden(option)),
     })

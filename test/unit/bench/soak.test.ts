@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { soakChart } from '#bench/soak/chart.ts';
+import { progressLine } from '#bench/soak/outcome.ts';
 import type { Timeline } from '#bench/soak/soak.ts';
 import { problemsOf, verdictOf } from '#bench/soak/stability.ts';
 import '../../support/nodes/no-cloud-credentials.ts';
@@ -47,4 +48,13 @@ test('the chart plots a series even if it is always zero', () => {
   );
   assert.match(chart, /A run: 67 min, 1 restarts[\s\S]*tier, KB[\s\S]*<polyline points="44\.0,76 /);
   assert.doesNotMatch(chart, /NaN/);
+});
+
+test('the progress of a soak names its minute, and the latest memory and descriptors', () => {
+  const sampleAt = (atMs: number, descriptors: number) => ({
+    atMs,
+    values: { 'resident memory, MB': 170, descriptors },
+  });
+  const timeline = { beatMs: 1000, samples: [sampleAt(0, 1), sampleAt(359_000, 94)], restartsAtMs: [1], tallies: {} };
+  assert.equal(progressLine(timeline, 120), 'Minute 6 of 120: 170 MB, 94 descriptors, 1 restart');
 });

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pageOf } from '#bench/harness/results/page.ts';
-import { type BenchReport, type Figures, saturatedGeneratorWarning } from '#bench/harness/results/report.ts';
+import {
+  type BenchReport,
+  type Figures,
+  otherProgramsWarning,
+  saturatedGeneratorWarning,
+} from '#bench/harness/results/report.ts';
 import { busyCoresFigure, scalingCharts, scalingConclusions } from '#bench/harness/results/scaling.ts';
 import { reportLines } from '#bench/harness/results/tables.ts';
 import {
@@ -82,6 +87,16 @@ test('the terminal and the page say at which steps the clients or the cores were
   assert.match(cores, /cores were the limit for a at 2 shards,/);
   assert.deepEqual(others, []);
   assert.ok(reportLines(report).includes(clients) && pageOf(report).includes(clients));
+});
+
+test('a step beside other programs does not pass for the limit of the brokers', () => {
+  const busy = step('a', 1, { 'MB/s': 10, [busyCoresFigure]: 30 }, [`${otherProgramsWarning} 1.3 cores.`]);
+  assert.match(reportLines(reportOf(busy)).join('\n'), /^ {2}a +1 +10 .* other programs$/m);
+});
+
+test('more replicas than nodes are refused before a node starts', () => {
+  assert.throws(() => scalingPlanOf({ ...flags, nodes: 1, replicas: 2 }), /--replicas 2 needs as many --nodes/);
+  assert.equal(scalingPlanOf({ ...flags, replicas: 3 }).workload.replicas, 3);
 });
 
 test('Apache Kafka warms up for a minute per node before the first step, unless the user says otherwise', () => {

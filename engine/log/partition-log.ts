@@ -21,7 +21,7 @@ import { inheritState, renameDirectory, takeOver } from './lifecycle/take-over.t
 import { LogStatus } from './log-status.ts';
 import { collectAborted, mayHaveAborts } from './lookup/aborted-transactions.ts';
 import { retryIfSegmentGone } from './lookup/retry-if-segment-gone.ts';
-import { largestTimestampMs, loadLargestTimestamp } from './lookup/segment-age.ts';
+import { loadLargestTimestamp } from './lookup/segment-age.ts';
 import type { AbortedTransaction } from './producers/aborted-transaction.ts';
 import type { AppendOrigin, ProducerVerdict } from './producers/producer-state.ts';
 import { lookUpOffset, type OffsetAndTimestamp } from './read/offset-lookup.ts';
@@ -36,6 +36,7 @@ import { truncateLog, truncateWholeLog } from './recovery/truncation.ts';
 import { advanceLogStart, applyRetention, retainedTimestampMs, retentionDueMs } from './retention/retention.ts';
 import { SealedSegments } from './retention/sealed-segments.ts';
 import { LogRepair } from './scrub/log-repair.ts';
+import { largestTimestampMs } from './segments/segment.ts';
 import type { LogObserver, LogState } from './state/log-state.ts';
 import type { TailRange } from './tail/log-tail.ts';
 

@@ -1,8 +1,8 @@
 import { eachInOrder } from '../common/continuation.ts';
 import type { Finished, LogDone } from '../common/log-error.ts';
 import { loadFirstTimestamp } from '../lookup/index-loader.ts';
-import { confirmLargestTimestamp, largestTimestampMs } from '../lookup/segment-age.ts';
-import { type Segment, segmentIndexFor } from '../segments/segment.ts';
+import { confirmLargestTimestamp } from '../lookup/segment-age.ts';
+import { largestTimestampMs, type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /** How dirty a log is, and how far it may be cleaned. */

@@ -4,21 +4,11 @@ import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch
 import { inOrder } from '../common/continuation.ts';
 import { type Finished, LogError } from '../common/log-error.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
-import type { Segment } from '../segments/segment.ts';
+import { largestTimestampMs, type Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { missingRecords } from './gaps.ts';
 import { loadIndexes, loadMaxTimestamp } from './index-loader.ts';
 import { findPosition } from './index-lookup.ts';
-
-/**
- * The time from which a segment's age counts: its greatest timestamp or, if no record has one, the last write to it.
- */
-export function largestTimestampMs({ maxTimestampMs, writtenMs, createdMs }: Segment): number {
-  // A corrupt time index, or nanoseconds in a batch that Apache Kafka has accepted, can give a time beyond 2^53, which
-  // summaries, manifests and the responses to a mirror cannot hold.
-  if (maxTimestampMs >= 0) return Math.min(maxTimestampMs, Number.MAX_SAFE_INTEGER);
-  return writtenMs >= 0 ? writtenMs : createdMs;
-}
 
 /** Loads the values that `largestTimestampMs` needs. They may come from the time index, which has no checksum. */
 export function loadLargestTimestamp(state: LogState, segment: Segment, done: Finished) {

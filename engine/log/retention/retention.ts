@@ -4,8 +4,8 @@ import { rollSegment } from '../append/roll.ts';
 import { writeEpochs, writeSnapshots } from '../append/state-files.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { closedError, type Finished, type LogDone } from '../common/log-error.ts';
-import { confirmLargestTimestamp, largestTimestampMs } from '../lookup/segment-age.ts';
-import type { Segment } from '../segments/segment.ts';
+import { confirmLargestTimestamp } from '../lookup/segment-age.ts';
+import { largestTimestampMs, type Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { deleteSegments } from './segment-deletion.ts';
 

@@ -6,11 +6,11 @@ import { closedError, type Finished, type LogDone } from '../common/log-error.ts
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import { loadIndexes } from '../lookup/index-loader.ts';
 import { readWholeIndex } from '../lookup/index-lookup.ts';
-import { confirmLargestTimestamp, largestTimestampMs } from '../lookup/segment-age.ts';
+import { confirmLargestTimestamp } from '../lookup/segment-age.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '../producers/producer-snapshot.ts';
 import { ProducerState } from '../producers/producer-state.ts';
 import { scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
-import { type Segment, segmentIndexFor } from '../segments/segment.ts';
+import { largestTimestampMs, type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 
 export interface SegmentBounds {

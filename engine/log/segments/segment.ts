@@ -209,3 +209,13 @@ export function segmentIndexFor(segments: readonly Segment[], offset: number): n
   }
   return high;
 }
+
+/**
+ * The time from which a segment's age counts: its greatest timestamp or, if no record has one, the last write to it.
+ */
+export function largestTimestampMs({ maxTimestampMs, writtenMs, createdMs }: Segment): number {
+  // A corrupt time index, or nanoseconds in a batch that Apache Kafka has accepted, can give a time beyond 2^53, which
+  // summaries, manifests and the responses to a mirror cannot hold.
+  if (maxTimestampMs >= 0) return Math.min(maxTimestampMs, Number.MAX_SAFE_INTEGER);
+  return writtenMs >= 0 ? writtenMs : createdMs;
+}

@@ -1,6 +1,5 @@
 import { type LogSummary, oldestTime } from '../../base/log-summary.ts';
-import { largestTimestampMs } from '../lookup/segment-age.ts';
-import type { Segment } from '../segments/segment.ts';
+import { largestTimestampMs, type Segment } from '../segments/segment.ts';
 import type { LogState } from './log-state.ts';
 
 /** Null if the log has work pending, or anything about it is in doubt. Such a log is opened after a restart. */

@@ -60,3 +60,32 @@ test('a heap is collected once when it has grown by a quarter, and not before', 
     await worker.terminate();
   }
 });
+
+/** Reports the number of forced collections of a thread that never waits, after three of its slower checks. */
+const busy = `
+  const { constants, PerformanceObserver } = require('node:perf_hooks');
+  const { setImmediate: nextTurn } = require('node:timers/promises');
+  const { getHeapStatistics } = require('node:v8');
+  const { parentPort } = require('node:worker_threads');
+  import(${JSON.stringify(module.href)}).then(async ({ collectAfterGrowth, collectWhenIdle }) => {
+    const kept = [];
+    let [forcedCount, checkCount] = [0, 0];
+    new PerformanceObserver((list) => {
+      forcedCount += list.getEntries().filter(({ detail }) => detail.flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED).length;
+    }).observe({ type: 'gc' });
+    collectWhenIdle();
+    collectAfterGrowth(50);
+    setInterval(() => checkCount++ === 0 && kept.push(new Array(getHeapStatistics().used_heap_size >> 3).fill(0)), 500);
+    while (checkCount < 3) await nextTurn();
+    parentPort.postMessage([forcedCount, kept.length]);
+  });
+`;
+
+test('a busy thread is not stalled by a collection, even if its heap has doubled', async () => {
+  const worker = new Worker(busy, { eval: true });
+  try {
+    assert.deepEqual(await once(worker, 'message'), [[0, 1]]);
+  } finally {
+    await worker.terminate();
+  }
+});

@@ -15,3 +15,24 @@ test("a responsive leader keeps its leadership, even if no voter can reach its b
     assert.deepEqual(states(), before);
   }
 });
+
+test('an observer waits for one bootstrap server at a time, but not once a host is known to be unreachable', (t) => {
+  const cluster = new Cluster({ seed: 1, voters: [1, 2, 3], observers: [4], bootstrap: true });
+  const sent = t.mock.method(cluster, 'sendRequest', () => {});
+  const observer = cluster.node(4);
+  const askedAfterTicks = (): number[] => {
+    for (let step = 0; step < 10; step++) {
+      cluster.advance(10);
+      observer.step({ type: 'tick' });
+    }
+    return sent.mock.calls.map((call) => call.arguments[2]!);
+  };
+  observer.start();
+  const [bootstrapServer, ...early] = askedAfterTicks();
+  assert.ok(bootstrapServer < 0);
+  assert.deepEqual(early, []);
+  observer.step({ type: 'silent-hosts', ids: [1], silenceMs: 1600 });
+  const [, voter, ...late] = askedAfterTicks();
+  assert.ok(voter === 2 || voter === 3, `it asked ${voter}`);
+  assert.deepEqual(late, []);
+});

@@ -134,6 +134,20 @@ test('a shard that has spent its share on recompression leaves all but the cheap
   assert.deepEqual(await outcomeOf(cost, 0), [2, 0], 'no core is free');
 });
 
+test('the cheapest batches do not spend the share of the shard', async () => {
+  const { state, push } = recompressingPartition(batchLimits.minOffloadedCost, 1);
+  await push(1);
+  state.cost = batchLimits.inlineCompressionCost;
+  await push(2);
+  assert.deepEqual([state.staged.length, state.running.length], [2, 0]);
+});
+
+test('a small batch that keeps its codec is checked on the shard, whatever its recompression would cost', async () => {
+  const { state, push } = recompressingPartition(Number.POSITIVE_INFINITY);
+  await push(1, gzip);
+  assert.deepEqual([state.staged.length, state.running.length], [1, 0]);
+});
+
 test('a transaction marker behind an expensive batch is not given to the background pool', async () => {
   const { state, queue, push } = recompressingPartition(Number.POSITIVE_INFINITY);
   await push(1);

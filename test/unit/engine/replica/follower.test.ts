@@ -4,6 +4,7 @@ import { DiskError } from '#engine/base/disk.ts';
 import { completed } from '#engine/base/promised.ts';
 import { LogError } from '#engine/log/common/log-error.ts';
 import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { setLogAside } from '#engine/replica/compaction/old-copies.ts';
 import { truncationFailed } from '#engine/replica/damaged-logs.ts';
 import { FollowedPartition } from '#engine/replica/follower.ts';
@@ -200,6 +201,13 @@ test('fetching from a new leader waits until the truncation for the previous lea
   });
   await cluster.until(() => endOffset >= 0, 'the next leader is asked');
   assert.equal(endOffset, 1);
+});
+
+test('a truncation that meets a corrupt batch marks its replica as damaged, even if that has gone offline', async () => {
+  const { partition } = await durableFollower();
+  partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
+  truncationFailed(partition, new LogError('corrupt', 'a batch is corrupt'));
+  assert.equal(partition.isDamaged, true);
 });
 
 test('a replica is marked unusable if its log cannot be truncated or opened in a healthy directory', async () => {

@@ -121,17 +121,21 @@ for (const [what, action, change] of [
 test('a log that skips ahead publishes its new high watermark only when a file shows that offset', async () => {
   const { cluster, partition, send } = await mirrored({ diskMs: 1 });
   const { runtime } = cluster.nodes.get(1)!.shards[0].metadata;
+  const { row } = partition.identity;
   const response = send(skip, { offset: 200 });
   let earlyCount = 0;
   for (; filesOf(cluster.disks.get(1)!).length === 0; await cluster.run(1)) {
     if (partition.log.highWatermark === 200) earlyCount++;
     // A change of the ISR or the replicas announces the log's end at any time.
-    for (const reason of ['end', 'appended'] as const) partition.logChanged(reason);
-    assert.equal(runtime.highWatermark(partition.identity.row), 0);
+    for (const reason of ['end', 'appended', 'start'] as const) partition.logChanged(reason);
+    assert.deepEqual([runtime.logStartOffset(row), runtime.highWatermark(row)], [0, 0]);
   }
   assert.ok(earlyCount > 0);
   await cluster.finish(response);
-  assert.equal(runtime.highWatermark(partition.identity.row), 200);
+  assert.deepEqual(
+    [runtime.logStartOffset(row), runtime.highWatermark(row), runtime.recoveryPoint(row)],
+    [200, 200, 200],
+  );
 });
 
 test('a log that could not create its first segment publishes no new offset when it is closed', async (t) => {

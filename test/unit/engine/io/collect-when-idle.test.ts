@@ -68,10 +68,11 @@ const busy = `
   const { getHeapStatistics } = require('node:v8');
   const { parentPort } = require('node:worker_threads');
   import(${JSON.stringify(module.href)}).then(async ({ collectAfterGrowth, collectWhenIdle }) => {
+    const forced = constants.NODE_PERFORMANCE_GC_FLAGS_FORCED | constants.NODE_PERFORMANCE_GC_FLAGS_ALL_AVAILABLE_GARBAGE;
     const kept = [];
     let [forcedCount, checkCount] = [0, 0];
     new PerformanceObserver((list) => {
-      forcedCount += list.getEntries().filter(({ detail }) => detail.flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED).length;
+      forcedCount += list.getEntries().filter(({ detail }) => detail.flags & forced).length;
     }).observe({ type: 'gc' });
     collectWhenIdle();
     collectAfterGrowth(50);

@@ -9,6 +9,8 @@ import type { Setup } from '../cluster/setup.ts';
 import type { Coverage } from '../coverage.ts';
 
 const brokerKey = 'log.flush.interval.messages';
+/** A journal rarely fills up, so half of the seeds have the smallest one. */
+const journalSizes = [32_768, 65_536, 131_072, 32_768];
 
 export const durablePaths = [
   'power failure',
@@ -23,7 +25,7 @@ export const durablePaths = [
 export function withDurability(setup: Setup, random: SeededRandom): Setup {
   const properties = new Map([
     ...setup.properties,
-    ['millrace.journal.bytes', String(32_768 << random.below(4))],
+    ['millrace.journal.bytes', String(journalSizes[random.below(journalSizes.length)])],
     ['millrace.unclean.recovery.timeout.ms', String([0, 1_000, 10_000][random.below(3)])],
   ]);
   // Otherwise only the workload's topics set it, and the internal topics must follow.

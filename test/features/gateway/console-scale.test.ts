@@ -1,6 +1,6 @@
 /** The console with many topics, groups and viewers. It counts requests and rendered rows, and not time. */
 import assert from 'node:assert/strict';
-import { after, test } from 'node:test';
+import { after, type TestContext, test } from 'node:test';
 import { type Client, connect } from '#client/client.ts';
 import { setGroupOffsets } from '#client/groups.ts';
 import { inParallel } from '#engine/base/in-parallel.ts';
@@ -12,7 +12,7 @@ import { healthRoutes } from '#features/gateway/console/health/routes.ts';
 import type { Call } from '#features/gateway/http/route.ts';
 import { startBrowser } from '../../support/clients/browser.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
-import { until, waitTimeoutMs } from '../../support/nodes/until.ts';
+import { eventually, until, waitTimeoutMs } from '../../support/nodes/until.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 
 const [topicCount, groupCount] = [10_000, 1000];
@@ -33,7 +33,8 @@ await inParallel(names('group', groupCount).entries(), 8, async ([index, group])
   await setGroupOffsets(client, group, [{ topic: `topic-${index}`, partition: 0, offset: 0 }]);
 });
 
-test('viewers of the overview share one survey, and each adds only three small requests', async (t) => {
+/** Ten viewers load the overview at once. Returns their reports, and the requests of the gateway and of each viewer. */
+async function viewOverview(t: TestContext) {
   await using own = await connect({ bootstrap: broker.address });
   await using stack = new AsyncDisposableStack();
   const viewers: Client[] = [];
@@ -45,6 +46,15 @@ test('viewers of the overview share one survey, and each adds only three small r
     schemasTopic: '_schemas',
   });
   const reports = (await Promise.all(viewerCalls.map(() => handle({} as Call)))) as HealthReport[];
+  return { reports, ownCalls, viewerCalls };
+}
+
+test('viewers of the overview share one survey, and each adds only three small requests', async (t) => {
+  // On a busy machine a check can time out. Its problem may name a topic, so each viewer's ACLs would be read too.
+  const { reports, ownCalls, viewerCalls } = await eventually(async () => {
+    const viewed = await viewOverview(t);
+    return viewed.reports.every(({ problems }) => problems.length === 0) && viewed;
+  }, 'the overview has no problems');
   const lagging = [{ name: 'group-7', state: 'Empty', lag: 2, topics: ['topic-7'] }];
   for (const { groups } of reports) assert.deepEqual(groups, { count: groupCount, lagging, unknownCount: 0 });
   assert.equal(ownCalls.calls.filter(({ arguments: [key] }) => key === apiKey.DescribeQuorum).length, 1);

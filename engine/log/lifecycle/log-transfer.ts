@@ -22,6 +22,7 @@ const logFields = [
   'removalCount',
   'hadBrokenEnd',
   'isAsClosed',
+  'isRestarting',
   'lastBatchChecksum',
   'lastBatchEndOffset',
   'removalDueMs',

@@ -23,6 +23,7 @@ import { homeDirectory } from './java-options.ts';
 /** Limits per queue and thread. Every running call has its own thread. */
 const maxRunningCalls = 4;
 const maxWaitingCalls = 4096;
+const maxCacheRetries = 3;
 /** A peer that keeps rejecting this node must not make it flood the KDC. */
 const minReloginMs = 10_000;
 
@@ -35,6 +36,7 @@ const queues = {
 
 /** Error codes of MIT's krb5.h, as offsets from the first. Those below 128 are also the codes of RFC 4120. */
 const firstErrorCode = -1_765_328_384;
+const ticketNotInCache = firstErrorCode + 141;
 const commonCauses: Readonly<Record<number, KerberosCause>> = { 32: 'expired', 33: 'clockSkew', 37: 'clockSkew' };
 const serverCauses: typeof commonCauses = {
   ...commonCauses,
@@ -72,11 +74,21 @@ function toKerberosError(operation: KerberosOperation, { major, minor, failure }
   return new KerberosError(failure.toString(), cause);
 }
 
+function missesTicket({ major, minor }: KerberosOutputs): boolean {
+  return major !== 0 && minor === ticketNotInCache;
+}
+
 async function call(queue: Semaphore, operation: KerberosOperation, inputs: KerberosInputs): Promise<KerberosOutputs> {
   const addon = addonOrProblem();
   if (typeof addon === 'string') throw new KerberosError(addon);
   if (queue.waitingCount >= maxWaitingCalls) throw new KerberosError('too many authentications are waiting');
-  const outputs = await queue.run(() => new Promise<KerberosOutputs>((done) => addon.call(operation, inputs, done)));
+  const attempt = () => new Promise<KerberosOutputs>((done) => addon.call(operation, inputs, done));
+  const outputs = await queue.run(async () => {
+    let last = await attempt();
+    // Refilling a shared cache first empties it, so a call on another thread can miss a ticket that it has just seen.
+    for (let count = 0; count < maxCacheRetries && missesTicket(last); count++) last = await attempt();
+    return last;
+  });
   if (outputs.major !== 0) throw toKerberosError(operation, outputs);
   return outputs;
 }

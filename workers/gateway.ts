@@ -1,6 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '#engine/base/assert.ts';
 import { schemasTopic } from '#engine/base/feature-topics.ts';
+import { collectAfterGrowth } from '#engine/io/collect-when-idle.ts';
 import { jsonLogs } from '#engine/io/json-log.ts';
 import type { GatewayTask } from '#engine/threads/gateway-task.ts';
 import type { HttpReport } from '#engine/threads/http-report.ts';
@@ -44,6 +45,7 @@ try {
     port.close();
   });
   report({ kind: 'listening', ports: gateway.ports });
+  collectAfterGrowth();
 } catch (error) {
   report({ kind: 'refused', message: (error as Error).message });
   port.close();

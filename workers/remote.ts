@@ -11,6 +11,7 @@ import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
 import { renewalLog } from '#engine/buckets/s3/credentials.ts';
 import { bufferCollector } from '#engine/io/buffer-collector.ts';
 import { systemClock } from '#engine/io/clock.ts';
+import { collectAfterGrowth } from '#engine/io/collect-when-idle.ts';
 import { createLogger } from '#engine/io/logger.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
@@ -57,6 +58,7 @@ try {
     process.exit(0);
   });
   report({ kind: 'ready' });
+  collectAfterGrowth();
 } catch (error) {
   report({ kind: 'refused', message: (error as Error).message });
 }

@@ -78,19 +78,28 @@ function missesTicket({ major, minor }: KerberosOutputs): boolean {
   return major !== 0 && minor === ticketNotInCache;
 }
 
-async function call(queue: Semaphore, operation: KerberosOperation, inputs: KerberosInputs): Promise<KerberosOutputs> {
+async function outputsOf(queue: Semaphore, operation: KerberosOperation, inputs: KerberosInputs) {
   const addon = addonOrProblem();
   if (typeof addon === 'string') throw new KerberosError(addon);
   if (queue.waitingCount >= maxWaitingCalls) throw new KerberosError('too many authentications are waiting');
-  const attempt = () => new Promise<KerberosOutputs>((done) => addon.call(operation, inputs, done));
-  const outputs = await queue.run(async () => {
-    let last = await attempt();
-    // Refilling a shared cache first empties it, so a call on another thread can miss a ticket that it has just seen.
-    for (let count = 0; count < maxCacheRetries && missesTicket(last); count++) last = await attempt();
-    return last;
-  });
+  return queue.run(() => new Promise<KerberosOutputs>((done) => addon.call(operation, inputs, done)));
+}
+
+function checked(operation: KerberosOperation, outputs: KerberosOutputs): KerberosOutputs {
   if (outputs.major !== 0) throw toKerberosError(operation, outputs);
   return outputs;
+}
+
+async function call(queue: Semaphore, operation: KerberosOperation, inputs: KerberosInputs): Promise<KerberosOutputs> {
+  return checked(operation, await outputsOf(queue, operation, inputs));
+}
+
+/** Refilling a shared cache first empties it, so a call on another thread can miss a ticket that it has just seen. */
+async function initiateFromSharedCache(inputs: KerberosInputs): Promise<KerberosOutputs> {
+  for (let retries = 0; ; retries++) {
+    const outputs = await outputsOf(queues.kdc, 'initiate', inputs);
+    if (retries === maxCacheRetries || !missesTicket(outputs)) return checked('initiate', outputs);
+  }
 }
 
 type ServiceName = Pick<KerberosInputs, 'service' | 'host'>;
@@ -148,7 +157,7 @@ async function initiateWithKeytab({ principal, keytab }: ServiceKey, service: Se
     await call(queues.kdc, 'login', inputs);
   }
   try {
-    return await call(queues.kdc, 'initiate', inputs);
+    return await initiateFromSharedCache(inputs);
   } catch (error) {
     // For a missing key, the library only says that there is no ticket cache.
     const problem = failedFor(error, 'noCredentials') ? await keytabProblem({ principal, keytab }) : null;
@@ -156,7 +165,7 @@ async function initiateWithKeytab({ principal, keytab }: ServiceKey, service: Se
     if (!failedFor(error, 'expired')) throw error;
     // The library would try again only 30 seconds after its last attempt.
     await call(queues.kdc, 'login', inputs);
-    return call(queues.kdc, 'initiate', inputs);
+    return initiateFromSharedCache(inputs);
   }
 }
 

@@ -32,4 +32,8 @@ test('a ticket that is missing while its cache is refilled is looked up again, b
   assert.deepEqual((await initiate()).message, found.message);
   missCount = 4;
   await assert.rejects(initiate(), /Matching credential not found/);
+  // Nothing refills a user's own cache, so a missing ticket there is final.
+  missCount = 1;
+  const ownCache = { kind: 'cache', principal: undefined, cache: undefined } as const;
+  await assert.rejects(kerberos.initiate(ownCache, 'kafka@localhost'), /Matching credential not found/);
 });

@@ -12,7 +12,7 @@ import { walkStored } from '../protocol/records/split-batches.ts';
 import { truncationFailed } from './damaged-logs.ts';
 import type { Partition } from './partition.ts';
 import { quiesce } from './quiesce.ts';
-import { checkpointLogStart } from './restart-log.ts';
+import { publishTruncation } from './restart-log.ts';
 
 /** How long to wait for a log to become quiescent. */
 const holdMs = 1000;
@@ -41,6 +41,7 @@ export function truncateLeader(
       partition.release();
       partition.whenOpen(() => done(true));
     };
+    const { highWatermark } = log;
     truncate((error) => {
       if (error !== null) {
         truncationFailed(partition, error);
@@ -49,12 +50,7 @@ export function truncateLeader(
       }
       if (partition.role === 'leader') log.assignEpoch(partition.leaderEpoch);
       partition.leadership?.truncated(log.logEndOffset);
-      const isBelowCheckpoint = partition.published.isRecoveryPointStale;
-      partition.logChanged('truncated');
-      partition.waiters.notify();
-      partition.followerWaiters.notify();
-      if (isBelowCheckpoint) host.writeCheckpoints('all', release);
-      else checkpointLogStart(partition, release);
+      publishTruncation(partition, highWatermark, release);
     });
   });
 }

@@ -24,7 +24,7 @@ import {
   isValidBatch,
   truncationOffsetFor,
 } from './replicated-batches.ts';
-import { checkpointLogStart, restartLog } from './restart-log.ts';
+import { checkpointLogStart, publishTruncation, restartLog } from './restart-log.ts';
 
 /**
  * The outcome of a replication step. `gone`: this node is no longer a follower in this epoch. `later`: the step must be
@@ -463,19 +463,11 @@ export class FollowedPartition implements FollowedLog {
         truncationFailed(partition, error);
         ended('failed');
       } else if (offset === null || offset === from) ended('ok');
-      else afterTruncation(partition, from, highWatermark, () => ended('ok'));
+      else {
+        const fields = { partition: partition.name, from, to: partition.log.logEndOffset };
+        partition.host.logger.info(fields, 'a log was truncated to the point where it agrees with its leader');
+        publishTruncation(partition, highWatermark, () => ended('ok'));
+      }
     });
   }
-}
-
-/** Calls `done` when the log may grow again: no checkpointed offset lies beyond its end. */
-function afterTruncation(partition: Partition, fromOffset: number, oldHighWatermark: number, done: () => void): void {
-  const { log, host } = partition;
-  const fields = { partition: partition.name, from: fromOffset, to: log.logEndOffset };
-  host.logger.info(fields, 'a log was truncated to the point where it agrees with its leader');
-  const isBelowCheckpoint = partition.published.isRecoveryPointStale || log.logEndOffset < oldHighWatermark;
-  partition.logChanged('truncated');
-  partition.waiters.notify();
-  if (isBelowCheckpoint) host.writeCheckpoints('all', done);
-  else checkpointLogStart(partition, done);
 }

@@ -19,6 +19,19 @@ export function restartLog(partition: Partition, offset: number, finished: Finis
   });
 }
 
+/**
+ * Publishes a truncation, and calls `done` when no checkpointed offset lies beyond the log's end. After a crash, such an
+ * offset would make the log seem to have lost records, or exempt its new records from recovery.
+ */
+export function publishTruncation(partition: Partition, oldHighWatermark: number, done: () => void): void {
+  const isBelowCheckpoint = partition.published.isRecoveryPointStale || partition.log.logEndOffset < oldHighWatermark;
+  partition.logChanged('truncated');
+  partition.waiters.notify();
+  partition.followerWaiters.notify();
+  if (isBelowCheckpoint) partition.host.writeCheckpoints('all', done);
+  else checkpointLogStart(partition, done);
+}
+
 /** Calls `done` when no crash can lower the start offset of the partition's log, or of its future log. */
 export function checkpointLogStart({ log, host }: Partition, done: () => void): void {
   if (log.needsStartCheckpoint) host.writeCheckpoints('log-starts', done);

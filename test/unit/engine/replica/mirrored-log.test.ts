@@ -118,6 +118,21 @@ for (const [what, action, change] of [
   });
 }
 
+test('a truncation of committed records is checkpointed before its response, even if none was flushed', async (t) => {
+  const { cluster, partition, alter } = await mirrored();
+  const { runtime } = cluster.nodes.get(1)!.shards[0].metadata;
+  const { row } = partition.identity;
+  for (const baseOffset of [0, 2]) await alter(append, { batches: batchAt(baseOffset) });
+  assert.deepEqual([runtime.recoveryPoint(row), runtime.highWatermark(row)], [0, 4]);
+  const checkpointed: number[] = [];
+  t.mock.method(partition.host, 'writeCheckpoints', ((which, done) => {
+    if (which === 'all') checkpointed.push(runtime.highWatermark(row));
+    done();
+  }) satisfies typeof partition.host.writeCheckpoints);
+  assert.deepEqual(offsetsOf(await alter(truncate, { offset: 2 })), [0, 0, 2]);
+  assert.deepEqual(checkpointed, [2]);
+});
+
 test('a log that skips ahead publishes its new high watermark only when a file shows that offset', async () => {
   const { cluster, partition, send } = await mirrored({ diskMs: 1 });
   const { runtime } = cluster.nodes.get(1)!.shards[0].metadata;

@@ -6,4 +6,4 @@ resources:
 images:
   - name: millrace
     newName: millrace
-    newTag: 0.8.0
+    newTag: 0.9.0

@@ -27,7 +27,6 @@ export function publishTruncation(partition: Partition, oldHighWatermark: number
   const isBelowCheckpoint = partition.published.isRecoveryPointStale || partition.log.logEndOffset < oldHighWatermark;
   partition.logChanged('truncated');
   partition.waiters.notify();
-  partition.followerWaiters.notify();
   if (isBelowCheckpoint) partition.host.writeCheckpoints('all', done);
   else checkpointLogStart(partition, done);
 }

@@ -26,7 +26,10 @@ export interface DirectoryFiles {
   readonly orphans: number[];
   /** Names to remove: deleted or unfinished files, and indexes without a segment, except for orphans before the last one. */
   readonly leftovers: string[];
-  /** Transaction indexes that still end in `.swap`, although their segment's `.log` already has its final name. */
+  /**
+   * Indexes that are kept, and still end in `.swap`: those of orphans, and transaction indexes whose `.log` already has
+   * its final name.
+   */
   readonly lateSwaps: string[];
   readonly names: ReadonlySet<string>;
 }
@@ -35,7 +38,12 @@ export interface DirectoryFiles {
 export function classifyFiles(entries: readonly DirectoryEntry[], wasClosedCleanly = false): DirectoryFiles {
   const names = new Set<string>();
   for (const entry of entries) if (!entry.isDirectory) names.add(entry.name);
-  const orphans = orphansAmong(names, wasClosedCleanly);
+  let lowestCleaned = Number.POSITIVE_INFINITY;
+  for (const name of names) {
+    const parsed = parseOffsetFileName(name);
+    if (parsed?.suffix.endsWith(fileSuffix.cleaned)) lowestCleaned = Math.min(lowestCleaned, parsed.offset);
+  }
+  const orphans = orphansAmong(names, wasClosedCleanly, lowestCleaned);
   const files: DirectoryFiles = {
     segments: [],
     snapshots: [],
@@ -45,11 +53,6 @@ export function classifyFiles(entries: readonly DirectoryEntry[], wasClosedClean
     lateSwaps: [],
     names,
   };
-  let lowestCleaned = Number.POSITIVE_INFINITY;
-  for (const name of names) {
-    const parsed = parseOffsetFileName(name);
-    if (parsed?.suffix.endsWith(fileSuffix.cleaned)) lowestCleaned = Math.min(lowestCleaned, parsed.offset);
-  }
   for (const name of names) {
     const parsed = parseOffsetFileName(name);
     if (isLeftover(name)) files.leftovers.push(name);
@@ -67,18 +70,27 @@ export function classifyFiles(entries: readonly DirectoryEntry[], wasClosedClean
   files.snapshots.sort(ascending);
   files.swaps.sort(ascending);
   const evidence = new Set(orphans.filter((offset) => offset < (files.segments.at(-1) ?? 0)).flatMap(indexNames));
-  return { ...files, leftovers: files.leftovers.filter((name) => !evidence.has(name)) };
+  const isSwappedEvidence = (name: string): boolean =>
+    name.endsWith(fileSuffix.swap) && evidence.has(withoutSwap(name));
+  return {
+    ...files,
+    leftovers: files.leftovers.filter((name) => !evidence.has(name) && !isSwappedEvidence(name)),
+    lateSwaps: [...files.lateSwaps, ...files.leftovers.filter(isSwappedEvidence)],
+  };
 }
 
 function indexNames(baseOffset: number): string[] {
   return indexSuffixes.map((suffix) => offsetFileName(baseOffset, suffix));
 }
 
-function orphansAmong(names: ReadonlySet<string>, wasClosedCleanly: boolean): number[] {
+function orphansAmong(names: ReadonlySet<string>, wasClosedCleanly: boolean, lowestCleaned: number): number[] {
   const orphans = new Set<number>();
-  for (const name of names) {
+  for (const found of names) {
+    // A swap renames the `.log` file first, so the indexes that a crash has left as `.swap` files had their segment too.
+    const name = found.endsWith(fileSuffix.swap) ? withoutSwap(found) : found;
     const parsed = parseOffsetFileName(name);
     if (parsed?.suffix !== fileSuffix.offsetIndex && parsed?.suffix !== fileSuffix.timeIndex) continue;
+    if (name !== found && parsed.offset >= lowestCleaned) continue;
     const log = offsetFileName(parsed.offset, fileSuffix.log);
     if (names.has(log) || names.has(log + fileSuffix.swap)) continue;
     // If there is a `.deleted` index too, both belong to the segment that compaction has replaced with this one.

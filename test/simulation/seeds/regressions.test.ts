@@ -93,6 +93,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withLosses: true }, [1_154_371], 'a returning replica fetches new records below its own log start offset'],
   [{ withLosses: true }, [1_195_366], 'an empty replica fetches new records below its own log start offset'],
   [{ withLosses: true }, [1_180_710, 1_222_071], 'a compacted replica ends at the gap that a power failure has left'],
+  [{ withLosses: true }, [630_268], 'a segment that vanishes before its swap has ended is repaired'],
   [{ withLosses: true }, [1_180_900], 'a bad sector just below the log start offset is repaired'],
   [{ withLosses: true }, [1_190_049], 'the model lets an append replace the bad sectors of its page'],
   [

@@ -283,7 +283,7 @@ export class FetchGroup {
       if (!this.isJustEvaluated || isThrottled) evaluateEntry(this.words, at, partition, this.reader);
       if (this.reads.readFromTail(at, partition)) continue;
       this.pendingReads += 1;
-      this.reads.readFromFile(at, partition, this.readEnded);
+      this.reads.readFromFile(at, partition, partition.usage.reading(this.readEnded));
     }
     this.readEnded();
   }

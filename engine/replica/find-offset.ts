@@ -15,11 +15,12 @@ export function findOffset(
   if (host.tier !== undefined && (isOfTier || needsTier())) host.tier.lookUp(partition, timestampMs, timeoutMs, done);
   else if (needsTier()) done(missingTier(partition));
   else {
+    const ended = partition.usage.reading(done);
     log.lookUpOffset(timestampMs, (error, found) => {
       // The log has moved, or local retention has deleted its first segment, during the search.
       if (error === null ? needsTier() : partition.hasLeft(log, error))
-        findOffset(partition, timestampMs, timeoutMs, done);
-      else done(error === null ? found : partition.readFailed(error));
+        findOffset(partition, timestampMs, timeoutMs, ended);
+      else ended(error === null ? found : partition.readFailed(error));
     });
   }
 }

@@ -178,7 +178,7 @@ export class Partition implements AppendTarget {
   get isIdle(): boolean {
     if (!this.gate.isOpen || !this.waiters.isEmpty || this.replication.hasWaitingRequests) return false;
     if (this.move !== null || this.delays?.isIdle === false || this.openLog?.isUnderRepair === true) return false;
-    if (this.host.uncleanRecovery?.comparisonOf(this) !== undefined || this.usage.startingMoveCount > 0) return false;
+    if (this.host.uncleanRecovery?.comparisonOf(this) !== undefined || this.usage.isBusy) return false;
     if (!this.queue.isIdle || (this.hasOtherReplicas && !this.sleepState.allowsClosing)) return false;
     return this.openLog === undefined || (this.openLog.isIdle && !this.openLog.hasOpenTransaction);
   }

@@ -120,12 +120,13 @@ export class RecordDispatcher {
     let hasReturned = false;
     this.isReading = true;
     if (!aheads.beginRead(maxBytes, () => this.readEnded())) return;
-    readPage(partition, { from, bound, maxBytes, readsCommitted }, (page) => {
+    const onRead = partition.usage.reading((page: Page | number) => {
       if (!this.isClosed && readsCommitted === settings().readsCommitted) this.onPage(page, needed, bound);
       if (hasReturned) this.readEnded();
       else this.isReading = false;
       aheads.endRead(maxBytes);
     });
+    readPage(partition, { from, bound, maxBytes, readsCommitted }, onRead);
     hasReturned = true;
   }
 

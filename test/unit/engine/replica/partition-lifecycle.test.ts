@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { truncateLeader } from '#engine/replica/copied-batches.ts';
+import { findOffset } from '#engine/replica/find-offset.ts';
 import type { Partition } from '#engine/replica/partition.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster, type ReplicaClusterOptions } from '../../../support/worlds/replica-cluster.ts';
@@ -61,4 +62,14 @@ test("a leader's truncation is given up if its partition changes while a flush d
     change(world, other);
     assert.deepEqual([await cluster.finish(tried), partition.isOpen], [false, true], name);
   }
+});
+
+test('a partition is not closed as idle while a lookup reads its files', async () => {
+  const { cluster, replicas, partition } = await soleLeader({ diskMs: 1 });
+  await cluster.run(10);
+  assert.equal(partition.isIdle, true);
+  const found = new Promise((done) => findOffset(partition, 0, 0, done));
+  assert.equal(replicas.dropIdle(partition, assert.fail), false);
+  assert.partialDeepStrictEqual(await cluster.finish(found), { offset: 0 });
+  assert.equal(partition.isIdle, true);
 });

@@ -87,14 +87,15 @@ function orphansAmong(names: ReadonlySet<string>, wasClosedCleanly: boolean, low
   const orphans = new Set<number>();
   for (const found of names) {
     // A swap renames the `.log` file first, so the indexes that a crash has left as `.swap` files had their segment too.
-    const name = found.endsWith(fileSuffix.swap) ? withoutSwap(found) : found;
+    const isSwapped = found.endsWith(fileSuffix.swap);
+    const name = isSwapped ? withoutSwap(found) : found;
     const parsed = parseOffsetFileName(name);
     if (parsed?.suffix !== fileSuffix.offsetIndex && parsed?.suffix !== fileSuffix.timeIndex) continue;
-    if (name !== found && parsed.offset >= lowestCleaned) continue;
+    if (isSwapped && parsed.offset >= lowestCleaned) continue;
     const log = offsetFileName(parsed.offset, fileSuffix.log);
     if (names.has(log) || names.has(log + fileSuffix.swap)) continue;
     // If there is a `.deleted` index too, both belong to the segment that compaction has replaced with this one.
-    const isBeingDeleted = names.has(log + fileSuffix.deleted) && !names.has(name + fileSuffix.deleted);
+    const isBeingDeleted = !isSwapped && names.has(log + fileSuffix.deleted) && !names.has(name + fileSuffix.deleted);
     if (wasClosedCleanly || !isBeingDeleted) orphans.add(parsed.offset);
   }
   return [...orphans].sort(ascending);

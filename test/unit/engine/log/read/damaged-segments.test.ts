@@ -151,23 +151,27 @@ test('a missing segment fails its readers, is reported for repair, and leaves th
 test('a segment that vanishes after a crash in its swap is missing at every start, unless the swap was abandoned', async () => {
   const options = { config: { cleanupCompact: true }, cleanShutdown: false, recoveryPoint: 10, highWatermark: 10 };
   const stored = await storedLog();
-  const interrupted = without(stored, pathOf(4));
-  for (const name of [pathOf(4, '.index'), pathOf(4, '.timeindex')]) {
-    delete interrupted[name];
-    Object.assign(interrupted, { [`${name}.swap`]: stored[name], [`${name}.deleted`]: stored[name] });
+  /** `old` is the suffix that the indexes of the replaced segment have got so far. */
+  const interrupted = (old: string) => {
+    const files = without(stored, pathOf(4));
+    for (const name of [pathOf(4, '.index'), pathOf(4, '.timeindex')]) {
+      delete files[name];
+      Object.assign(files, { [`${name}.swap`]: stored[name], [name + old]: stored[name] });
+    }
+    return files;
+  };
+  for (const old of ['', '.deleted']) {
+    let files = { ...interrupted(old), [pathOf(4, '.log.deleted')]: stored[pathOf(4)] };
+    for (let start = 0; start < 2; start++) {
+      const { log, disk, suspected } = await openStored(files, options);
+      assert.deepEqual([log.logEndOffset, suspected], [10, [4]]);
+      await assert.rejects(nextAfter(log, 5), { reason: 'corrupt' });
+      files = disk.contents();
+    }
   }
-  let files: typeof stored = { ...interrupted, [pathOf(4, '.log.deleted')]: stored[pathOf(4)] };
-  for (let start = 0; start < 2; start++) {
-    const { log, disk, suspected } = await openStored(files, options);
-    assert.deepEqual([log.logEndOffset, suspected], [10, [4]]);
-    await assert.rejects(nextAfter(log, 5), { reason: 'corrupt' });
-    files = disk.contents();
-  }
-  // Apache Kafka splits a segment into several `.cleaned` ones, whose offsets may lie in gaps of the old one.
-  const { log, suspected } = await openStored(
-    { ...interrupted, [pathOf(0, '.log.cleaned')]: stored[pathOf(0)] },
-    options,
-  );
+  // A `.cleaned` file at or below its offset means that the swap was never committed, as in a split by Apache Kafka.
+  const abandoned = { ...interrupted('.deleted'), [pathOf(0, '.log.cleaned')]: stored[pathOf(0)] };
+  const { log, suspected } = await openStored(abandoned, options);
   assert.deepEqual([log.segmentCount, suspected], [2, []]);
 });
 

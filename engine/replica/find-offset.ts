@@ -10,12 +10,12 @@ export function findOffset(
   done: (found: OffsetOrError) => void,
 ): void {
   const { log, host } = partition;
+  const ended = partition.usage.reading(done);
   const needsTier = (): boolean => searchesRecord(timestampMs) && log.logStartOffset < log.localLogStartOffset;
   const isOfTier = timestampMs <= lookupTimestamp.latestTiered && partition.logConfig.isTiered;
-  if (host.tier !== undefined && (isOfTier || needsTier())) host.tier.lookUp(partition, timestampMs, timeoutMs, done);
-  else if (needsTier()) done(missingTier(partition));
+  if (host.tier !== undefined && (isOfTier || needsTier())) host.tier.lookUp(partition, timestampMs, timeoutMs, ended);
+  else if (needsTier()) ended(missingTier(partition));
   else {
-    const ended = partition.usage.reading(done);
     log.lookUpOffset(timestampMs, (error, found) => {
       // The log has moved, or local retention has deleted its first segment, during the search.
       if (error === null ? needsTier() : partition.hasLeft(log, error))

@@ -120,13 +120,12 @@ export class RecordDispatcher {
     let hasReturned = false;
     this.isReading = true;
     if (!aheads.beginRead(maxBytes, () => this.readEnded())) return;
-    const onRead = partition.usage.reading((page: Page | number) => {
+    readPage(partition, { from, bound, maxBytes, readsCommitted }, (page) => {
       if (!this.isClosed && readsCommitted === settings().readsCommitted) this.onPage(page, needed, bound);
       if (hasReturned) this.readEnded();
       else this.isReading = false;
       aheads.endRead(maxBytes);
     });
-    readPage(partition, { from, bound, maxBytes, readsCommitted }, onRead);
     hasReturned = true;
   }
 

@@ -68,11 +68,16 @@ test('ListOffsets asks the tier for times and for its end, but not for the ends 
     return typeof found === 'number' ? -found : found.offset;
   };
   useTier(partition, {
-    lookUp: (_partition, _at, _timeoutMs, done) => done({ offset: 7, timestampMs: 0, leaderEpoch: 0 }),
+    lookUp(_partition, _at, _timeoutMs, done) {
+      // The tier's lookup reads the local log too, which must stay open for it.
+      assert.equal(partition.usage.isBusy, true);
+      done({ offset: 7, timestampMs: 0, leaderEpoch: 0 });
+    },
   });
   assert.deepEqual(await Promise.all([1000, -5, -2, -4, -1].map(offsetAt)), [7, 7, 0, 10, 10]);
   useTier(partition, undefined);
   assert.equal(await offsetAt(1000), -errorCode.KAFKA_STORAGE_ERROR);
+  assert.equal(partition.usage.isBusy, false);
 });
 
 test('a follower starts after the tiered segments only if it still wants to, and their state is known', async () => {

@@ -6,8 +6,15 @@ import { publishedDirectory } from '#bench/published/runs.ts';
 import type { Timeline } from '#bench/soak/soak.ts';
 import { verdictOf } from '#bench/soak/stability.ts';
 
+const threeShards = ['num.io.threads', 'millrace.shards.min', 'millrace.shards.max'].map(
+  (key) => `--property ${key}=3`,
+);
 const soaks = [
-  { file: 'soak', what: 'Three real nodes', command: 'npm run bench -- soak' },
+  {
+    file: 'soak',
+    what: 'Three real nodes with three shards each, mutual TLS and ACLs',
+    command: `npm run bench -- soak --minutes 121 --secured ${threeShards.join(' ')}`,
+  },
   { file: 'simulated-day', what: 'Three simulated nodes', command: 'node test/simulation/day/main.ts' },
 ] as const;
 
@@ -19,7 +26,7 @@ export function renderSoaks(directory = publishedDirectory): string {
     const scenario: Timeline & { at: string; commit: string; dirty: boolean } = JSON.parse(readFileSync(path, 'utf8'));
     const length = formatSeconds((scenario.samples.at(-1)?.atMs ?? 0) / 1000);
     const origin = `commit ${scenario.commit}${scenario.dirty ? '-dirty' : ''}, ${scenario.at.slice(0, 10)}`;
-    const said = `- ${what} for ${length} (\`${command}\`; ${origin}): ${verdictOf(scenario)}`;
+    const said = `- ${what}, for ${length} (\`${command}\`; ${origin}): ${verdictOf(scenario)}`;
     return `${said}.\n\n  ![chart](../../results/published/${file}.svg)\n`;
   });
   return lines.join('\n');

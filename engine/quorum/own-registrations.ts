@@ -19,6 +19,8 @@ export class OwnRegistrations extends PassiveListener {
   /** The offset of this process's registration, from its replay until it is committed. */
   #uncommittedOffset = Number.POSITIVE_INFINITY;
   #isInSnapshot = false;
+  /** The broker epochs of this process's registrations that were replayed. */
+  readonly #epochs = new Set<bigint>();
   readonly #nodeId: NodeId;
   readonly #incarnationId: Uuid;
 
@@ -59,7 +61,12 @@ export class OwnRegistrations extends PassiveListener {
     if (incarnationId !== this.#incarnationId) {
       this.formerEpoch = Number(brokerEpoch);
       this.formerLogDirs = logDirs ?? [];
-    } else if (this.#isInSnapshot) this.#current = 'present';
+      return;
+    }
+    // A controller with another history lets this process register again, so its snapshot can have a new registration.
+    if (this.#current === 'gone' && !this.#epochs.has(brokerEpoch)) return;
+    this.#epochs.add(brokerEpoch);
+    if (this.#isInSnapshot) this.#current = 'present';
     else this.#uncommittedOffset = offset;
   }
 }

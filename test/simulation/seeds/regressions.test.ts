@@ -101,6 +101,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
     [989_620],
     'the model expects a conflict if a corrected voter elects one that stopped early',
   ],
+  [{ withOperators: true }, [700_051], 'a broker that registers again in another history keeps its logs'],
   [{ withOperators: true }, [1_200_370], "a leader's snapshot that ends inside a batch proves a fork"],
   [{ ...data, withDamage: true }, [995_199], 'a producer that only a corrupt header names is forgotten'],
   [{ withOperators: true }, [73], 'the model sees that a log of an earlier epoch lacks the records of a snapshot'],

@@ -57,3 +57,16 @@ test('a registration that follows a snapshot is expected only once it is committ
   };
   assert.deepEqual([isGoneAfter(false), isGoneAfter(true)], [false, true]);
 });
+
+test('a snapshot is foreign if it has only a new registration of this process, unless the log has shown that one', () => {
+  const isGoneAfter = (replayedEpochs: readonly bigint[]): boolean => {
+    const own = new OwnRegistrations(1, 'current');
+    for (const epoch of replayedEpochs) own.replay(registration(1, 'current', epoch), Number(epoch));
+    own.committed(10);
+    own.beginSnapshot();
+    own.replay(registration(1, 'current', 9n), 20);
+    own.endSnapshot();
+    return own.isCurrentGone;
+  };
+  assert.deepEqual([[], [5n], [9n], [5n, 9n]].map(isGoneAfter), [false, true, false, false]);
+});

@@ -133,6 +133,15 @@ test('a truncation of committed records is checkpointed before its response, eve
   assert.deepEqual(checkpointed, [2]);
 });
 
+test('the consumers that wait at the end of a log learn of its truncation at once', async (t) => {
+  const { partition, alter } = await mirrored();
+  for (const baseOffset of [0, 2]) await alter(append, { batches: batchAt(baseOffset) });
+  const endOffsets: number[] = [];
+  t.mock.method(partition.waiters, 'notify', () => endOffsets.push(partition.log.logEndOffset));
+  await alter(truncate, { offset: 2 });
+  assert.ok(endOffsets.includes(2));
+});
+
 test('a log that skips ahead publishes its new high watermark only when a file shows that offset', async () => {
   const { cluster, partition, send } = await mirrored({ diskMs: 1 });
   const { runtime } = cluster.nodes.get(1)!.shards[0].metadata;

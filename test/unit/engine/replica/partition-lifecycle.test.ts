@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LogError } from '#engine/log/common/log-error.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { truncateLeader } from '#engine/replica/copied-batches.ts';
 import { findOffset } from '#engine/replica/find-offset.ts';
@@ -72,4 +74,21 @@ test('a partition is not closed as idle while a lookup reads its files', async (
   assert.equal(replicas.dropIdle(partition, assert.fail), false);
   assert.partialDeepStrictEqual(await cluster.finish(found), { offset: 0 });
   assert.equal(partition.isIdle, true);
+});
+
+test('a lookup whose log was replaced is repeated, and then leaves the partition idle', async (t) => {
+  const { cluster, partition } = await soleLeader();
+  t.mock.method(partition, 'hasLeft', () => true, { times: 1 });
+  const fail: PartitionLog['lookUpOffset'] = (_, done) => done(new LogError('closed', 'test'), null as never);
+  t.mock.method(partition.log, 'lookUpOffset', fail, { times: 1 });
+  const found = await cluster.finish(new Promise((done) => findOffset(partition, 0, 0, done)));
+  assert.partialDeepStrictEqual(found, { offset: 0 });
+  assert.equal(partition.isIdle, true);
+});
+
+test('a partition is not idle while its log is compared with the other replicas', async () => {
+  const { partition } = await soleLeader();
+  assert.equal(partition.isIdle, true);
+  Object.assign(partition.host, { uncleanRecovery: { comparisonOf: () => ({}) } });
+  assert.equal(partition.isIdle, false);
 });

@@ -148,6 +148,21 @@ test('a missing segment fails its readers, is reported for repair, and leaves th
   }
 });
 
+test('the leftovers of a cleaning do not hide a missing segment, at the first start or at the next', async () => {
+  const options = { config: { cleanupCompact: true }, cleanShutdown: false, recoveryPoint: 10, highWatermark: 10 };
+  const stored = await storedLog();
+  const replaced = ['.log', '.index', '.timeindex'].map((suffix) => pathOf(4, `${suffix}.deleted`));
+  for (const leftovers of [replaced, [pathOf(0, '.log.cleaned')]]) {
+    let files = without(stored, pathOf(4));
+    for (const name of leftovers) files[name] = new Uint8Array(0);
+    for (let start = 0; start < 2; start++) {
+      const { disk, suspected } = await openStored(files, options);
+      assert.deepEqual(suspected, [4]);
+      files = disk.contents();
+    }
+  }
+});
+
 test('a segment that vanishes after a crash in its swap is missing at every start, unless the swap was abandoned', async () => {
   const options = { config: { cleanupCompact: true }, cleanShutdown: false, recoveryPoint: 10, highWatermark: 10 };
   const stored = await storedLog();

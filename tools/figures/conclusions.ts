@@ -5,12 +5,17 @@ import { allResults, type Reports, type TableResult } from './results.ts';
 import type { ResultRow } from './rows.ts';
 import { detailedCells, detailedHead } from './tables.ts';
 
+type Verdict = FigureVerdict['verdict'];
+type Selector = (row: ResultRow) => boolean;
+
 interface Conclusion {
   readonly title: string;
   readonly text: string;
-  readonly has: (row: ResultRow) => boolean;
+  readonly has: Selector;
   /** The verdicts of its rows that agree with the text. Without them, the text compares nothing. */
-  readonly verdicts?: readonly FigureVerdict['verdict'][];
+  readonly verdicts?: readonly Verdict[];
+  /** Those of its rows for which the text says that no difference was shown. */
+  readonly showsNoDifference?: Selector;
 }
 
 const from =
@@ -18,7 +23,7 @@ const from =
   (row: ResultRow): boolean =>
     row.run === run && quantity.test(row.quantity.english) && measurement.test(row.measurement);
 const either =
-  (...selectors: Conclusion['has'][]) =>
+  (...selectors: Selector[]) =>
   (row: ResultRow): boolean =>
     selectors.some((has) => has(row));
 
@@ -49,15 +54,17 @@ const findings: readonly Conclusion[] = [
   },
   {
     title: 'Light loads',
-    text: 'With hundreds to thousands of records per second, latency is lower, and so is memory, against the default heap of Apache Kafka.',
+    text: 'With hundreds to thousands of records per second, the median latency is lower, and so is memory, against the default heap of Apache Kafka. The p99 is lower with many clients, but no difference was shown on one node with few.',
     has: either(from('latency'), from('fleet')),
     verdicts: ['better'],
+    showsNoDifference: from('latency', /p99/),
   },
   {
     title: 'Neighbours',
-    text: 'Bulk producers, reconnect storms and compaction delay a small topic less.',
-    has: from('neighbours', /^/, /bulk|reconnect|compaction/),
+    text: 'Reconnect storms, short-lived producers and offset lookups delay a small topic less. No difference was shown beside bulk producers, cold reads, Metadata requests or compaction.',
+    has: from('neighbours', /^/, /^Beside/),
     verdicts: ['better'],
+    showsNoDifference: from('neighbours', /^/, /bulk|consumer|Metadata|compaction/),
   },
   {
     title: 'Failover',
@@ -72,7 +79,7 @@ const findings: readonly Conclusion[] = [
   },
   {
     title: 'Millions of partitions',
-    text: 'Two million work if nearly all are empty, but a restart takes minutes. A tenth as many were tried with records.',
+    text: 'Two million work if nearly all are empty, but a restart or a rejoin takes a minute or two. A tenth as many were tried with records.',
     has: either(
       from('partitions-3', /shutdown|restart|failover of all|^rejoin/),
       from('partitions-written', /first records|restart, until all/),
@@ -95,10 +102,13 @@ export function conclusionOf(result: TableResult): Conclusion | undefined {
   return result.judged?.verdict === 'worse' ? losses : findingOf(result);
 }
 
+const noDifference: readonly Verdict[] = ['same', 'unclear'];
+
 /** Names each row whose verdict makes the text of its conclusion untrue. */
 export function contradictions(reports: Reports): string[] {
   return allResults(reports).flatMap((result) => {
-    const { title, verdicts } = findingOf(result) ?? losses;
+    const { title, verdicts: usual, showsNoDifference } = findingOf(result) ?? losses;
+    const verdicts = showsNoDifference?.(result.row) ? noDifference : usual;
     const verdict = result.judged?.verdict;
     if (verdicts === undefined || (verdict !== undefined && verdicts.includes(verdict))) return [];
     return [`"${title}" does not follow from "${labelOf(result, 'english')}", which is ${verdict ?? 'not compared'}`];

@@ -81,7 +81,7 @@ const loadRows: readonly ResultRow[] = [
   rows('java-producer', ['java-produce', 'Java producer', 'Java 生产者'], rate('records/s')),
   rows(
     'backlog',
-    ['Backlog', 'Draining a backlog', '消费积压'],
+    ['Backlog', 'Draining a backlog at full speed', '全速消费积压'],
     rate('consumed MB/s'),
     ['produce p50 ms', 'produce p50', '生产 p50'],
     medianP99('produce p99 ms', 'produce latency', '生产延迟'),

@@ -277,6 +277,14 @@ test('the conclusions follow from the stored results, and a row that contradicts
   assert.match(about(stored('keyed', 10))[0], /which is not compared$/);
 });
 
+test('a row for which a conclusion says that no difference was shown contradicts it once it is decided', () => {
+  const beside = (tenant: string, ours: number) =>
+    contradictions(new Map([stored('neighbours', ours)])).filter((text) => text.includes(`beside ${tenant}`));
+  assert.deepEqual([beside('compaction', 100), beside('a reconnect storm', 10)], [[], []]);
+  assert.match(beside('compaction', 10)[0], /which is better$/);
+  assert.match(beside('a reconnect storm', 100)[0], /which is same$/);
+});
+
 test('every decided loss is on the first page, with its peer, and a row in no conclusion is on the second', () => {
   const reports = [stored('start', 300), stored('queue', 50), stored('single-records', 300)];
   const [, losses] = renderEvidence(new Map(reports)).split('### Where Millrace loses');

@@ -5,7 +5,7 @@ import { recordKey } from '../protocol/record-keys.ts';
 import { PassiveListener } from './passive-listener.ts';
 
 export const foreignSnapshotText =
-  "the active controller's snapshot lacks the registration of this running broker, so it may be from another history of the cluster. Check that every node has the right volume, and start this node again. It then keeps the logs of topics that the snapshot lacks as stray logs";
+  "the active controller's snapshot lacks the registration of this running broker, so either the broker was unregistered, or the snapshot is from another history of the cluster. Check that every node has the right volume, and start this node again. It then keeps the logs of topics that the snapshot lacks as stray logs";
 
 /**
  * Follows this broker's registrations. It reads the records, because one image can bring an earlier registration

@@ -37,7 +37,7 @@ export const words = {
     uncompared: '未作比较',
     missing: '未测量',
     confluent: 'Confluent 公布的数据',
-    worst: '**最差的一项**：',
+    worst: '**最差的一项。** ',
     colon: '：',
     records: (amount: string) => `，每秒 ${amount} 条`,
     connections: (amount: string) => `，每秒 ${amount} 个连接`,

@@ -30,13 +30,13 @@ const either =
 const findings: readonly Conclusion[] = [
   {
     title: 'Replicated records',
-    text: 'Three nodes carry more keyed records than Apache Kafka, with less CPU time and memory.',
+    text: 'Three nodes carry more keyed records than Apache Kafka, with less CPU time, and less memory than with its default heap.',
     has: from('keyed', /^/, /highest/),
     verdicts: ['better'],
   },
   {
     title: 'More cores',
-    text: 'On emulated hosts, the lead shrinks from two cores to eight, because each shard adds cost. No real host with more than two was measured.',
+    text: 'On emulated hosts, the lead shrinks from two cores to four, and none was shown on eight, because each shard adds cost. No real host with more than two was measured.',
     has: from('hosts', /throughput/),
     verdicts: ['better', 'same'],
   },
@@ -54,14 +54,14 @@ const findings: readonly Conclusion[] = [
   },
   {
     title: 'Light loads',
-    text: 'With hundreds to thousands of records per second, the median latency is lower, and so is memory, against the default heap of Apache Kafka. The p99 is lower with many clients, but no difference was shown on one node with few.',
+    text: 'Three secured nodes with 50 producers have lower latency, and need less memory than with the default heap of Apache Kafka. On one node the median latency is lower, but no difference was shown in the p99.',
     has: either(from('latency'), from('fleet')),
     verdicts: ['better'],
     showsNoDifference: from('latency', /p99/),
   },
   {
     title: 'Neighbours',
-    text: 'Reconnect storms, short-lived producers and offset lookups delay a small topic less. No difference was shown beside bulk producers, cold reads, Metadata requests or compaction.',
+    text: 'Reconnect storms, short-lived producers and offset lookups raise the p99 of a small topic less. No difference was shown beside bulk producers, cold reads, Metadata requests or compaction.',
     has: from('neighbours', /^/, /^Beside/),
     verdicts: ['better'],
     showsNoDifference: from('neighbours', /^/, /bulk|consumer|Metadata|compaction/),
@@ -74,12 +74,12 @@ const findings: readonly Conclusion[] = [
   },
   {
     title: 'Partitions with records',
-    text: 'In a single run with the same number on both brokers, Millrace failed over, rejoined and restarted sooner.',
-    has: from('partitions-compared', /failover|kill -9, all|restart, until all/),
+    text: 'In a single run with the same number on both brokers, Millrace failed over, rejoined and restarted sooner. Two thirds of its partitions were asleep, and reading all records took it longer.',
+    has: from('partitions-compared', /failover|kill -9, all|restart, until all|reading/),
   },
   {
     title: 'Millions of partitions',
-    text: 'Two million work if nearly all are empty, but a restart or a rejoin takes a minute or two. A tenth as many were tried with records.',
+    text: 'Two million work if nearly all are empty, but a restart takes a minute, and a rejoin over two. A tenth as many were tried with records. [The figures of Confluent](#confluents-figures) are from another machine and an earlier controller.',
     has: either(
       from('partitions-3', /shutdown|restart|failover of all|^rejoin/),
       from('partitions-written', /first records|restart, until all/),
@@ -90,7 +90,7 @@ const findings: readonly Conclusion[] = [
 /** Its rows are whichever are decided against Millrace, from any table. */
 const losses: Conclusion = {
   title: 'Where Millrace loses',
-  text: 'These are all the rows that were decided against it.',
+  text: 'These are all the rows of both pages that were decided against it. Its busiest thread also [does more of the work](#bottlenecks).',
   has: () => false,
 };
 const conclusions = [...findings, losses];

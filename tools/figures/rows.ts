@@ -50,14 +50,23 @@ const memory = (figure: string): Labelled => [figure, 'memory', '内存'];
 const p50: Labelled = ['p50 ms', 'end-to-end p50', '端到端 p50'];
 const p99 = medianP99('p99 ms', 'end-to-end latency', '端到端延迟');
 const perRecord = cpu('broker CPU µs/record');
-const brokerMemory = memory('broker memory MB');
+const brokerMemory: Labelled = [
+  'broker memory MB',
+  'total memory, with JVM heaps of 1 GB',
+  '总内存，每个 JVM 的堆为 1 GB',
+];
+const produceP99 = medianP99('produce p99 ms', 'produce latency', '写入延迟');
 const grown: Labelled[] = [['create s', 'creation', '创建'], memory('memory of all nodes MB')];
 const shutdown: Labelled = ['controlled shutdown of all nodes s', 'controlled shutdown', '受控关闭'];
-const restart: Labelled = ['restart, until the partitions in use are served s', 'restart of all nodes', '重启全部节点'];
+const restart: Labelled = [
+  'restart, until the partitions in use are served s',
+  'restart, until those are served',
+  '重启，直到这些分区可用',
+];
 const keyed = ['Keyed 1 kB records, 100 partitions, 3 replicas', '1 kB 带键消息，100 个分区，3 副本'] as const;
 const durable = [
-  'Durable keyed records (`flush.messages=1`), 3 replicas on one disk',
-  '持久化的带键消息（`flush.messages=1`），3 副本共用一块磁盘',
+  'Durable keyed records (`flush.messages=1`), 100 partitions, 3 replicas on one disk',
+  '持久化的带键消息（`flush.messages=1`），100 个分区，3 副本共用一块磁盘',
 ] as const;
 
 function beside(measurement: string, english: string, chinese: string): ResultRow[] {
@@ -81,16 +90,16 @@ const loadRows: readonly ResultRow[] = [
   rows('java-producer', ['java-produce', 'Java producer', 'Java 生产者'], rate('records/s')),
   rows(
     'backlog',
-    ['Backlog', 'Draining a backlog at full speed', '全速消费积压'],
+    ['Backlog', 'Draining a cached backlog at full speed', '全速消费页缓存中的积压'],
     rate('consumed MB/s'),
-    ['produce p50 ms', 'produce p50', '生产 p50'],
-    medianP99('produce p99 ms', 'produce latency', '生产延迟'),
+    ['produce p50 ms', 'produce p50', '写入延迟 p50'],
+    produceP99,
   ),
   rows('latency', [`Latency at ${anyRate}`, 'One node', '单节点'], p50, headline(6, p99)),
   rows(
     'connections',
     ['claim connections-5000', '5,000 clients', '5,000 个客户端'],
-    medianP99('p99 us', 'produce latency', '生产延迟'),
+    medianP99('p99 us', 'produce latency', '写入延迟'),
   ),
   rows(
     'fleet',
@@ -101,15 +110,15 @@ const loadRows: readonly ResultRow[] = [
     ],
     p50,
     p99,
-    headline(7, ['broker memory MB', 'total memory, with JVM heaps of 1 GB', '总内存，JVM 堆为 1 GB']),
+    headline(7, brokerMemory),
   ),
-  rows('neighbours', ['A small topic', 'A small topic alone', '单独的小主题'], p50, p99),
+  rows('neighbours', ['A small topic', 'A small topic alone', '单独的小主题'], p50, p99, produceP99),
   beside('bulk', 'bulk producers', '批量生产者'),
-  beside('a reconnect', 'a reconnect storm', '重连风暴'),
+  beside('a reconnect', 'a reconnect storm with mutual TLS', '使用双向 TLS 的重连风暴'),
   beside('a consumer', 'cold reads', '冷数据读取'),
   beside('Metadata', 'Metadata requests', ' Metadata 请求'),
-  beside('ListOffsets', 'ListOffsets requests', ' ListOffsets 请求'),
-  beside('short-lived', 'short-lived producers', '短生命周期的生产者'),
+  beside('ListOffsets', 'ListOffsets requests for empty partitions', '针对空分区的 ListOffsets 请求'),
+  beside('short-lived', 'short-lived producers with mutual TLS', '使用双向 TLS 的短生命周期生产者'),
   beside('compaction', 'compaction', '日志压实'),
   rows(
     'failover',
@@ -122,10 +131,18 @@ const loadRows: readonly ResultRow[] = [
   ),
   rows(
     'failover',
-    ['cluster-failover controller', 'Controller process killed, its host survives', '控制器进程被终止，主机仍在运行'],
+    [
+      'cluster-failover controller',
+      'Controller process killed, its host survives, fetch timeout of 2 s',
+      '控制器进程被终止，主机仍在运行，拉取超时 2 秒',
+    ],
     ['controller killed, topic made ms', 'until a topic is created', '直到主题创建成功'],
   ),
-  rows('start', ['start', 'Startup', '启动'], ['warm ms', 'until the first response', '直到首次响应']),
+  rows(
+    'start',
+    ['start', 'Startup with a warm compile cache', '使用已有的编译缓存启动'],
+    ['warm ms', 'until the first response', '直到首次响应'],
+  ),
 ].flat();
 
 const emptyRows: readonly ResultRow[] = [
@@ -209,7 +226,7 @@ const queueRows: readonly ResultRow[] = rows(
   ['concurrency 1 jobs/s', 'processed at concurrency 1', '并发度为 1 时的处理速率'],
   ['concurrency 10 jobs/s', 'processed at concurrency 10', '并发度为 10 时的处理速率'],
   ['processed jobs/s', 'processed at concurrency 100', '并发度为 100 时的处理速率'],
-  ['added jobs/s', 'added', '添加速率'],
+  ['added jobs/s', 'added, 1,000 at a time', '添加速率，每次 1,000 个'],
   ['p50 us', 'from `add` to the handler, p50', '从 `add` 到处理函数，p50'],
   medianP99('p99 us', 'from `add` to the handler', '从 `add` 到处理函数'),
 );

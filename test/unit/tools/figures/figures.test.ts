@@ -185,7 +185,7 @@ test("Confluent's figure is named as such, and has no factor", () => {
     `| ${workload}: controlled shutdown | 20 s | 32 s (published by Confluent) |  |  |`,
     `| ${workload}: failover of all partitions | 20 s | 37 s (published by Confluent) |  |  |`,
   ]);
-  assert.equal(worstOf(alone), `| ${workload}: restart of all nodes | 20 s | not measured | not compared |`);
+  assert.equal(worstOf(alone), `| ${workload}: restart, until those are served | 20 s | not measured | not compared |`);
 });
 
 test('the worst row comes from any table, names its peer, and is shown once', () => {
@@ -241,7 +241,7 @@ test('a label has the rate of the stored report', () => {
   const page = pageOf(stored('keyed', 50), storm);
   assert.match(page, /^\| Keyed.*3 replicas, 1,234 records\/s: end-to-end p50 \| 50 ms/m);
   assert.match(page, /^\| Keyed.*3 replicas: throughput \| 50 records\/s/m);
-  assert.match(page, /^\| A small topic beside a reconnect storm, 7 connections\/s: /m);
+  assert.match(page, /^\| A small topic beside a reconnect storm with mutual TLS, 7 connections\/s: /m);
 });
 
 test('a rate that the peer did not sustain gives no factor, but one that only Millrace did not sustain is a loss', () => {

@@ -26,7 +26,9 @@ import {
 import type { Append } from './append.ts';
 import { BackgroundChecks } from './background-checks.ts';
 import type { ReplicaHost } from './host.ts';
+import { tooManyProducers, uncertainProducer, verdictCode } from './producer-errors.ts';
 import { mayOvertakeLostBatch, RejectedProducers } from './rejected-producers.ts';
+import { RepairWait } from './repair-wait.ts';
 import { SchemaWait } from './schema-wait.ts';
 
 /** What the queue needs from its partition. */
@@ -34,6 +36,7 @@ export interface AppendTarget {
   readonly hasLog: boolean;
   readonly log: PartitionLog;
   readonly leaderEpoch: number;
+  readonly hasOtherReplicas: boolean;
   /**
    * The time, on the clock that all threads share, since which this object has observed every transaction marker.
    * Earlier markers have no known write time, because another leader or a shard that died wrote them, or the partition
@@ -78,6 +81,7 @@ export class AppendQueue {
   private readonly waiting = new Fifo<Append>();
   readonly refusedProducers: RejectedProducers;
   private schemaWait: SchemaWait | undefined;
+  private repairWait: RepairWait | undefined = undefined;
   private isOffloaded = false;
   private checks: BackgroundChecks | undefined = undefined;
   /** How many batches at the front of `waiting` have been given to the background pool. */
@@ -337,9 +341,17 @@ export class AppendQueue {
   }
 
   private respondTo(append: Append, verdict: Exclude<ProducerVerdict, 'ok'>): void {
-    if (verdict === 'duplicate') this.respondToDuplicate(append);
-    else if (verdict === 'too-many-producers') this.rejectWithCode(append, verdictCode[verdict], tooManyProducers);
+    if (verdict === 'too-many-producers') this.rejectWithCode(append, verdictCode[verdict], tooManyProducers);
+    else if (this.awaitsRepair()) this.rejectWithCode(append, errorCode.NOT_ENOUGH_REPLICAS, uncertainProducer);
+    else if (verdict === 'duplicate') this.respondToDuplicate(append);
     else append.fail(verdictCode[verdict]);
+  }
+
+  private awaitsRepair(): boolean {
+    const { log, hasOtherReplicas, leaderEpoch } = this.target;
+    if (!log.producers.hasSkippedBatches || !hasOtherReplicas) return false;
+    this.repairWait ??= new RepairWait(this.host.clock);
+    return this.repairWait.isPending(leaderEpoch);
   }
 
   /** Searches run one at a time, so that a partition reads no more at once however many producers retry. */
@@ -469,20 +481,6 @@ function acceptInternal({ bytes, from }: Append): ValidationStatus {
   result.maxTimestampMs = batchMaxTimestamp(bytes, from);
   return (result.status = 'ok');
 }
-
-const tooManyProducers: ProduceDetail = {
-  message: 'The partition has too many recent producers. Reuse producers, or raise millrace.producer.state.bytes.',
-  recordErrors: [],
-};
-
-const verdictCode: Readonly<Record<Exclude<ProducerVerdict, 'ok' | 'duplicate'>, number>> = {
-  'out-of-order-sequence-number': errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-  'invalid-producer-epoch': errorCode.INVALID_PRODUCER_EPOCH,
-  // All clients retry this error.
-  'too-many-producers': errorCode.NOT_ENOUGH_REPLICAS,
-  'invalid-txn-state': errorCode.INVALID_TXN_STATE,
-  'transaction-coordinator-fenced': errorCode.TRANSACTION_COORDINATOR_FENCED,
-};
 
 /** Passing a batch to another thread and back has a fixed cost, and one for each byte of its records. */
 function isWorthOffloading(cost: number, recordBytes: number): boolean {

@@ -103,6 +103,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   ],
   [{ withOperators: true }, [700_051], 'a broker that registers again in another history keeps its logs'],
   [{ withOperators: true }, [1_200_370], "a leader's snapshot that ends inside a batch proves a fork"],
+  [{ ...data, withDamage: true }, [741_004], 'a producer retries while its last batches await their repair'],
   [{ ...data, withDamage: true }, [995_199], 'a producer that only a corrupt header names is forgotten'],
   [{ withOperators: true }, [73], 'the model sees that a log of an earlier epoch lacks the records of a snapshot'],
   [{ withLosses: true }, [1_156_949], 'an unreadable block that held only zeros is repaired'],

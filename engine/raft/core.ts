@@ -47,6 +47,13 @@ export type Role =
   /** This node has given up leadership of the epoch, and notifies the other voters. */
   | { readonly name: 'resigned'; readonly deadlineMs: number; readonly unaware: Set<NodeId>; preferred: ReplicaKey[] };
 
+/** The last snapshot that this process has downloaded, and the leader and epoch in which it did. */
+export interface DownloadedSnapshot {
+  readonly id: OffsetAndEpoch;
+  readonly leaderId: NodeId;
+  readonly epoch: LeaderEpoch;
+}
+
 export type Follower = Extract<Role, { name: 'follower' }>;
 
 export interface PeerExchange {
@@ -93,6 +100,7 @@ export class RaftCore {
   wakeMs = Number.POSITIVE_INFINITY;
   /** A leader's snapshot is being installed. Until that is done, this node knows neither its log nor its voters. */
   isInstalling = false;
+  downloadedSnapshot: DownloadedSnapshot | null = null;
   readonly peers = new Map<NodeId, PeerExchange>();
   /** Nodes whose hosts are unreachable. This only changes which nodes are asked, and when. */
   silentHosts: ReadonlySet<NodeId> = new Set();

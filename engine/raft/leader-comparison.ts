@@ -32,8 +32,15 @@ export function nextSample({ log }: RaftCore, role: Follower): ComparedSample | 
  * The leader's snapshot, if it covers this whole log and has prevented the comparison. The replica then takes it,
  * because the leader's next records could otherwise continue a log of another history.
  */
-export function snapshotInsteadOfLog({ end }: RaftCore, { coveringSnapshot }: Follower): OffsetAndEpoch | null {
-  return coveringSnapshot !== null && coveringSnapshot.offset >= end.offset ? coveringSnapshot : null;
+export function snapshotInsteadOfLog(core: RaftCore, { coveringSnapshot }: Follower): OffsetAndEpoch | null {
+  if (coveringSnapshot === null || coveringSnapshot.offset < core.end.offset) return null;
+  return hasDownloaded(core, coveringSnapshot) ? null : coveringSnapshot;
+}
+
+/** Loading a large snapshot outlasts the contact with the leader, so the replica would download it again and again. */
+function hasDownloaded({ downloadedSnapshot: last, leaderId, epoch }: RaftCore, id: OffsetAndEpoch): boolean {
+  if (last === null || last.leaderId !== leaderId || last.epoch !== epoch) return false;
+  return last.id.offset === id.offset && last.id.epoch === id.epoch;
 }
 
 /** The replica has only the leader's snapshot, so there is nothing to compare while their contact lasts. */

@@ -178,6 +178,7 @@ export class Raft {
   #onSnapshotDamaged(): void {
     const core = this.#core;
     core.isInstalling = false;
+    core.downloadedSnapshot = null;
     if (core.role.name !== 'follower') return;
     core.role.snapshot = null;
     if (core.leaderId >= 0) core.peer(core.leaderId).notBeforeMs = core.nowMs + core.options.retryBackoffMs;

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { DownloadedSnapshot, Follower, RaftCore } from '#engine/raft/core.ts';
+import { snapshotInsteadOfLog } from '#engine/raft/leader-comparison.ts';
 import type { RaftResponse } from '#engine/raft/types.ts';
 import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { MemoryLog } from './memory-log.ts';
@@ -355,6 +357,55 @@ for (const [copy, prepare] of Object.entries(brokerCopies)) {
     assert.equal(step.mock.calls.filter(({ arguments: [event] }) => event.type === 'snapshot-installed').length, 1);
   });
 }
+
+for (const role of ['voter', 'observer']) {
+  test(`each ${role} downloads a snapshot once, even if loading it outlasts the fetch timeout`, (t) => {
+    const { cluster, write } = withVolumes(1, [1, 2, 3]);
+    const leader = write('early', 1);
+    const replica = cluster.node(role === 'voter' ? (leader.id % 3) + 1 : 4);
+    replica.crash();
+    write('missed', 3).log.takeSnapshot(leader.log.end().offset);
+    write('later', 2);
+    const step = replica.step.bind(replica);
+    const loads: (() => void)[] = [];
+    t.mock.method(replica, 'step', (event: Parameters<typeof step>[0]) =>
+      event.type === 'snapshot-installed' ? void loads.push(() => step(event)) : step(event),
+    );
+    replica.start();
+    cluster.advance(10_000);
+    loads[0]();
+    cluster.advance(10_000);
+    assert.deepEqual([loads.length, contentOf(replica)], [1, contentOf(leader)]);
+  });
+}
+
+test('a downloaded snapshot replaces the comparison only for the same snapshot, leader and epoch', () => {
+  const id = { offset: 7, epoch: 2 };
+  const takes = (change: Partial<DownloadedSnapshot>): boolean => {
+    const core = { end: id, leaderId: 1, epoch: 3, downloadedSnapshot: { id, leaderId: 1, epoch: 3, ...change } };
+    return snapshotInsteadOfLog(core as RaftCore, { coveringSnapshot: id } as Follower) !== null;
+  };
+  assert.equal(takes({}), false);
+  for (const change of [{ leaderId: 2 }, { epoch: 2 }, { id: { ...id, offset: 6 } }, { id: { ...id, epoch: 1 } }])
+    assert.equal(takes(change), true, JSON.stringify(change));
+});
+
+test('a replica downloads the snapshot that prevented its comparison again if it was corrupt', (t) => {
+  const { cluster, write, controller, broker, endOffset } = withEqualEnds(true);
+  controller.log.takeSnapshot(endOffset);
+  write('later', 2);
+  const { batches, base, snapshot, flushed } = broker.log;
+  const step = broker.step.bind(broker);
+  let downloads = 0;
+  t.mock.method(broker, 'step', (event: Parameters<typeof step>[0]) => {
+    if (event.type !== 'snapshot-installed' || ++downloads > 1) return step(event);
+    Object.assign(broker.log, { batches, base, snapshot, flushed });
+    step({ type: 'snapshot-damaged' });
+  });
+  startWithCheckpoint(broker, endOffset);
+  cluster.advance(10_000);
+  assert.deepEqual([downloads, contentOf(broker)], [2, contentOf(controller)]);
+});
 
 test('a replica takes the newer snapshot if the one that prevented its comparison is gone', (t) => {
   const { cluster, write, controller, broker, endOffset } = withEqualEnds(true);

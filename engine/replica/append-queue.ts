@@ -342,14 +342,16 @@ export class AppendQueue {
 
   private respondTo(append: Append, verdict: Exclude<ProducerVerdict, 'ok'>): void {
     if (verdict === 'too-many-producers') this.rejectWithCode(append, verdictCode[verdict], tooManyProducers);
-    else if (this.awaitsRepair()) this.rejectWithCode(append, errorCode.NOT_ENOUGH_REPLICAS, uncertainProducer);
+    else if (this.awaitsRepair(verdict)) this.rejectWithCode(append, errorCode.NOT_ENOUGH_REPLICAS, uncertainProducer);
     else if (verdict === 'duplicate') this.respondToDuplicate(append);
     else append.fail(verdictCode[verdict]);
   }
 
-  private awaitsRepair(): boolean {
+  private awaitsRepair(verdict: ProducerVerdict): boolean {
     const { log, hasOtherReplicas, leaderEpoch } = this.target;
-    if (!log.producers.hasSkippedBatches || !hasOtherReplicas) return false;
+    const { hasSkippedBatches, skippedEndOffset, duplicateBaseOffset } = log.producers;
+    const hasIntactOriginal = verdict === 'duplicate' && duplicateBaseOffset >= skippedEndOffset;
+    if (!hasSkippedBatches || hasIntactOriginal || !hasOtherReplicas) return false;
     this.repairWait ??= new RepairWait(this.host.clock);
     return this.repairWait.isPending(leaderEpoch);
   }

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ProducerState } from '#engine/log/producers/producer-state.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { Append } from '#engine/replica/append.ts';
 import { maxRepairWaitMs, RepairWait } from '#engine/replica/repair-wait.ts';
 import { ManualClock, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
@@ -28,9 +30,18 @@ test('a batch that the producer state rejects is to be retried while the replay 
   assert.deepEqual(await rejected(), usual);
   skipUntil(1);
   assert.deepEqual(await rejected(), [retry, retry, retry]);
-  assert.equal(await send(1), 0);
+  assert.deepEqual([await send(1), await send(1), await send(5)], [0, 0, retry]);
   skipUntil(0);
   assert.deepEqual(await rejected(), usual);
+});
+
+test('a batch beyond the limit of producers names that limit, also while a repair is pending', async (t) => {
+  const { send, skipUntil } = await startLeader();
+  skipUntil(1);
+  t.mock.method(ProducerState.prototype, 'check', () => 'too-many-producers');
+  const fail = t.mock.method(Append.prototype, 'fail');
+  assert.equal(await send(1), retry);
+  assert.match(fail.mock.calls[0].arguments[1]?.message ?? '', /too many recent producers/);
 });
 
 test('a sole replica has no copy to wait for', async () => {

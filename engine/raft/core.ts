@@ -47,11 +47,10 @@ export type Role =
   /** This node has given up leadership of the epoch, and notifies the other voters. */
   | { readonly name: 'resigned'; readonly deadlineMs: number; readonly unaware: Set<NodeId>; preferred: ReplicaKey[] };
 
-/** The last snapshot that this process has downloaded, and the leader and epoch in which it did. */
+/** The last snapshot that this process has downloaded, and the leader that sent it. */
 export interface DownloadedSnapshot {
   readonly id: OffsetAndEpoch;
   readonly leaderId: NodeId;
-  readonly epoch: LeaderEpoch;
 }
 
 export type Follower = Extract<Role, { name: 'follower' }>;
@@ -212,6 +211,7 @@ export class RaftCore {
   replaceLeader(epoch: LeaderEpoch, leaderId: NodeId): void {
     assert(epoch === this.epoch || !this.options.canBeVoter, 'only a broker may return to an earlier epoch');
     this.olderLeaderSinceMs = undefined;
+    this.downloadedSnapshot = null;
     if (epoch === this.epoch && epoch === this.end.epoch) this.reusedEpoch = epoch;
     this.epoch = epoch;
     this.leaderId = -1;

@@ -34,13 +34,15 @@ export function nextSample({ log }: RaftCore, role: Follower): ComparedSample | 
  */
 export function snapshotInsteadOfLog(core: RaftCore, { coveringSnapshot }: Follower): OffsetAndEpoch | null {
   if (coveringSnapshot === null || coveringSnapshot.offset < core.end.offset) return null;
-  return hasDownloaded(core, coveringSnapshot) ? null : coveringSnapshot;
+  return hasOnlyLeadersSnapshot(core) ? null : coveringSnapshot;
 }
 
-/** Loading a large snapshot outlasts the contact with the leader, so the replica would download it again and again. */
-function hasDownloaded({ downloadedSnapshot: last, leaderId, epoch }: RaftCore, id: OffsetAndEpoch): boolean {
-  if (last === null || last.leaderId !== leaderId || last.epoch !== epoch) return false;
-  return last.id.offset === id.offset && last.id.epoch === id.epoch;
+/**
+ * Loading a large snapshot outlasts the contact with the leader, so the replica would download it again and again. The
+ * epoch may have changed, because a leader that needs this voter resigns during the load.
+ */
+function hasOnlyLeadersSnapshot({ downloadedSnapshot: last, leaderId, end }: RaftCore): boolean {
+  return last !== null && last.leaderId === leaderId && last.id.offset === end.offset && last.id.epoch === end.epoch;
 }
 
 /** The replica has only the leader's snapshot, so there is nothing to compare while their contact lasts. */

@@ -185,6 +185,6 @@ function handleSnapshotResponse(core: RaftCore, request: FetchSnapshotRequest, r
   snapshot.positionBytes = end;
   if (end < response.sizeBytes) return;
   core.isInstalling = true;
-  core.downloadedSnapshot = { id: snapshot.id, leaderId: core.leaderId, epoch: core.epoch };
+  core.downloadedSnapshot = { id: snapshot.id, leaderId: core.leaderId };
   core.emit({ type: 'snapshot-complete', id: snapshot.id });
 }

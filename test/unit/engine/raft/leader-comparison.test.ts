@@ -358,11 +358,11 @@ for (const [copy, prepare] of Object.entries(brokerCopies)) {
   });
 }
 
-for (const role of ['voter', 'observer']) {
-  test(`each ${role} downloads a snapshot once, even if loading it outlasts the fetch timeout`, (t) => {
+for (const role of ['a voter', 'a voter that the majority needs', 'an observer']) {
+  test(`${role} downloads a snapshot once, even if loading it outlasts the fetch timeout`, (t) => {
     const { cluster, write } = withVolumes(1, [1, 2, 3]);
     const leader = write('early', 1);
-    const replica = cluster.node(role === 'voter' ? (leader.id % 3) + 1 : 4);
+    const replica = cluster.node(role === 'an observer' ? 4 : (leader.id % 3) + 1);
     replica.crash();
     write('missed', 3).log.takeSnapshot(leader.log.end().offset);
     write('later', 2);
@@ -371,22 +371,23 @@ for (const role of ['voter', 'observer']) {
     t.mock.method(replica, 'step', (event: Parameters<typeof step>[0]) =>
       event.type === 'snapshot-installed' ? void loads.push(() => step(event)) : step(event),
     );
+    if (role.includes('majority')) cluster.node((replica.id % 3) + 1).crash();
     replica.start();
-    cluster.advance(10_000);
+    cluster.advance(20_000);
     loads[0]();
-    cluster.advance(10_000);
+    cluster.advance(20_000);
     assert.deepEqual([loads.length, contentOf(replica)], [1, contentOf(leader)]);
   });
 }
 
-test('a downloaded snapshot replaces the comparison only for the same snapshot, leader and epoch', () => {
+test('a downloaded snapshot replaces the comparison only if it ends the log, and is from this leader', () => {
   const id = { offset: 7, epoch: 2 };
   const takes = (change: Partial<DownloadedSnapshot>): boolean => {
-    const core = { end: id, leaderId: 1, epoch: 3, downloadedSnapshot: { id, leaderId: 1, epoch: 3, ...change } };
-    return snapshotInsteadOfLog(core as RaftCore, { coveringSnapshot: id } as Follower) !== null;
+    const core = { end: id, leaderId: 1, downloadedSnapshot: { id, leaderId: 1, ...change } };
+    return snapshotInsteadOfLog(core as RaftCore, { coveringSnapshot: { ...id, offset: 9 } } as Follower) !== null;
   };
   assert.equal(takes({}), false);
-  for (const change of [{ leaderId: 2 }, { epoch: 2 }, { id: { ...id, offset: 6 } }, { id: { ...id, epoch: 1 } }])
+  for (const change of [{ leaderId: 2 }, { id: { ...id, offset: 6 } }, { id: { ...id, epoch: 1 } }])
     assert.equal(takes(change), true, JSON.stringify(change));
 });
 

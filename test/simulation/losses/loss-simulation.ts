@@ -262,7 +262,8 @@ export class LossSimulation {
       this.#world.trace.note(`${model.name} may lose its records from ${end} to ${model.endOffset}`);
       if (damaged.isEmpty) this.#world.coverage.count('a power failure takes committed records');
       model.forfeit(end);
-      if (end === model.deletedBelow)
+      // Offsets without a tracked record can lie between the deletion and `end`, and prove nothing about the log's start.
+      if (model.endOffset === model.deletedBelow)
         model.undoDeletion(Math.max(...present.map((node) => model.checkpointed(node, 'logStartOffset'))));
     }
     return isSelfSufficient;

@@ -101,6 +101,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
     [989_620],
     'the model expects a conflict if a corrected voter elects one that stopped early',
   ],
+  [{ withLosses: true }, [760_163], 'the model lets a power failure undo a deletion that no record follows'],
   [{ withOperators: true }, [700_051], 'a broker that registers again in another history keeps its logs'],
   [{ withOperators: true }, [1_200_370], "a leader's snapshot that ends inside a batch proves a fork"],
   [{ ...data, withDamage: true }, [741_004], 'a producer retries while its last batches await their repair'],

@@ -382,11 +382,11 @@ for (const role of ['a voter', 'a voter that the majority needs', 'an observer']
 
 test('a downloaded snapshot replaces the comparison only if it ends the log, and is from this leader', () => {
   const id = { offset: 7, epoch: 2 };
-  const takes = (change: Partial<DownloadedSnapshot>): boolean => {
+  const takes = (change: Partial<DownloadedSnapshot>, offset = 9): boolean => {
     const core = { end: id, leaderId: 1, downloadedSnapshot: { id, leaderId: 1, ...change } };
-    return snapshotInsteadOfLog(core as RaftCore, { coveringSnapshot: { ...id, offset: 9 } } as Follower) !== null;
+    return snapshotInsteadOfLog(core as RaftCore, { coveringSnapshot: { ...id, offset } } as Follower) !== null;
   };
-  assert.equal(takes({}), false);
+  assert.deepEqual([takes({}), takes({ leaderId: 2 }, 6), takes({ leaderId: 2 }, 7)], [false, false, true]);
   for (const change of [{ leaderId: 2 }, { id: { ...id, offset: 6 } }, { id: { ...id, epoch: 1 } }])
     assert.equal(takes(change), true, JSON.stringify(change));
 });

@@ -79,7 +79,7 @@ const findings: readonly Conclusion[] = [
   },
   {
     title: 'Millions of partitions',
-    text: 'Two million work if nearly all are empty, but a restart takes a minute, and a rejoin over two. A tenth as many were tried with records. [The figures of Confluent](#confluents-figures) are from another machine and an earlier controller.',
+    text: 'Two million work if nearly all are empty, but a restart or a rejoin takes minutes. A tenth as many were tried with records. [The figures of Confluent](#confluents-figures) are from another machine and an earlier controller.',
     has: either(
       from('partitions-3', /shutdown|restart|failover of all|^rejoin/),
       from('partitions-written', /first records|restart, until all/),

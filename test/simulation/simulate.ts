@@ -234,10 +234,11 @@ class Simulation {
     const durable = options.withDurability === true ? withDurability(plain, world.chance()) : plain;
     const drawn = options.withDamage === true ? withDamage(durable, world.chance()) : durable;
     const tiered = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
-    const sharded = options.withHandoffs === true ? withHandoffs(tiered, world.chance()) : tiered;
+    const flipping = options.withFlips === true ? { ...tiered, hasFlips: true } : tiered;
+    const sharded = options.withHandoffs === true ? withHandoffs(flipping, world.chance()) : flipping;
     const sending = options.withSendfile === true ? withSendfile(sharded, world.chance()) : sharded;
     const sick = options.withDisks === true ? withDegradedDisks(sending, world.chance()) : sending;
-    const setup = options.withFlips === true ? { ...sick, hasFlips: true, faultsMs: 2 * sick.faultsMs } : sick;
+    const setup = options.withFlips === true ? { ...sick, faultsMs: 2 * sick.faultsMs } : sick;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
     // Records survive a power failure only if no other replica is down.
     const hasNoPlan =

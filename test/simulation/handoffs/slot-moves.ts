@@ -54,7 +54,7 @@ const internalTopics = ['__consumer_offsets', '__transaction_state', '__share_gr
 export function withHandoffs(drawn: Setup, random: SeededRandom): Setup {
   // Small segments are often sealed and not yet flushed when a shard dies.
   const setup = random.oneIn(2) ? drawn : { ...drawn, dataSegmentBytes: 400 + random.below(300) };
-  const isFaultless = setup.hasDamage !== true && random.oneIn(3);
+  const isFaultless = setup.hasDamage !== true && setup.hasFlips !== true && random.oneIn(3);
   const everyMs = setup.timeScale * (20 + random.below(400));
   if (!isFaultless) return { ...setup, handoffs: { isFaultless, everyMs, killsShards: !random.oneIn(3) } };
   return {

@@ -110,6 +110,11 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ withLosses: true }, [1_156_949], 'an unreadable block that held only zeros is repaired'],
   [{ withLosses: true }, [930_056], 'a corrupt header does not end a closed log inside its last batch'],
   [{ ...data, withMirror: true }, [54], 'a mirrored replica may be removed while its log starts inside a batch'],
+  [
+    { ...data, withFlips: true, withHandoffs: true },
+    [780_006],
+    'a run with flips is not checked as one without faults',
+  ],
   [{ withFlips: true }, [500_978], 'the model lets a node fetch the metadata after a flip in a large batch'],
   [{ ...data, withDisks: true }, [500_279], 'a follower that was rejected while its leader opened the log asks again'],
   [{ withHosts: true }, [501_869], 'an observer does not wait for a bootstrap server that may be the failed host'],

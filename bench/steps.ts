@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { holdMemory } from './ballast.ts';
 import { exitOnSignals } from './children.ts';
 import { monitorMachine } from './harness/cluster/host-noise.ts';
-import { currentWorkloadName, reportOfLines, type SuiteLine } from './harness/results/suite-lines.ts';
+import { reportOfLines, type SuiteLine } from './harness/results/suite-lines.ts';
 import { reportLines } from './harness/results/tables.ts';
 import { requireRealDisk, withMemoryDisk } from './memory-disk.ts';
 import { type Options, readOptions, usage } from './options.ts';
@@ -84,7 +84,7 @@ export function runParts(parts: Readonly<Record<string, Measure>>, defaults: rea
     const options = readOptions([...own, ...process.argv.slice(2)], hostname());
     if (options === null)
       return void process.stdout.write(`${usage}\n--only selects among: ${Object.keys(parts).join(', ')}\n`);
-    const texts = options.only.split(',').map((text) => currentWorkloadName(text));
+    const texts = options.only.split(',');
     const chosen = Object.entries(parts).filter(([name]) => texts.some((text) => name.includes(text)));
     await runSteps(chosen.map(([name, measure]) => ({ name, options, measure })));
   });

@@ -32,8 +32,7 @@ export type NoResponseReason = 'unreachable' | 'insecure' | 'disconnected' | 'ti
 
 /** No usable response was received. */
 export class NoResponse extends ReasonedError<NoResponseReason> {
-  /** Users of `millrace/queue` can match on this released name. */
-  override readonly name = 'NoAnswer';
+  override readonly name = 'NoResponse';
 
   /** The broker is down or slow, so an idempotent request may succeed on retry. */
   get isDisconnected(): boolean {

@@ -299,19 +299,6 @@ millrace_log_directory_hung | gauge | logDirectory | 1 while an operation in the
 millrace_log_directory_logs | gauge | logDirectory | Logs in the directory.
 `;
 
-/** Released names by current name. Both are served, because existing dashboards and alerts use the released one. */
-export const deprecatedMetricNames: ReadonlyMap<string, string> = new Map([
-  ['millrace_authentications_total', 'millrace_log_ins_total'],
-  ['millrace_lag_offsets_omitted', 'millrace_lag_offsets_left_out'],
-  ['millrace_lag_offsets_unknown', 'millrace_lag_offsets_unanswered'],
-  ['millrace_lag_samples_omitted', 'millrace_lag_samples_left_out'],
-  ['millrace_partitions_omitted', 'millrace_partitions_left_out'],
-  ['millrace_requests_in_flight', 'millrace_requests_under_way'],
-  ['millrace_shard_pulse_age_seconds', 'millrace_shard_late_seconds'],
-  ['millrace_shard_restarts_total', 'millrace_shard_deaths_total'],
-  ['millrace_unresponsive_voters', 'millrace_silent_voters'],
-]);
-
 /** The names that the rules of confluentinc/jmx-monitoring-stacks give the same MBeans. Their `persec` are totals. */
 export const confluentNames: ReadonlyMap<string, string> = new Map([
   ...[
@@ -337,14 +324,11 @@ export const confluentNames: ReadonlyMap<string, string> = new Map([
   ['kafka_server_socket_server_metrics_connection_count', 'kafka_server_socketservermetrics_connection_count'],
 ]);
 
-export const currentMetricDefinitions: readonly MetricDefinition[] = table
+export const metricDefinitions: readonly MetricDefinition[] = table
   .trim()
   .split('\n')
   .map(readLine)
   .flatMap(withConfluentName);
-
-/** The current definitions and their deprecated aliases. */
-export const metricDefinitions: readonly MetricDefinition[] = withDeprecatedNames(currentMetricDefinitions);
 
 const byName: ReadonlyMap<string, MetricDefinition> = new Map(metricDefinitions.map((one) => [one.name, one]));
 
@@ -352,16 +336,6 @@ export function metricDefinition(name: string): MetricDefinition {
   const found = byName.get(name);
   assert(found !== undefined, `no metric ${name} is defined`);
   return found;
-}
-
-/** Follows each renamed metric with a copy under its deprecated name. */
-export function withDeprecatedNames<T extends { readonly name: string; readonly help: string }>(
-  metrics: readonly T[],
-): T[] {
-  return metrics.flatMap((metric) => {
-    const name = deprecatedMetricNames.get(metric.name);
-    return name === undefined ? [metric] : [metric, { ...metric, name, help: `Deprecated alias of ${metric.name}.` }];
-  });
 }
 
 /** The copy is a gauge, because OpenMetrics requires the name of a counter to end in `_total`. */

@@ -1,5 +1,4 @@
 import type { ProcessStats } from '../base/process-stats.ts';
-import { withDeprecatedNames } from './catalog.ts';
 import { collectAliases } from './collect-aliases.ts';
 import { collectListenerRates, collectTrafficReports } from './collect-clients.ts';
 import { collectGroups } from './collect-groups.ts';
@@ -44,5 +43,5 @@ export function renderMetrics(source: MetricsSource, facts: ProcessStats, moment
   collectListenerRates(out, source, sums, moment.sharedMs);
   if (source.traffic !== undefined) collectTrafficReports(out, source.traffic);
   collectAliases(out, source);
-  return [...withDeprecatedNames(out.families), ...(source.clients?.families(moment.sharedMs) ?? [])];
+  return [...out.families, ...(source.clients?.families(moment.sharedMs) ?? [])];
 }

@@ -3,8 +3,8 @@
  * its value is the target topic. TOPIC-ID in a key is the dead-letter topic's ID.
  *
  * - `letter TOPIC-ID FINGERPRINT TIMESTAMP` is the note for one letter.
- * - `TOPIC-ID ORIGIN` is the only note that older releases use. It is still written for them, with a header. Without
- *   the header it covers the first letter of that origin, since those releases treated the rest as duplicates.
+ * - `TOPIC-ID ORIGIN` is no longer written. Without a header, it is a note of release 0.4.0, and covers the first letter
+ *   of that origin, because the rest counted as duplicates. With a header, it only repeats the note of a letter.
  */
 
 import type { Client } from '#client/client.ts';
@@ -28,9 +28,6 @@ export interface ReplayNote {
 
 type OriginNote = Omit<ReplayNote, 'letterMs'>;
 
-const hasLetterNote = { key: 'millrace.has-letter-note', value: null };
-/** Brokers write shorter origins; a longer one could make the batch of notes too large. */
-const maxOriginLength = 4000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -41,7 +38,7 @@ export class ReplayNotes {
   private readonly topic: KnownTopic;
   private readonly sources: LetterSources;
   private readonly byFingerprint = new Map<string, ReplayNote[]>();
-  /** The notes of older releases. */
+  /** The notes of release 0.4.0. */
   private readonly byOrigin = new Map<string, OriginNote>();
 
   private constructor(topic: KnownTopic, sources: LetterSources) {
@@ -94,16 +91,14 @@ export class ReplayNotes {
     return (await this.covering(letter))[0]?.replayedMs ?? null;
   }
 
-  /** The key of the letter's note, then that of its origin. */
-  keysOf({ fingerprint, timestampMs, origin }: StoredLetter): string[] {
-    const own = `letter ${this.topic.id} ${fingerprint} ${timestampMs}`;
-    return origin.length > maxOriginLength ? [own] : [own, `${this.topic.id} ${origin}`];
+  /** The key of the letter's own note. */
+  keyOf({ fingerprint, timestampMs }: StoredLetter): string {
+    return `letter ${this.topic.id} ${fingerprint} ${timestampMs}`;
   }
 
-  /** The notes that a replay writes. An older release's note is kept, because it may be another letter's only note. */
-  recordsOf(letter: StoredLetter, target: string): PartitionedRecord[] {
-    const old = this.byOrigin.get(letter.origin);
-    return this.keysOf(letter).flatMap((key) => (key === old?.key ? [] : noteRecord(key, target)));
+  /** The key of the note of release 0.4.0 for the letter's origin, if there is one. */
+  originKeyOf({ origin }: StoredLetter): string | undefined {
+    return this.byOrigin.get(origin)?.key;
   }
 
   private add(fingerprint: string, note: ReplayNote): void {
@@ -134,7 +129,7 @@ export class ReplayNotes {
 /** A null target produces a tombstone. */
 export function noteRecord(key: string, target: string | null): PartitionedRecord {
   const value = target === null ? null : encoder.encode(target);
-  return { topic: replaysTopic, partition: 0, key: encoder.encode(key), value, headers: [hasLetterNote] };
+  return { topic: replaysTopic, partition: 0, key: encoder.encode(key), value, headers: [] };
 }
 
 /** The ID of the dead-letter topic that a note's key names. */

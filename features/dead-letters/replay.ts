@@ -42,7 +42,7 @@ export interface ReplayOutcome {
 interface PendingReplay {
   readonly place: DeadLetterPosition;
   readonly record: PartitionedRecord;
-  readonly notes: readonly PartitionedRecord[];
+  readonly note: PartitionedRecord;
 }
 
 type RouteResult = PartitionedRecord | { readonly list: 'gone' | 'skipped'; readonly reason: string };
@@ -102,8 +102,8 @@ export async function replayDeadLetters(
       outcome[routed.list].push({ ...place, reason: routed.reason });
       continue;
     }
-    const next = { place, record: routed, notes: notes.recordsOf(letter, routed.topic) };
-    const size = [routed, ...next.notes].reduce((sum, record) => sum + sizeOfRecord(record), 0);
+    const next = { place, record: routed, note: noteRecord(notes.keyOf(letter), routed.topic) };
+    const size = sizeOfRecord(routed) + sizeOfRecord(next.note);
     if (pending.length >= lettersAtOnce || bytes + size > bytesAtOnce) await flush();
     pending.push(next);
     bytes += size;
@@ -158,7 +158,7 @@ async function write(
   outcome: ReplayOutcome,
 ): Promise<void> {
   const { topic } = batch[0]!.record;
-  const records = [...batch.map(({ record }) => record), ...batch.flatMap(({ notes }) => notes)];
+  const records = [...batch.map(({ record }) => record), ...batch.map(({ note }) => note)];
   const error = (await writer?.tryCommit(records)) ?? null;
   if (error === null) {
     outcome.replayed += batch.length;
@@ -189,6 +189,7 @@ export async function purgeDeadLetters(
   const notes = await readReplays(client, topic);
   const [unneeded, needed] = [new Set(notes.keys), new Set<string>()];
   const added: (PartitionedRecord & { readonly timestampMs: number })[] = [];
+  const ofOrigins = new Set<string>();
   const ends = new Map<number, number>();
   const stopped = new Set<number>();
   let count = 0;
@@ -203,14 +204,13 @@ export async function purgeDeadLetters(
       hasOtherRecords ||= covering.length === 0 && letter.target === null;
     }
     if (covering.length === 0) continue;
-    const keys = notes.keysOf(letter);
-    for (const key of [...keys, ...covering.map((note) => note.key)]) unneeded.add(key);
-    if (isKept) for (const key of keys) needed.add(key);
-    // Give the letter its own note first: a duplicate's note will be deleted, and an older release's would shift to the
-    // next letter.
-    if (covering.length === 1 && covering[0]!.key === keys[0]) continue;
-    const timestampMs = covering[0]!.replayedMs;
-    for (const key of keys) added.push({ ...noteRecord(key, letter.target ?? ''), timestampMs });
+    const [key, originKey] = [notes.keyOf(letter), notes.originKeyOf(letter)];
+    for (const each of [key, ...covering.map((note) => note.key)]) unneeded.add(each);
+    if (isKept) needed.add(key);
+    if (originKey !== undefined && covering.some((note) => note.key === originKey)) ofOrigins.add(originKey);
+    // Give the letter its own note first, because the note of a duplicate or of its origin will be deleted.
+    if (covering.length === 1 && covering[0]!.key === key) continue;
+    added.push({ ...noteRecord(key, letter.target ?? ''), timestampMs: covering[0]!.replayedMs });
   }
   // A mistyped name must not empty an ordinary topic.
   if (hasOtherRecords && !(await acceptsDeadLetters(client, name))) {
@@ -218,6 +218,8 @@ export async function purgeDeadLetters(
   }
   await using producer = client.producer();
   await Promise.all(added.map((record) => producer.send(record)));
+  // Once its letter is deleted, the note of an origin would cover the next letter, which was never replayed.
+  await Promise.all(Array.from(ofOrigins, (key) => producer.send(noteRecord(key, null))));
   await client.admin.deleteRecords([...ends].map(([partition, offset]) => ({ topic: name, partition, offset })));
   await Promise.all(Array.from(unneeded.difference(needed), (key) => producer.send(noteRecord(key, null))));
   return count;

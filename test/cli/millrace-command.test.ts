@@ -38,7 +38,7 @@ test('a topic is created, described, given more partitions and deleted', async (
   );
   const listed = JSON.parse(await output(['topic', 'list', '--format', 'json']));
   assert.deepEqual(listed, [{ topic: 'rivers', partitions: 3, replicas: 1, underReplicated: 0, offline: 0 }]);
-  assert.match(await output(['topic', 'grow', 'rivers', '--partitions', '4']), /rivers has 4 partitions/);
+  assert.match(await output(['topic', 'add-partitions', 'rivers', '--partitions', '4']), /rivers has 4 partitions/);
   const lines = (await output(['topic', 'describe', 'rivers'])).trimEnd().split('\n');
   assert.equal(lines.length, 5);
   assert.match(lines[0]!, /^PARTITION +LEADER +REPLICAS +ISR +START OFFSET +END OFFSET$/);
@@ -80,13 +80,15 @@ test('records are written from lines and read back, with keys, headers and times
   await output(['group', 'reset', 'readers', '--topic', 'letters', '--to', '1000000']);
   assert.equal(await lags(), 0);
   assert.match(await output(['group', 'list']), /^readers +Empty +consumer$/m);
-  const why = await output(['group', 'why', 'readers']);
+  const why = await output(['group', 'rebalances', 'readers']);
   assert.match(why, /^readers: \d+ rebalances within \d+ min, /);
   assert.match(why, /^TIME +PROTOCOL +GENERATION +JOINED +LEFT +TIMED OUT +REASON$/m);
   assert.match(why, / classic +1 +\S+ +- +- +\S+ joins$/m);
-  const rebalances: { left: string[] }[] = JSON.parse(await output(['group', 'why', 'readers', '--format', 'json']));
+  const rebalances: { left: string[] }[] = JSON.parse(
+    await output(['group', 'rebalances', 'readers', '--format', 'json']),
+  );
   assert.equal(rebalances.flatMap(({ left }) => left).length, 2);
-  const unknownGroup = await millrace(['group', 'why', 'unknown']);
+  const unknownGroup = await millrace(['group', 'rebalances', 'unknown']);
   assert.equal(unknownGroup.code, 1);
   assert.match(unknownGroup.stderr, /GROUP_ID_NOT_FOUND/);
   assert.equal(await output(['group', 'delete', 'readers']), 'deleted readers\n');

@@ -129,7 +129,7 @@ test('@platformatic/kafka: every record is consumed while members join and leave
     await until(async () => (await partitionsOf('plt')).join() === '4', 'the other has all');
     await produce('plt', 'c');
     await until(() => got.size === 120, 'it reads on');
-    const { stdout } = await runOurs(run, ['group', 'why', 'plt', '--server', node.bootstrap]);
+    const { stdout } = await runOurs(run, ['group', 'rebalances', 'plt', '--server', node.bootstrap]);
     assert.match(stdout, / consumer +\d+ +test-\S+ +- +- +test-\S+ joins$/m);
     assert.match(stdout, / consumer +\d+ +- +test-\S+ +- +test-\S+ left$/m);
   } finally {

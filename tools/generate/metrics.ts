@@ -1,7 +1,7 @@
 /** Generates docs/reference/metrics.md from the metrics table. --check only reports whether the page is stale. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { currentMetricDefinitions, type MetricDefinition } from '#engine/metrics/catalog.ts';
+import { type MetricDefinition, metricDefinitions } from '#engine/metrics/catalog.ts';
 import { repositoryRoot } from '../source-files.ts';
 
 export const metricsPage = join(repositoryRoot, 'docs/reference/metrics.md');
@@ -20,7 +20,6 @@ const introduction = [
   "- Metrics without samples are omitted. A topic's counters are deleted with it; all others survive a shard restart.",
   '- Shard and node gauges are at most 250 ms old.',
   '- Each node reports its own replicas, logs and topics. All nodes report cluster-wide counts, but only brokers report those of topics and partitions.',
-  '- Renamed metrics are also served under their [deprecated names](commands.md#deprecated-names).',
   '',
 ];
 
@@ -43,7 +42,7 @@ export function renderMetricsPage(): string {
     '',
     '| metric | type | labels | description |',
     '| --- | --- | --- | --- |',
-    ...currentMetricDefinitions.filter(({ name }) => pattern.test(name)).map(row),
+    ...metricDefinitions.filter(({ name }) => pattern.test(name)).map(row),
     '',
   ]);
   return [...introduction, ...sections].join('\n');

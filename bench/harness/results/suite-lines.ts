@@ -67,8 +67,8 @@ const lineShape = json.fields<SuiteLine>({
   stealShare: json.optional(json.number),
 });
 
-/** Older results and command lines may use the deprecated name of a workload. */
-export function currentWorkloadName(name: string): string {
+/** Stored results may have the former name of a workload. */
+function currentWorkloadName(name: string): string {
   return name === 'log-ins' ? 'authentication' : name;
 }
 

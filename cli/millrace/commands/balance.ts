@@ -13,7 +13,6 @@ import {
 import { CommandError } from '#features/common/command-error.ts';
 import { durationIn, durationMs, parseRate } from '#features/common/text/units.ts';
 import { type CommonOptions, type Context, type Row, wholeNumber } from '../context.ts';
-import { addDeprecatedFlag } from '../deprecated-flags.ts';
 import { withCluster } from './with-cluster.ts';
 
 const daySeconds = 86_400;
@@ -37,13 +36,12 @@ function withPlanOptions(command: Command, sampleSeconds: number): Command {
 /** The options of every command that moves partitions. */
 export function withMoveOptions(command: Command, sampleSeconds = 10): Command {
   const help = 'throttle, then cancel, reassignments while a broker takes longer than this to respond';
-  withPlanOptions(command, sampleSeconds).option(
+  return withPlanOptions(command, sampleSeconds).option(
     '--max-response-time <ms>',
     help,
     durationMs('ms', 1, 0x7fff_ffff),
     defaultSlowestResponseMs,
   );
-  return addDeprecatedFlag(command, '--slowest-answer', '--max-response-time');
 }
 
 export function withTolerance(command: Command): Command {

@@ -55,7 +55,6 @@ export function addGroup(program: Command, context: Context): void {
 
   group
     .command('rebalances <name>')
-    .alias('why')
     .description('show the last 50 rebalances and their causes')
     .action(async (name: string, _options: object, command: Command) => {
       await context.withClient(command, async (client, { format }) => {

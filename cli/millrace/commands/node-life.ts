@@ -4,7 +4,6 @@ import { type MoveFlags, runSettings, warnOfOwnThrottles } from '#features/balan
 import { CommandError } from '#features/common/command-error.ts';
 import { durationIn } from '#features/common/text/units.ts';
 import { type Context, wholeNumber } from '../context.ts';
-import { addDeprecatedFlag } from '../deprecated-flags.ts';
 import { defaults } from '../init/names.ts';
 import type { BootstrapFlags } from '../node/bootstrap.ts';
 import { withMoveOptions, withTolerance } from './balance.ts';
@@ -70,7 +69,7 @@ export function addNodeCommands(program: Command, context: Context): void {
 
   addLocalCommands(node, say);
 
-  const add = withTolerance(withMoveOptions(node.command('add')))
+  withTolerance(withMoveOptions(node.command('add')))
     .description('format and start a new node, add a controller to the quorum, and reassign partitions to a broker')
     .argument('<file|id>', 'the server.properties of a node on this machine, or the ID of a running broker')
     .option('--no-balance', 'do not reassign partitions to the broker')
@@ -84,7 +83,6 @@ export function addNodeCommands(program: Command, context: Context): void {
         await addNode(work, /^\d{1,10}$/.test(what) ? Number(what) : what, fill);
       }),
     );
-  addDeprecatedFlag(add, '--no-fill', '--no-balance');
 
   withMoveOptions(node.command('drain'))
     .description('reassign all partitions away from a running or failed node')

@@ -83,7 +83,6 @@ export function addTopic(program: Command, context: Context): void {
 function addPartitionsCommand(topic: Command, context: Context): void {
   topic
     .command('add-partitions <name>')
-    .alias('grow')
     .description('increase the partition count; keys may then map to different partitions')
     .requiredOption('-p, --partitions <count>', 'the new total partition count', wholeNumber(1))
     .action(async (name: string, { partitions: count }: { partitions: number }, command: Command) => {

@@ -125,11 +125,8 @@ function planPath(directory: string): string {
   return join(directory, adminFolder, adminFiles.plan);
 }
 
-/** 0.7.0 takes the first `controllerCount` nodes for the controllers. */
 export function planText(plan: ClusterPlan): string {
-  const controllers = controllersOf(plan);
-  const nodes = [...controllers, ...plan.nodes.filter((node) => !isController(node))];
-  return `${JSON.stringify({ ...plan, nodes, controllerCount: controllers.length }, null, 2)}\n`;
+  return `${JSON.stringify(plan, null, 2)}\n`;
 }
 
 export function planFile(directory: string, plan: ClusterPlan): [path: string, text: string] {
@@ -190,6 +187,7 @@ export function readPlan(directory: string): ClusterPlan {
   return plan as ClusterPlan;
 }
 
+/** A file of 0.7.0 has no roles. Its first `controllerCount` nodes are the controllers. */
 function withDefaults(stored: unknown): unknown {
   if (!isObject(stored) || !Array.isArray(stored.nodes)) return stored;
   const { controllerCount, ...fields } = stored;

@@ -26,7 +26,7 @@ function parseDurationMs(text: string, bareUnit: TimeUnit | null, minMs: number,
   return inRange(text, ms, minMs, Math.min(maxMs, Number.MAX_SAFE_INTEGER), exactDurationText);
 }
 
-/** Uses the largest exact unit up to hours, because earlier releases read no days in declaration files. */
+/** Uses the largest exact unit up to hours, in which Kafka's `log.retention.hours` is given too. */
 export function exactDurationText(ms: number): string {
   const unit = (['h', 'm', 's', 'ms'] as const).find((each) => ms >= unitMs[each] && ms % unitMs[each] === 0) ?? 's';
   return `${ms / unitMs[unit]}${unit}`;

@@ -33,12 +33,6 @@ export function clusterRoutes({ client, traffic, version }: ConsoleServices): Ro
       summary: 'Ongoing partition reassignments, with the progress of each new replica',
       handle: async () => reassignments(await client()),
     },
-    {
-      method: 'GET',
-      path: '/console/api/moves',
-      summary: 'Deprecated alias of /console/api/reassignments',
-      handle: async () => reassignments(await client()),
-    },
   ];
 }
 

@@ -136,7 +136,7 @@ test('dead letters for the same offset of a recreated topic are listed, replayed
   assert.deepEqual(await rowsOf('dlq purge dlq.jobs --replayed'), [{ deleted: 1 }]);
   assert.match(await millrace('dlq replay dlq.jobs --all'), /TARGETS\n +1 +0 +0 +0 +jobs \(1\)\n/);
   assert.deepEqual(await valuesIn('jobs'), ['new', 'old', 'new']);
-  assert.match(await millrace('group why jobs'), /Z +share +\d/);
+  assert.match(await millrace('group rebalances jobs'), /Z +share +\d/);
 });
 
 test('a replayed record that fails again at the same offset of a recreated topic is a new dead letter', async () => {
@@ -171,7 +171,7 @@ test("a record whose producer's clock is ahead needs --ignore-timestamps", async
   assert.deepEqual(await valuesIn('ahead'), ['early', 'early']);
 });
 
-/** The note that release f2bcebd7 reads and writes for offset 0 of a queue. */
+/** The note that release f2bcebd7 wrote for offset 0 of a queue. */
 async function oldNoteKey(name: string): Promise<string> {
   const { id } = await client.admin.topic(`dlq.${name}`);
   return `${id} ["${name}",{"topic":"${name}","partition":0,"offset":0},null]`;
@@ -207,8 +207,6 @@ test('replay notes still apply to a dead-letter topic restored with a new ID, bu
     await reject(name, 'sent');
     if (name === 'upgraded') await writeOldNote(name);
     else await millrace(`dlq replay dlq.${name} --all`);
-    const keys = (await recordsIn('_millrace_replays')).map(({ key }) => String(Buffer.from(key!)));
-    assert.ok(keys.includes(await oldNoteKey(name)), 'an older release finds its note');
     const [letter] = await recordsIn(`dlq.${name}`);
     await recreate(`dlq.${name}`, takesLetters);
     await writeDeadLetter(`dlq.${name}`, { topic: name, group: name }, 'sent');

@@ -187,7 +187,7 @@ step('a drained broker stays empty until it is added again, and balance auto the
   for (const command of ['status', 'balance plan --sample 0']) {
     assert.match(await millrace.run(command), new RegExp(`Broker ${fourth.id} is cordoned`));
   }
-  assert.match(await millrace.run(`node add ${fourth.id} --no-fill`), /Uncordoning broker/);
+  assert.match(await millrace.run(`node add ${fourth.id} --no-balance`), /Uncordoning broker/);
   const replicas = three.map(({ id }) => id);
   await alterReassignments(
     client,

@@ -31,7 +31,7 @@ test('status shows the lease holder, and no node command starts while the lease 
 test('the lease survives a restart of the only node, and a waiting command keeps waiting', async () => {
   let waiting: ReturnType<InProcessCli['begin']> | undefined;
   await withLease(bootstrap, async (lease) => {
-    waiting = millrace.begin('node add 1 --no-fill');
+    waiting = millrace.begin('node add 1 --no-balance');
     await until(() => waiting!.printed.text.includes('holds it'), 'the second command waits');
     await cluster.node(1).stop();
     await cluster.node(1).start();

@@ -138,7 +138,6 @@ test('the console counts tiered records, and treats __remote_log_metadata and _s
   }
 });
 
-test('the console lists reassignments at /reassignments and at the deprecated /moves', async () => {
-  for (const path of ['/console/api/reassignments', '/console/api/moves'])
-    assert.deepEqual(await sendRequest(path), []);
+test('the console lists reassignments', async () => {
+  assert.deepEqual(await sendRequest('/console/api/reassignments'), []);
 });

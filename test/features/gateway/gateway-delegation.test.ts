@@ -179,7 +179,7 @@ test('a broker disconnects a client that names an address without a valid signat
   };
   await (await connect(settings)).close();
   const forwardedAddress = signForwardedAddress(digests, { id: 1, incarnationId: 'a'.repeat(22) }, elsewhere);
-  await assert.rejects(connect({ ...settings, forwardedAddress, callTimeoutMs: 500 }), { name: 'NoAnswer' });
+  await assert.rejects(connect({ ...settings, forwardedAddress, callTimeoutMs: 500 }), { name: 'NoResponse' });
 });
 
 async function createConsumer(authorization: string, group: string, topic: string): Promise<string> {

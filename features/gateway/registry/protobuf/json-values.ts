@@ -9,7 +9,7 @@ import {
   toBinary,
   toJson,
 } from '@bufbuild/protobuf';
-import { DurationSchema, FileDescriptorSetSchema, TimestampSchema } from '@bufbuild/protobuf/wkt';
+import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 
 /** Encodes a message from its JSON form. Throws with the reason if the value is invalid. */
 export function encodeJson(type: DescMessage, value: unknown): Uint8Array {
@@ -34,18 +34,11 @@ function unknownMessage(name: string): DescMessage | undefined {
 /** The message types that represent arbitrary JSON. */
 const anyJson: ReadonlySet<string> = new Set(['Struct', 'Value', 'ListValue'].map((name) => `google.protobuf.${name}`));
 
-/**
- * Converts bigints to strings. Also accepts times as seconds and nanoseconds, the form that earlier releases required.
- */
+/** Converts bigints to strings. */
 function toProtoJson(value: unknown, type: DescMessage | undefined): JsonValue {
   if (typeof value === 'bigint') return type !== undefined && anyJson.has(type.typeName) ? Number(value) : `${value}`;
   if (typeof value !== 'object' || value === null) return value as JsonValue;
   if (Array.isArray(value)) return value.map((each) => toProtoJson(each, type));
-  const time = type && [TimestampSchema, DurationSchema].find(({ typeName }) => typeName === type.typeName);
-  if (time !== undefined) {
-    const { seconds = 0, nanos = 0 } = value as { seconds?: string | number | bigint; nanos?: number };
-    return toJson(time, create(time, { seconds: BigInt(seconds), nanos }));
-  }
   const fields = new Map(
     type?.fields.flatMap((field) => [[field.name, field] as const, [field.jsonName, field] as const]),
   );

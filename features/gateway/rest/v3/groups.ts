@@ -246,8 +246,6 @@ function describedGroup(
     is_mixed_consumer_group: members.some(({ isUpgraded }) => isUpgraded === false),
     coordinator: links.to('brokers', coordinator.nodeId),
     consumers: links.to('consumer-groups', group, 'consumers'),
-    // The name of this link in earlier releases.
-    consumer: links.to('consumer-groups', group, 'consumers'),
     lag_summary: links.to('consumer-groups', group, 'lag-summary'),
   });
 }

@@ -34,7 +34,7 @@ async function produce(client: Client, node: number, places: readonly (readonly 
   }));
   const request = { acks: -1, timeoutMs: 30_000, topicData };
   const response = await client.call(apiKey.Produce, request, { node, newestVersion: 12 }).catch((error: Error) => {
-    if (error.name === 'NoAnswer') return null;
+    if (error.name === 'NoResponse') return null;
     throw error;
   });
   const codes = response?.responses.flatMap(({ name, partitionResponses }) =>

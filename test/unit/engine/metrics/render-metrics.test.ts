@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
-import { deprecatedMetricNames, metricDefinitions } from '#engine/metrics/catalog.ts';
+import { metricDefinitions } from '#engine/metrics/catalog.ts';
 import { timerNames } from '#engine/metrics/cell-layout.ts';
 import { ClientMetrics } from '#engine/metrics/client-metrics.ts';
 import { type ExpositionFormat, renderFamilies } from '#engine/metrics/exposition.ts';
@@ -119,13 +119,6 @@ test('every metric of the catalog is written, and nothing twice, in both formats
     const unwritten = expected.filter((name) => !types.has(name));
     assert.deepEqual(unwritten, [], 'no file engine/metrics/collect-*.ts writes these metrics of the catalog');
     assert.deepEqual([...types.keys()].sort(), expected.sort());
-  }
-  const { samples } = render(source);
-  const series = (metric: string) =>
-    samples.filter(({ name }) => name === metric).map(({ labels, value }) => ({ labels, value }));
-  for (const [current, deprecated] of deprecatedMetricNames) {
-    assert.notDeepEqual(series(current), [], current);
-    assert.deepEqual(series(deprecated), series(current), deprecated);
   }
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { currentMetricDefinitions } from '#engine/metrics/catalog.ts';
+import { metricDefinitions } from '#engine/metrics/catalog.ts';
 import { metricsPage, renderMetricsPage } from '#tools/generate/metrics.ts';
 
 test('docs/reference/metrics.md matches the metrics table', () => {
@@ -10,7 +10,7 @@ test('docs/reference/metrics.md matches the metrics table', () => {
 
 test('every metric appears on the page exactly once', () => {
   const page = renderMetricsPage();
-  for (const { name, type } of currentMetricDefinitions) {
+  for (const { name, type } of metricDefinitions) {
     const shown = type === 'info' ? `${name}_info` : name;
     assert.equal(page.split(`\n| \`${shown}\` |`).length, 2, shown);
   }

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { readCertificates } from '#cli/millrace/init/authority.ts';
 import { nodeLoginKeys, passwordSteps } from '#cli/millrace/init/names.ts';
+import { type ClusterPlan, controllersOf } from '#cli/millrace/init/plan.ts';
 import { parseProperties } from '#engine/metadata/config/properties.ts';
 import { parseJaas } from '#engine/security/sasl/jaas.ts';
 import { readPropertiesFile } from '#features/common/properties-file.ts';
@@ -33,10 +34,9 @@ async function folderOf(t: TestContext, line = 'a b c') {
     age() {
       const fields =
         'clusterId nodes id host rack controllerCount replicationFactor port configDir logDirs overrides super.users nodePassword authority';
-      writeFileSync(
-        path('admin/cluster.json'),
-        JSON.stringify(JSON.parse(read('admin/cluster.json')), fields.split(' ')),
-      );
+      const plan: ClusterPlan = JSON.parse(read('admin/cluster.json'));
+      const stored = { ...plan, controllerCount: controllersOf(plan).length };
+      writeFileSync(path('admin/cluster.json'), JSON.stringify(stored, fields.split(' ')));
     },
   };
 }

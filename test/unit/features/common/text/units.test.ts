@@ -40,7 +40,7 @@ test('a printed duration is read back exactly, and malformed ones are rejected',
 const optionsOf = (command: Command): Option[] => [...command.options, ...command.commands.flatMap(optionsOf)];
 const options = optionsOf(makeProgram(new Context(process))).filter(({ hidden }) => !hidden);
 
-test('every duration flag accepts every unit, and a bare number keeps the unit of earlier releases', () => {
+test('every duration flag accepts every unit, and a bare number has the unit of its flag', () => {
   const durations = options.filter(({ flags }) => /<(seconds|minutes|ms|duration)>|--linger|--max-latency/.test(flags));
   assert.ok(durations.length > 40);
   for (const { flags, long, parseArg } of durations) {

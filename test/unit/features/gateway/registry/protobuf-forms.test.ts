@@ -207,7 +207,7 @@ test('an Any value of an unknown type is shown by its type name', () => {
   assert.deepEqual(parsed.decode(Buffer.concat([Buffer.of(0, 10, any.length), any])), { any: { '@type': 'x/B' } });
 });
 
-test("values use Protobuf's JSON mapping, and times also accept the form of earlier releases", () => {
+test("values use Protobuf's JSON mapping", () => {
   const schema = `syntax = "proto3"; import "google/protobuf/timestamp.proto"; import "google/protobuf/struct.proto";
     message A { google.protobuf.Timestamp at = 1; google.protobuf.Struct any = 2; int64 n = 3; map<string, google.protobuf.Timestamp> more = 4; }`;
   const parsed = parseProtobuf(schema, []);
@@ -218,8 +218,8 @@ test("values use Protobuf's JSON mapping, and times also accept the form of earl
     more: { x: '1970-01-01T00:00:05Z' },
   };
   assert.deepEqual(parsed.decode(parsed.encode(value)), value);
-  const earlier = { ...value, at: { seconds: 5 }, n: 9223372036854775807n, more: { x: { seconds: '5', nanos: 0 } } };
-  assert.deepEqual(parsed.decode(parsed.encode(earlier)), value);
+  assert.deepEqual(parsed.decode(parsed.encode({ ...value, n: 9223372036854775807n })), value);
+  assert.throws(() => parsed.encode({ at: { seconds: 5 } }), /google.protobuf.Timestamp/);
   assert.throws(() => parsed.encode({ misspelt: 5 }), /"misspelt" is unknown/);
 });
 

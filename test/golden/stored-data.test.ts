@@ -16,10 +16,10 @@ const stored = join(import.meta.dirname, 'stored-data');
 const page = readFileSync(join(import.meta.dirname, '../../docs/reference/compatibility.md'), 'utf8');
 /** The commits in the table of format versions, and the releases that changed no format. */
 const versions = [...page.matchAll(/^\| \d+ \| `([0-9a-f]{7})[0-9a-f]*` \|/gm)].map(([, commit]) => commit!);
-const commits = [...versions, 'f2bcebd', '05d2930', 'a2cd035', '48777d5', '1c8325e', 'bef9a4c'];
+const commits = [...versions, 'f2bcebd', '05d2930', 'a2cd035', '48777d5', '1c8325e', 'bef9a4c', '16b8613'];
 const withDelays = commits.slice(2);
 /** The examples of format version 4, whose last records are only in their journals. */
-const withJournal = [`${versions[3]}-killed`, '1c8325e-killed', 'bef9a4c-killed'];
+const withJournal = [`${versions[3]}-killed`, '1c8325e-killed', 'bef9a4c-killed', '16b8613-killed'];
 
 test('every format version in the docs has its commit and its stored examples', () => {
   assert.ok(versions.length > 0);

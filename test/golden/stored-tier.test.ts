@@ -25,7 +25,7 @@ async function assertComplete(bootstrap: string, localStartOffset: number): Prom
   assert.match(await new InProcessCli(bootstrap).run('group describe billing'), /orders +0 +59 /);
 }
 
-for (const release of ['f2bcebd7', '05d2930f', 'a2cd0355', '48777d56', '1c8325e0', 'bef9a4cc']) {
+for (const release of ['f2bcebd7', '05d2930f', 'a2cd0355', '48777d56', '1c8325e0', 'bef9a4cc', '16b8613b']) {
   test(`the tier and the backup of release ${release} have every record and offset`, async (t) => {
     const home = tempDirFor(t);
     execFileSync('tar', ['-xzf', join(storedTierFolder, `${release}.tar.gz`), '-C', home]);

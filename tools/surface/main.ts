@@ -1,27 +1,19 @@
 /**
- * `node tools/surface/main.ts` fails if a released name has been removed. `--record COMMIT` saves this checkout's names
- * as that release's surface. tsc checks the exported types through COMMIT/assignable.ts.
+ * `node tools/surface/main.ts` fails if a name of the last release is gone, and `--record` makes this checkout's names
+ * those of the last release. tsc checks the exported types through release/assignable.ts.
  */
-import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { currentSurface } from './current.ts';
+import { exceptions, surfaceProblems } from './exceptions.ts';
 
-const { record } = parseArgs({ options: { record: { type: 'string' } } }).values;
+const path = join(import.meta.dirname, 'release/names.txt');
 const current = await currentSurface();
-if (record !== undefined) {
-  mkdirSync(join(import.meta.dirname, record), { recursive: true });
-  writeFileSync(join(import.meta.dirname, record, 'names.txt'), `${current.join('\n')}\n`);
+if (parseArgs({ options: { record: { type: 'boolean' } } }).values.record) {
+  writeFileSync(path, `${current.join('\n')}\n`);
 }
-const present = new Set(current);
-const files = globSync('*/names.txt', { cwd: import.meta.dirname });
-if (files.length === 0) throw new Error('no release is recorded');
-for (const file of files) {
-  const names = readFileSync(join(import.meta.dirname, file), 'utf8')
-    .trim()
-    .split('\n');
-  for (const name of names.filter((each) => !present.has(each))) {
-    process.stderr.write(`Release ${dirname(file)} had this, and it is gone: ${name}\n`);
-    process.exitCode = 1;
-  }
+for (const problem of surfaceProblems(readFileSync(path, 'utf8').trim().split('\n'), current, exceptions)) {
+  process.stderr.write(`${problem}\n`);
+  process.exitCode = 1;
 }

@@ -1,37 +1,33 @@
-/** Checks that exit codes, HTTP statuses, error codes, JSON fields, tool output and metrics still match the recorded releases. */
+/** Checks that exit codes, HTTP statuses, error codes, JSON fields, tool output and metrics still match the last release. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readSource, repositoryRoot } from '#tools/source-files.ts';
 import { waitTimeoutMs } from '../../support/nodes/until.ts';
-import { corrections } from './corrections.ts';
+import { exceptions } from './exceptions.ts';
 import { differences, metricsOutcomeOf, type Outcome, outcomeOf, toolOutcomeOf } from './outcome.ts';
-import { readRecording, readScript, releases, type Step } from './script.ts';
+import { readRecording, readScript, type Step } from './script.ts';
 import { Session } from './session.ts';
 
 const steps = readScript();
-const recordings = new Map(releases.map((release) => [release, readRecording(release)]));
+const recording = readRecording();
+const releasedNames = readSource('tools/surface/release/names.txt');
 /** A mirror's lag may be unknown right after a change, and a benchmark's warnings and samples depend on the machine. */
 const dependsOnTiming = /lag\w* was number, is null|(warnings|samples|timelines)\[\].* is gone/i;
 /** This step gives up after two seconds, and on a busy machine the mirror may not have reported by then. */
 const unreported = /^mirror create clash .*: \$\.(problems\[\]|sync)/;
 
-function problemsOf({ name, since, isRepeatable }: Step, current: Outcome): string[] {
-  const checks = releases.slice(since).flatMap((release) => {
-    const recorded = recordings.get(release)!.get(name);
-    assert.ok(recorded, `${release} has no recording of "${name}"; see record.ts`);
-    const correction = corrections.find((each) => each.releases.includes(release) && each.steps.includes(name));
-    const found = differences(recorded, current);
-    if (correction === undefined) return [found.map((text) => `${text} (${release})`)];
-    if (found.length === 0) return [[`the wrong result of ${release} is back: ${correction.wrong}`]];
-    return correction.now === undefined ? [] : [differences(correction.now, current)];
-  });
-  assert.ok(checks.length > 0, `corrections leave nothing to check in "${name}"`);
-  const problems = checks.flat().filter((text) => !unreported.test(`${name}: ${text}`));
-  return problems.filter((text) => isRepeatable || !dependsOnTiming.test(text));
+function problemsOf({ name, isRepeatable }: Step, current: Outcome): string[] {
+  const recorded = recording.get(name);
+  assert.ok(recorded, `"${name}" is not recorded; see record.ts`);
+  const now = exceptions.get(name);
+  if (now !== undefined && differences(recorded, current).length === 0) return ['its exception is not needed'];
+  return differences(now ?? recorded, current)
+    .filter((text) => !unreported.test(`${name}: ${text}`))
+    .filter((text) => isRepeatable || !dependsOnTiming.test(text));
 }
 
-test('commands and routes behave as in every recorded release, apart from the listed corrections', async () => {
+test('commands and routes behave as in the last release, apart from the listed exceptions', async () => {
   await using session = new Session(repositoryRoot);
   await session.start();
   const failures: string[] = [];
@@ -52,8 +48,8 @@ test('commands and routes behave as in every recorded release, apart from the li
 });
 
 test('the script has every recorded step, and a step for every released command and route', () => {
-  const latest = releases.at(-1)!;
-  assert.deepEqual(steps.map(({ name }) => name).sort(), [...recordings.get(latest)!.keys()].sort());
+  assert.deepEqual(steps.map(({ name }) => name).sort(), [...recording.keys()].sort());
+  for (const name of exceptions.keys()) assert.ok(recording.has(name), `the exception "${name}" names no step`);
   const exempt = [
     // Route aliases and static documents.
     / \/(kafka\/|contexts\/\{\}\/|assets\/|openapi)/,
@@ -62,7 +58,7 @@ test('the script has every recorded step, and a step for every released command 
     // These commands are slow, and write the same report format as `bench produce`.
     /^bench (backlog|consume|durable|fleet|keyed|latency|neighbou?rs|partitions|run)$/,
   ];
-  const names = readSource(`tools/surface/${latest}/names.txt`).matchAll(/^(?:command millrace|route) ([^?\n]+)$/gm);
+  const names = releasedNames.matchAll(/^(?:command millrace|route) ([^?\n]+)$/gm);
   const uncovered = Array.from(names, ([, name]) => name).filter((name) => {
     const pattern = new RegExp(`^${name.replaceAll('{}', '[^/]+')}($|[ ?])`);
     return !exempt.some((each) => each.test(name)) && !steps.some(({ action }) => pattern.test(action));
@@ -71,11 +67,12 @@ test('the script has every recorded step, and a step for every released command 
 });
 
 test('the script runs every released kafka-*.sh script, and each of its subcommands', () => {
-  const names = readSource(`tools/surface/${releases.at(-1)}/names.txt`);
-  const uncovered = [...names.matchAll(/^command (kafka-\S+)\.sh(?: (\S+))?$/gm)].filter(([, tool, subcommand]) => {
-    const pattern = new RegExp(subcommand ? `^${tool}(\\.sh)? (.* )?${subcommand}( |$)` : `^${tool}\\.sh( |$)`);
-    return !steps.some(({ action }) => pattern.test(action));
-  });
+  const uncovered = [...releasedNames.matchAll(/^command (kafka-\S+)\.sh(?: (\S+))?$/gm)].filter(
+    ([, tool, subcommand]) => {
+      const pattern = new RegExp(subcommand ? `^${tool}(\\.sh)? (.* )?${subcommand}( |$)` : `^${tool}\\.sh( |$)`);
+      return !steps.some(({ action }) => pattern.test(action));
+    },
+  );
   assert.deepEqual(
     uncovered.map(([line]) => line),
     [],

@@ -1,7 +1,7 @@
 /** Runs the steps of script.txt with the nodes and commands of one checkout. The commands run in this process. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { PassThrough, Readable } from 'node:stream';
@@ -150,11 +150,9 @@ export class Session implements AsyncDisposable {
   }
 
   private async command(caller: string, words: string[], input?: string): Promise<Result> {
-    // Release f2bcebd7 uses the second path.
-    const paths = ['cli/millrace/main.ts', 'cli/millrace.ts'].map((path) => join(this.checkout, path));
     const login = caller in users ? ['--command-config', join(this.home, caller)] : [];
     const common = ['--format', 'json', '--server', this.siteOf(caller).bootstrap, ...login];
-    return this.runModule(paths.find((path) => existsSync(path))!, [...words, ...common], input);
+    return this.runModule(join(this.checkout, 'cli/millrace/main.ts'), [...words, ...common], input);
   }
 
   private async tool(name: string, words: string[], input?: string): Promise<Result> {

@@ -8,7 +8,7 @@ import { startMillrace } from '../../support/nodes/millrace.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { storedSite } from './site.ts';
 
-for (const release of ['05d2930f', 'a2cd0355', '48777d56', '1c8325e0', 'bef9a4cc']) {
+for (const release of ['05d2930f', 'a2cd0355', '48777d56', '1c8325e0', 'bef9a4cc', '16b8613b']) {
   test(`a stored mirror of ${release} keeps its records and offsets, resumes, and can be promoted`, async (t) => {
     const home = tempDirFor(t);
     execFileSync('tar', ['-xzf', join(import.meta.dirname, `${release}.tar.gz`), '-C', home]);

@@ -1,4 +1,4 @@
-/** The types that release 05d2930f exports. This file never changes. */
+/** The types that the last release exports. Only a new release changes this file. */
 
 export type FaultEffect =
   | 'close-connection'

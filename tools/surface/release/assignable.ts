@@ -1,4 +1,4 @@
-/** Compiles as long as programs that were written against the types of release 05d2930f compile. */
+/** Compiles as long as programs that were written against the types of the last release compile. */
 import type * as now from '#features/embed/index.ts';
 import type * as nowQueue from '#features/embed/queue.ts';
 import type * as oldFaults from './fault-types.ts';

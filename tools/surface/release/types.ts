@@ -1,4 +1,4 @@
-/** The types that release bef9a4cc exports. This file never changes. */
+/** The types that the last release exports. Only a new release changes this file. */
 import type { BrokerClock, Faults } from './fault-types.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent';

@@ -10,7 +10,7 @@ import { type BundleName, bundles, sourceStamp } from '#bin/source-stamp.js';
 import { sourceCommit } from '#engine/io/build-commit.ts';
 import { licenceTexts } from './licences.ts';
 import { packageEntries, writePackageTypes } from './package-types.ts';
-import { packagesBesideBundle } from './packed-manifest.ts';
+import { packagesBesideBundle } from './shipped-packages.ts';
 import { shortenLocalNames } from './shorten-local-names.ts';
 import { repositoryRoot } from './source-files.ts';
 
@@ -77,14 +77,14 @@ function awsModules(): Record<string, string> {
 
 const dist = resolve(repositoryRoot, process.argv[2] ?? 'dist');
 
-/** The bundler is a development dependency. Without it, Millrace runs from source. */
-async function loadBundler(): Promise<typeof import('esbuild') | null> {
+/** Without the development dependencies, neither the bundle nor the sources can run. */
+async function loadBundler(): Promise<typeof import('esbuild')> {
   try {
     return await import('esbuild');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    process.stdout.write('dist/ is not made (esbuild is not installed): starts take longer\n');
-    return null;
+    process.stderr.write('millrace: there is no package without dist/: type `npm ci` first, without --omit=dev\n');
+    process.exit(1);
   }
 }
 
@@ -101,62 +101,60 @@ async function buildConsole(outDir: string): Promise<string[]> {
 }
 
 const bundler = await loadBundler();
-if (bundler !== null) {
-  const names = Object.keys(bundles) as BundleName[];
-  const stamps = names.map((name) => [bundles[name].stamp, sourceStamp(repositoryRoot, name)] as const);
-  const partial = `${dist}.${process.pid}`;
-  const common = {
-    absWorkingDir: repositoryRoot,
-    outdir: partial,
-    outbase: '.',
-    bundle: true,
-    // Whitespace is removed later, with the local names.
-    minifySyntax: true,
-    platform: 'node',
-    target: 'node24',
-    external: packagesBesideBundle,
-    alias: awsModules(),
-    sourcemap: false,
-    // The licence texts are collected in a separate file.
-    legalComments: 'none',
-    metafile: true,
-    logLevel: 'warning',
-  } satisfies BuildOptions;
-  const modules = { ...common, format: 'esm', banner: { js: requireShim } } satisfies BuildOptions;
-  const builds = await Promise.all([
-    bundler.build({ ...modules, entryPoints: entries }),
-    // Shared chunks are at the same depth as the entries, so paths relative to `import.meta` still resolve.
-    bundler.build({ ...modules, entryPoints: sharingEntries, splitting: true, chunkNames: 'cli/[name]-[hash]' }),
-  ]);
-  const inputs = builds.flatMap(({ metafile }) => Object.keys(metafile.inputs));
-  // Jest loads packages with its own `require`, which does not support ES modules. The embedded node is a script
-  // because V8 can cache a script's bytecode after it has run (workers/cached-embedded.ts).
-  const commonJs = {
-    ...common,
-    format: 'cjs',
-    supported: { 'dynamic-import': false },
-    outExtension: { '.js': '.cjs' },
-    define: { 'import.meta.url': 'importMetaUrl' },
-    banner: { js: urlOfRequired },
-  } satisfies BuildOptions;
-  await bundler.build({ ...commonJs, entryPoints: ['workers/embedded.ts', 'workers/cached-embedded.ts'] });
-  await bundler.build({
-    ...commonJs,
-    entryPoints: { 'embed/bundled': 'features/embed/bundled.ts' },
-    plugins: [builtinsWithoutRequire],
-  });
-  const scripts = globSync('**/*.{js,cjs}', { cwd: partial }).map((path) => join(partial, path));
-  await Promise.all(scripts.map((path) => shortenLocalNames(path)));
-  const ofConsole = await buildConsole(join(partial, 'console'));
-  writeFileSync(join(partial, 'licences.txt'), licenceTexts([...inputs, ...ofConsole]));
-  for (const [name, exported] of Object.entries(packageEntries)) {
-    const lines = exported.map((each) => `exports.${each} = require('./bundled.cjs').${each};\n`);
-    writeFileSync(join(partial, `embed/${name}.cjs`), lines.join(''));
-    writeFileSync(join(partial, `embed/${name}.js`), `export * from './${name}.cjs';\n`);
-  }
-  writeFileSync(join(partial, 'commit'), `${sourceCommit(repositoryRoot) ?? 'unknown'}\n`);
-  writePackageTypes(join(partial, 'embed'));
-  for (const [path, stamp] of stamps) writeFileSync(join(partial, relative('dist', path)), stamp);
-  rmSync(dist, { recursive: true, force: true });
-  renameSync(partial, dist);
+const names = Object.keys(bundles) as BundleName[];
+const stamps = names.map((name) => [bundles[name].stamp, sourceStamp(repositoryRoot, name)] as const);
+const partial = `${dist}.${process.pid}`;
+const common = {
+  absWorkingDir: repositoryRoot,
+  outdir: partial,
+  outbase: '.',
+  bundle: true,
+  // Whitespace is removed later, with the local names.
+  minifySyntax: true,
+  platform: 'node',
+  target: 'node24',
+  external: packagesBesideBundle,
+  alias: awsModules(),
+  sourcemap: false,
+  // The licence texts are collected in a separate file.
+  legalComments: 'none',
+  metafile: true,
+  logLevel: 'warning',
+} satisfies BuildOptions;
+const modules = { ...common, format: 'esm', banner: { js: requireShim } } satisfies BuildOptions;
+const builds = await Promise.all([
+  bundler.build({ ...modules, entryPoints: entries }),
+  // Shared chunks are at the same depth as the entries, so paths relative to `import.meta` still resolve.
+  bundler.build({ ...modules, entryPoints: sharingEntries, splitting: true, chunkNames: 'cli/[name]-[hash]' }),
+]);
+const inputs = builds.flatMap(({ metafile }) => Object.keys(metafile.inputs));
+// Jest loads packages with its own `require`, which does not support ES modules. The embedded node is a script
+// because V8 can cache a script's bytecode after it has run (workers/cached-embedded.ts).
+const commonJs = {
+  ...common,
+  format: 'cjs',
+  supported: { 'dynamic-import': false },
+  outExtension: { '.js': '.cjs' },
+  define: { 'import.meta.url': 'importMetaUrl' },
+  banner: { js: urlOfRequired },
+} satisfies BuildOptions;
+await bundler.build({ ...commonJs, entryPoints: ['workers/embedded.ts', 'workers/cached-embedded.ts'] });
+await bundler.build({
+  ...commonJs,
+  entryPoints: { 'embed/bundled': 'features/embed/bundled.ts' },
+  plugins: [builtinsWithoutRequire],
+});
+const scripts = globSync('**/*.{js,cjs}', { cwd: partial }).map((path) => join(partial, path));
+await Promise.all(scripts.map((path) => shortenLocalNames(path)));
+const ofConsole = await buildConsole(join(partial, 'console'));
+writeFileSync(join(partial, 'licences.txt'), licenceTexts([...inputs, ...ofConsole]));
+for (const [name, exported] of Object.entries(packageEntries)) {
+  const lines = exported.map((each) => `exports.${each} = require('./bundled.cjs').${each};\n`);
+  writeFileSync(join(partial, `embed/${name}.cjs`), lines.join(''));
+  writeFileSync(join(partial, `embed/${name}.js`), `export * from './${name}.cjs';\n`);
 }
+writeFileSync(join(partial, 'commit'), `${sourceCommit(repositoryRoot) ?? 'unknown'}\n`);
+writePackageTypes(join(partial, 'embed'));
+for (const [path, stamp] of stamps) writeFileSync(join(partial, relative('dist', path)), stamp);
+rmSync(dist, { recursive: true, force: true });
+renameSync(partial, dist);

@@ -4,6 +4,8 @@ import { importsOf, readSource } from './source-files.ts';
 export interface LayerTable {
   /** Layers that may not use Node's APIs, the wall clock or randomness. */
   readonly pure: readonly string[];
+  /** The packages that pure layers may import, because they use none of those either. */
+  readonly purePackages: readonly string[];
   /** Layers whose subfolders may import only those listed before them. The files at the top may import all. */
   readonly parts: Readonly<Record<string, readonly string[]>>;
   /** Folders that may not contain import cycles between their files. */
@@ -36,7 +38,8 @@ export function layerViolations(table: LayerTable, paths: readonly string[], rea
     }
     for (const { specifier, target } of importsOf(path, read(path))) {
       if (target === undefined) {
-        if (table.pure.includes(layer)) violations.push(`${path}: the pure folder ${layer} imports ${specifier}`);
+        if (table.pure.includes(layer) && !table.purePackages.includes(specifier))
+          violations.push(`${path}: the pure folder ${layer} imports ${specifier}`);
         continue;
       }
       // The bundles are made from the sources that the same launchers import.

@@ -1,10 +1,11 @@
 /** The licences of the packages that Millrace uses, and their texts for those that are bundled into dist/. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { type LockedPackages, packageName, shippedPackages } from './shipped-packages.ts';
 import { repositoryRoot } from './source-files.ts';
 
 /** Licences that allow Millrace to be redistributed under its own licence. */
-const permissive = new Set(['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT']);
+const permissive = new Set(['0BSD', 'Apache-2.0', 'BlueOak-1.0.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT']);
 
 /** A package may have several licences, all of which apply. */
 function isPermissive(license: string): boolean {
@@ -14,23 +15,15 @@ function isPermissive(license: string): boolean {
     .every((each) => permissive.has(each));
 }
 
-interface LockedPackage {
-  readonly license?: string;
-  readonly dev?: boolean;
-  /** Marks a platform-specific binary of a package that is also listed. */
-  readonly optional?: boolean;
-}
-
-/** Returns one line per licence among Millrace's dependencies, and the packages that need review. */
-export function listLicences(lock: { readonly packages: Readonly<Record<string, LockedPackage>> }): {
+/** Returns one line per licence among these packages, and those that need review. */
+export function listLicences(packages: LockedPackages): {
   readonly lines: readonly string[];
   readonly refused: readonly string[];
 } {
   const byLicence = new Map<string, Set<string>>();
   const refused: string[] = [];
-  for (const [path, { license = 'none named', dev, optional }] of Object.entries(lock.packages)) {
-    if (path === '' || dev === true) continue;
-    const name = path.slice(path.lastIndexOf('node_modules/') + 'node_modules/'.length);
+  for (const [path, { license = 'none named', optional }] of Object.entries(packages)) {
+    const name = packageName(path);
     if (!isPermissive(license)) refused.push(`${name}: ${license}`);
     if (optional !== true) byLicence.set(license, (byLicence.get(license) ?? new Set()).add(name));
   }
@@ -73,7 +66,7 @@ function licencesInModules(directory: string, files: readonly string[]): string 
 }
 
 if (import.meta.main) {
-  const { lines, refused } = listLicences(JSON.parse(readFileSync(join(repositoryRoot, 'package-lock.json'), 'utf8')));
+  const { lines, refused } = listLicences(shippedPackages());
   process.stdout.write(`${lines.join('\n')}\n`);
   if (refused.length > 0) {
     process.stdout.write(`Read these licences before you ship the packages:\n${refused.join('\n')}\n`);

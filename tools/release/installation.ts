@@ -16,9 +16,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { packagesBesideBundle, packedManifest } from '../packed-manifest.ts';
+import { packagesBesideBundle, readLockedPackages } from '../shipped-packages.ts';
 import { readSource, repositoryRoot } from '../source-files.ts';
-import { lockedPackages, sbomOf } from './sbom.ts';
+import { sbomOf } from './sbom.ts';
 import { stripProgram } from './strip-program.ts';
 import { type Architecture, hostArchitecture, type TargetPackages, targetPackages } from './target-packages.ts';
 
@@ -26,6 +26,7 @@ import { type Architecture, hostArchitecture, type TargetPackages, targetPackage
 export const nodeInInstallation = 'node_modules/.bin/node';
 /** Piscina only loads this for `niceIncrement`, which no pool sets. */
 const threadPriorityPackage = '@napi-rs/nice';
+const lockedPackages = readLockedPackages();
 
 /** @param dist the output of tools/bundle.ts for the current sources. */
 export function makeInstallation(folder: string, processor: Architecture, dist = join(repositoryRoot, 'dist')): void {
@@ -52,7 +53,7 @@ function populate(folder: string, processor: Architecture, dist: string, { root,
     writeFileIn(folder, addon, stripProgram(readFileSync(join(folder, addon))));
   writeFileIn(folder, nodeInInstallation, stripProgram(readFileSync(join(node, 'bin/node'))), 0o755);
   writeFileIn(folder, 'LICENSE.node', readFileSync(join(node, 'LICENSE')));
-  writeFileIn(folder, 'package.json', packedManifest(readSource('package.json')));
+  writeFileIn(folder, 'package.json', readSource('package.json'));
   writeFileIn(folder, 'sbom.cdx.json', sbomOf(packages, readFileSync(join(dist, 'licences.txt'), 'utf8')));
   makeFoldersReadable(folder);
 }

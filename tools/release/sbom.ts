@@ -1,28 +1,15 @@
 /** An installation's software bill of materials, in CycloneDX format. */
-import { readSource } from '../source-files.ts';
+import { isInBundle, type LockEntry, packageName, readLockedPackages } from '../shipped-packages.ts';
 import { manifest } from './target-packages.ts';
-
-export interface LockEntry {
-  readonly version: string;
-  readonly license?: string;
-  readonly integrity?: string;
-  readonly dependencies?: Readonly<Record<string, string>>;
-  readonly optionalDependencies?: Readonly<Record<string, string>>;
-}
-
-/** The packages of the lock file by their paths, which begin with node_modules/. */
-export const lockedPackages: Readonly<Record<string, LockEntry>> = JSON.parse(readSource('package-lock.json')).packages;
 
 /**
  * @param copied the paths of the packages that are beside the bundle.
  * @param licences the text of dist/licences.txt, which has a heading for each package in the bundle.
  */
 export function sbomOf(copied: readonly string[], licences: string): string {
-  const packages = Object.entries(lockedPackages).flatMap(([path, entry]) => {
-    const name = path.replace(/.*node_modules\//, '');
-    const isShipped = copied.includes(path) || licences.includes(`\n\n${name} ${entry.version}\n\n`);
-    return isShipped ? [componentOf(name, entry)] : [];
-  });
+  const packages = Object.entries(readLockedPackages())
+    .filter(([path, entry]) => copied.includes(path) || isInBundle(path, entry, licences))
+    .map(([path, entry]) => componentOf(packageName(path), entry));
   const { node } = manifest.devDependencies;
   const runtime = {
     type: 'application',

@@ -37,5 +37,5 @@ test('an installation whose Node cannot run here says what to install', (t) => {
   const env = { ...process.env, PATH: `${directory}:/usr/bin:/bin` };
   const checked = spawnSync('sh', [join(root, 'bin/check-node.sh')], { env, encoding: 'utf8' });
   assert.equal(checked.status, 1);
-  assert.match(checked.stderr, /^millrace: .*musl.*npm ci --omit=dev[^\n]*\n$/);
+  assert.match(checked.stderr, /^millrace: .*musl.*npm ci --ignore-scripts && npm run build[^\n]*\n$/);
 });

@@ -2,21 +2,39 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readAudit } from '#tools/advisories.ts';
 import { licenceTexts, listLicences } from '#tools/licences.ts';
+import { packagesBesideBundle, readLockedPackages, shippedPackages } from '#tools/shipped-packages.ts';
+import { readSource } from '#tools/source-files.ts';
+
+const version = '1.0.0';
+
+test('an installation from a tarball or from git gets only the packages that cannot be bundled', () => {
+  assert.deepEqual(packagesBesideBundle.toSorted(), ['@mongodb-js/zstd', 'lz4-napi', 'piscina', 'snappy']);
+  const { scripts, optionalDependencies, peerDependencies } = JSON.parse(readSource('package.json'));
+  // npm skips these scripts for a git URL, so they must not decide what is installed.
+  assert.deepEqual([scripts.prepack, scripts.postpack], [undefined, undefined]);
+  assert.deepEqual([optionalDependencies, peerDependencies], [undefined, undefined]);
+  const installed = Object.entries(readLockedPackages()).filter(
+    ([path, { dev, optional }]) => path && !dev && !optional,
+  );
+  assert.deepEqual(
+    installed.map(([path]) => path),
+    packagesBesideBundle.map((name) => `node_modules/${name}`),
+  );
+});
 
 test('packages are listed by licence, and restrictive licences are reported', () => {
-  const { lines, refused } = listLicences({
-    packages: {
-      '': { license: 'Apache-2.0' },
-      'node_modules/b': { license: 'MIT' },
-      'node_modules/b/node_modules/@a/a': { license: 'MIT' },
-      'node_modules/for-linux': { license: 'MIT', optional: true },
-      'node_modules/of-tests': { license: 'GPL-3.0', dev: true },
-      'node_modules/silent': {},
-      'node_modules/two': { license: '(Apache-2.0 AND MIT)' },
-      'node_modules/two-of-them-strict': { license: 'MIT AND GPL-3.0' },
-      'node_modules/strict': { license: 'GPL-3.0' },
-    },
-  });
+  const locked = {
+    '': { version, license: 'Apache-2.0' },
+    'node_modules/b': { version, license: 'MIT', dev: true },
+    'node_modules/b/node_modules/@a/a': { version, license: 'MIT' },
+    'node_modules/for-linux': { version, license: 'MIT', optional: true },
+    'node_modules/of-tests': { version, license: 'GPL-3.0', dev: true },
+    'node_modules/silent': { version },
+    'node_modules/two': { version, license: '(Apache-2.0 AND MIT)' },
+    'node_modules/two-of-them-strict': { version, license: 'MIT AND GPL-3.0' },
+    'node_modules/strict': { version, license: 'GPL-3.0' },
+  };
+  const { lines, refused } = listLicences(shippedPackages(locked, `The bundle has b.\n\nb ${version}\n\nMIT`));
   assert.deepEqual(lines, [
     '(Apache-2.0 AND MIT): two',
     'GPL-3.0: strict',
@@ -52,10 +70,11 @@ test('a package without a licence file uses the notices in its modules', () => {
 });
 
 test('known vulnerabilities fail the check, but a registry without advisories does not', () => {
-  assert.deepEqual(readAudit('{"vulnerabilities":{}}'), {
-    failed: false,
-    line: 'No installed package has a known hole.',
-  });
-  assert.equal(readAudit('{"vulnerabilities":{"hono":{"severity":"high"}}}').failed, true);
-  assert.match(readAudit('{"message":"405 Method Not Allowed"}').line, /not checked.*405 Method Not Allowed$/);
+  const shipped = { 'node_modules/hono': { version } };
+  const auditOf = (name: string) =>
+    JSON.stringify({ vulnerabilities: { [name]: { nodes: [`node_modules/${name}`] } } });
+  for (const output of ['{"vulnerabilities":{}}', auditOf('of-tests')])
+    assert.deepEqual(readAudit(output, shipped), { failed: false, line: 'No installed package has a known hole.' });
+  assert.equal(readAudit(auditOf('hono'), shipped).failed, true);
+  assert.match(readAudit('{"message":"405 Method Not Allowed"}', shipped).line, /not checked.*405 Method Not Allowed$/);
 });

@@ -1,5 +1,6 @@
 /** `bin/kafka-delete-records.sh`: deletes the oldest records of partitions. */
 
+import * as v from 'valibot';
 import { isError, partitionName } from '#client/call-leaders.ts';
 import type { PartitionOffset } from '#client/delete-records.ts';
 import { CommandError } from '#features/common/command-error.ts';
@@ -7,7 +8,7 @@ import type { Command } from '../kit/command.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { duplicatesOf } from '../kit/duplicates-of.ts';
 import { thrownText } from '../kit/exception-text.ts';
-import { JsonFields, parseJson, readTextFile } from '../kit/json-fields.ts';
+import { integer, list, long, object, parseJson, readTextFile, string, version } from '../kit/json-fields.ts';
 import { requireOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { withClient } from '../kit/with-client.ts';
@@ -41,16 +42,15 @@ export const run: Command = async (parameters, { stdout, stderr }) => {
   });
 };
 
+const offsetsFile = object({
+  version,
+  partitions: v.optional(list(object({ topic: string, partition: integer, offset: long }))),
+});
+
 /** Throws CommandError. */
 function parseOffsets(text: string): PartitionOffset[] {
-  const file = new JsonFields(parseJson(text));
-  if (file.has('version') && file.integer('version') !== 1) {
-    throw new CommandError(`Not supported version field value ${file.integer('version')}`);
-  }
-  if (!file.has('partitions')) throw new CommandError('Missing partitions field');
-  const offsets = file.objects('partitions').map((each) => {
-    return { topic: each.string('topic'), partition: each.integer('partition'), offset: each.long('offset') };
-  });
+  const { partitions: offsets } = parseJson(offsetsFile, text);
+  if (offsets === undefined) throw new CommandError('Missing partitions field');
   const twice = duplicatesOf(offsets.map(partitionName));
   if (twice.length > 0)
     throw new CommandError(`Offset json file contains duplicate topic partitions: ${twice.join(',')}`);

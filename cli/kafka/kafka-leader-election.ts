@@ -1,5 +1,6 @@
 /** `bin/kafka-leader-election.sh`: elects leaders of partitions. */
 
+import * as v from 'valibot';
 import { partitionName } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { type ElectionType, electionTypes, electLeaders } from '#client/elect-leaders.ts';
@@ -9,7 +10,7 @@ import type { Command } from '../kit/command.ts';
 import { commandConfig, requiredBootstrapServer, serversOf } from '../kit/connection-options.ts';
 import { duplicatesOf } from '../kit/duplicates-of.ts';
 import { exceptionText } from '../kit/exception-text.ts';
-import { JsonFields, parseJson, readTextFile } from '../kit/json-fields.ts';
+import { integer, list, object, parseJson, readTextFile, string } from '../kit/json-fields.ts';
 import { OptionError, type ParsedOptions } from '../kit/option-parser.ts';
 import { type OptionProgram, parseOptionProgram } from '../kit/option-program.ts';
 import { withClient } from '../kit/with-client.ts';
@@ -76,16 +77,15 @@ function checkOptions(given: ParsedOptions): ElectionType {
   return type!;
 }
 
+const electionFile = object({ partitions: v.optional(list(object({ topic: string, partition: integer }))) });
+
 /** Null for all partitions. Throws CommandError. */
 function readPartitions(given: ParsedOptions): readonly TopicPartition[] | null {
   if (given.has('all-topic-partitions')) return null;
   const topic = given.value('topic');
   if (topic !== undefined) return [{ topic, partition: given.integer('partition')! }];
-  const file = new JsonFields(parseJson(readTextFile(given.value('path-to-json-file')!)));
-  if (!file.has('partitions')) throw new CommandError('Replica election data is missing "partitions" field');
-  const partitions = file.objects('partitions').map((each) => {
-    return { topic: each.string('topic'), partition: each.integer('partition') };
-  });
+  const { partitions } = parseJson(electionFile, readTextFile(given.value('path-to-json-file')!));
+  if (partitions === undefined) throw new CommandError('Replica election data is missing "partitions" field');
   const twice = duplicatesOf(partitions.map(partitionName));
   if (twice.length === 0) return partitions;
   throw new CommandError(`Replica election data contains duplicate partitions: [${twice.join(', ')}]`);

@@ -1,81 +1,58 @@
 /** Reads the commands' JSON input files, and rejects missing or mistyped fields with Apache Kafka's messages. */
 import { readFileSync } from 'node:fs';
+import * as v from 'valibot';
+import { readShape, type Shape, ShapeError } from '#engine/base/json-shapes.ts';
+import { isUndecodable, notUtf8 } from '#engine/base/undecodable.ts';
 import { CommandError } from '#features/common/command-error.ts';
 
-export class JsonFields {
-  private readonly fields: Readonly<Record<string, unknown>>;
+const expected =
+  (what: string) =>
+  ({ input }: v.BaseIssue<unknown>) =>
+    `Expected ${what}, received ${JSON.stringify(input)}`;
 
-  /** Throws CommandError. */
-  constructor(value: unknown) {
-    this.fields = expect(value, 'JSON object', isObject);
-  }
+export const integer = v.custom<number>(Number.isSafeInteger, expected('`Integer` value'));
+export const long = v.custom<number>(Number.isSafeInteger, expected('`Long` value'));
+export const string = v.string(expected('`String` value'));
 
-  has(name: string): boolean {
-    return Object.hasOwn(this.fields, name);
-  }
+/** The files have only had one version, which is also the default. */
+export const version = v.optional(
+  v.pipe(
+    integer,
+    v.value(1, ({ input }) => `Not supported version field value ${input}`),
+  ),
+);
 
-  /** Like all accessors here, throws CommandError. */
-  integer(name: string): number {
-    return expect(this.value(name), '`Integer` value', Number.isSafeInteger) as number;
-  }
-
-  long(name: string): number {
-    return expect(this.value(name), '`Long` value', Number.isSafeInteger) as number;
-  }
-
-  string(name: string): string {
-    return expect(this.value(name), '`String` value', isString) as string;
-  }
-
-  list(name: string): readonly unknown[] {
-    return expect(this.value(name), 'JSON array', Array.isArray) as unknown[];
-  }
-
-  integers(name: string): number[] {
-    return this.list(name).map((each) => expect(each, '`Integer` value', Number.isSafeInteger) as number);
-  }
-
-  strings(name: string): string[] {
-    return this.list(name).map((each) => expect(each, '`String` value', isString) as string);
-  }
-
-  objects(name: string): JsonFields[] {
-    return this.list(name).map((each) => new JsonFields(each));
-  }
-
-  private value(name: string): unknown {
-    if (!this.has(name)) throw new CommandError(`No such field exists: \`${name}\``);
-    return this.fields[name];
-  }
+export function list<Item>(item: Shape<Item>) {
+  return v.array(item, expected('JSON array'));
 }
 
-/** Throws CommandError for invalid JSON. */
-export function parseJson(text: string): unknown {
+export function object<Entries extends v.ObjectEntries>(entries: Entries) {
+  return v.pipe(
+    v.custom<v.InferInput<v.ObjectSchema<Entries, undefined>>>(
+      (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
+      expected('JSON object'),
+    ),
+    v.object(entries, ({ path }) => `No such field exists: \`${path?.[0].key}\``),
+  );
+}
+
+/** Throws CommandError. */
+export function parseJson<Value>(shape: Shape<Value>, text: string): Value {
   try {
-    return JSON.parse(text);
-  } catch {
-    throw new CommandError('The input string is not a valid JSON');
+    return readShape(shape, JSON.parse(text));
+  } catch (error) {
+    if (error instanceof SyntaxError) throw new CommandError('The input string is not a valid JSON');
+    throw error instanceof ShapeError ? new CommandError(error.message) : error;
   }
 }
 
 /** Throws CommandError. */
 export function readTextFile(path: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    const text = new TextDecoder().decode(readFileSync(path));
+    if (isUndecodable(text)) throw new Error(`it ${notUtf8}`);
+    return text;
   } catch (error) {
     throw new CommandError(`Unable to read file ${path}: ${(error as Error).message}`);
   }
-}
-
-function isString(value: unknown): boolean {
-  return typeof value === 'string';
-}
-
-function isObject(value: unknown): boolean {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function expect<Value>(value: Value, what: string, isExpected: (value: unknown) => boolean): NonNullable<Value> & {} {
-  if (isExpected(value)) return value as NonNullable<Value>;
-  throw new CommandError(`Expected ${what}, received ${JSON.stringify(value) ?? ''}`);
 }

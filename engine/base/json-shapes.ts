@@ -1,4 +1,7 @@
-/** Validates parsed JSON against a type. Fields that a shape does not declare are dropped. */
+/** Valibot validates all JSON. This file has the schemas that it lacks, and turns its first issue into an error. */
+import * as v from 'valibot';
+
+export type Shape<T> = v.GenericSchema<unknown, T>;
 
 /** The value at `path` does not match the format. */
 export class ShapeError extends Error {
@@ -6,88 +9,64 @@ export class ShapeError extends Error {
   path = '';
 }
 
-/** Returns the value, or throws ShapeError. */
-export type Shape<T> = (value: unknown) => T;
+const typeNames: Readonly<Record<string, string>> = {
+  string: 'text',
+  boolean: 'true or false',
+  number: 'a number',
+  finite: 'a number',
+  array: 'a list',
+};
 
-function where<T>(expected: string, holds: (value: unknown) => boolean): Shape<T> {
-  return (value) => {
-    if (holds(value)) return value as T;
-    throw new ShapeError(`must be ${expected}`);
-  };
+/** Unlike the library's messages, these never quote the value, which may be a secret. */
+function messageOf({ type, expected }: v.BaseIssue<unknown>): string {
+  return `must be ${typeNames[type] ?? expected}`;
 }
 
-export const text = where<string>('text', (value) => typeof value === 'string');
-export const flag = where<boolean>('true or false', (value) => typeof value === 'boolean');
-export const number = where<number>('a number', Number.isFinite);
+/** Stops at the first fault, so that a long list of wrong values is refused quickly. Throws ShapeError. */
+export function readShape<T>(shape: Shape<T>, value: unknown): T {
+  const result = v.safeParse(shape, value, { abortEarly: true, message: messageOf });
+  if (result.success) return result.output;
+  const [{ message, path = [] }] = result.issues;
+  throw Object.assign(new ShapeError(message), { path: path.map(({ key }) => `/${key}`).join('') });
+}
+
+/** JSON can express infinity, as `1e999`. */
+export const finite: Shape<number> = v.pipe(v.number(), v.finite());
 
 export function whole(min: number, max = Number.MAX_SAFE_INTEGER): Shape<number> {
-  const holds = (value: number): boolean => Number.isInteger(value) && value >= min && value <= max;
-  return where(`a whole number from ${min} to ${max}`, (value) => holds(value as number));
-}
-
-export function matching(expected: string, pattern: RegExp): Shape<string> {
-  return where(expected, (value) => typeof value === 'string' && pattern.test(value));
+  const message = `must be a whole number from ${min} to ${max}`;
+  return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message));
 }
 
 export function oneOf<const T extends string>(...choices: readonly T[]): Shape<T> {
-  return where(`one of ${choices.join(', ')}`, (value) => choices.includes(value as T));
+  return v.picklist(choices, `must be one of ${choices.join(', ')}`);
 }
 
-export function orNull<T>(shape: Shape<T>): Shape<T | null> {
-  return (value) => (value === null ? null : shape(value));
-}
-
-/** For a field that older releases did not write. */
-export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
-  return (value) => (value === undefined ? undefined : shape(value));
-}
-
-const anyList = where<readonly unknown[]>('a list', Array.isArray);
-const anyObject = where<Readonly<Record<string, unknown>>>(
-  'an object',
+/** The library takes a list for an object. */
+const anyObject = v.custom<Readonly<Record<string, unknown>>>(
   (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
+  'must be an object',
 );
 
-export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
-  return (value) => anyList(value).map((each, index) => checkChild(index, shape, each));
-}
-
-export function mapOf<T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>> {
-  return (value) => {
-    return Object.fromEntries(
-      Object.entries(anyObject(value)).map(([key, each]) => [key, checkChild(key, shape, each)]),
-    );
-  };
-}
-
+/** Fields without a shape are dropped, so the type demands one for each field of `T`, even an optional one. */
 export function fields<T>(shapes: { readonly [Key in keyof T]-?: Shape<T[Key]> }): Shape<T> {
-  const entries = Object.entries<Shape<unknown>>(shapes);
-  return (value) => {
-    const found = anyObject(value);
-    const checked: Record<string, unknown> = {};
-    for (const [key, shape] of entries) {
-      const field = checkChild(key, shape, found[key]);
-      if (field !== undefined) checked[key] = field;
-    }
-    return checked as T;
-  };
+  const entries = shapes as v.ObjectEntries;
+  // With its key present, the error for a missing field comes from its own schema, and says what the field must be.
+  const required = Object.keys(entries).filter((key) => entries[key].type !== 'optional');
+  const missing = Object.fromEntries(required.map((key) => [key, undefined]));
+  return v.pipe(
+    anyObject,
+    v.transform((value) => ({ ...missing, ...value })),
+    v.object(entries),
+  ) as Shape<T>;
 }
 
-/** Adds a cross-field constraint. `faultIn` returns an error message, or null. */
-export function ruled<T>(shape: Shape<T>, faultIn: (value: T) => string | null): Shape<T> {
-  return (value) => {
-    const checked = shape(value);
-    const fault = faultIn(checked);
-    if (fault !== null) throw new ShapeError(fault);
-    return checked;
-  };
-}
-
-function checkChild<T>(key: string | number, shape: Shape<T>, value: unknown): T {
-  try {
-    return shape(value);
-  } catch (error) {
-    if (error instanceof ShapeError) error.path = `/${key}${error.path}`;
-    throw error;
-  }
+/** `v.record` would drop keys such as `constructor`, which is a valid name for a topic or a user. */
+export function mapOf<T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>> {
+  return v.pipe(
+    anyObject,
+    v.transform((value) => new Map(Object.entries(value))),
+    v.map(v.string(), shape),
+    v.transform((entries) => Object.fromEntries(entries)),
+  );
 }

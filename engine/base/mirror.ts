@@ -1,6 +1,7 @@
 /**
  * The mirroring definitions shared by commands, the controller, the shards and the mirror thread (docs/decisions/0054).
  */
+import * as v from 'valibot';
 import * as shape from './json-shapes.ts';
 import { restoreEpochStep } from './restore.ts';
 
@@ -95,43 +96,43 @@ export function deletionGraceMs({ refreshIntervalMs }: MirrorDefinition): number
   return Math.min(3 * refreshIntervalMs, 30_000);
 }
 
-const patterns = shape.listOf(shape.text);
+const patterns = v.array(v.string());
 
 export const mirrorDefinitionShape = shape.fields<MirrorDefinition>({
   version: shape.whole(1),
   state: shape.oneOf('MIRRORING', 'PAUSED', 'STOPPED'),
-  bootstrapServers: shape.text,
-  sourceClusterId: shape.text,
+  bootstrapServers: v.string(),
+  sourceClusterId: v.string(),
   topicsInclude: patterns,
   topicsExclude: patterns,
   groupsInclude: patterns,
   groupsExclude: patterns,
   topicPropertiesExclude: patterns,
-  copiesAcls: shape.flag,
-  schemaRegistryUrl: shape.orNull(shape.text),
-  throttledRate: shape.orNull(shape.whole(1)),
-  replicationFactor: shape.orNull(shape.whole(1, 32_767)),
+  copiesAcls: v.boolean(),
+  schemaRegistryUrl: v.nullable(v.string()),
+  throttledRate: v.nullable(shape.whole(1)),
+  replicationFactor: v.nullable(shape.whole(1, 32_767)),
   refreshIntervalMs: shape.whole(100, 3_600_000),
-  isReverse: shape.flag,
-  level: shape.optional(shape.whole(2)),
-  startTimeMs: shape.optional(shape.orNull(shape.whole(0))),
-  localRetentionBytes: shape.optional(shape.orNull(shape.whole(1))),
-  stoppedTopics: shape.optional(shape.listOf(shape.text)),
-  resumedTopics: shape.optional(shape.listOf(shape.text)),
-  waivedTopics: shape.optional(shape.listOf(shape.text)),
-  waivedGroups: shape.optional(shape.listOf(shape.text)),
-  stoppedBy: shape.optional(shape.oneOf('promote', 'failover', 'delete')),
+  isReverse: v.boolean(),
+  level: v.optional(shape.whole(2)),
+  startTimeMs: v.optional(v.nullable(shape.whole(0))),
+  localRetentionBytes: v.optional(v.nullable(shape.whole(1))),
+  stoppedTopics: v.optional(v.array(v.string())),
+  resumedTopics: v.optional(v.array(v.string())),
+  waivedTopics: v.optional(v.array(v.string())),
+  waivedGroups: v.optional(v.array(v.string())),
+  stoppedBy: v.optional(shape.oneOf('promote', 'failover', 'delete')),
 });
 
 /** Apache Kafka's client properties for the source, such as `security.protocol`. */
 export type ClientProperties = Readonly<Record<string, string>>;
 
-export const clientPropertiesShape: shape.Shape<ClientProperties> = shape.mapOf(shape.text);
+export const clientPropertiesShape: shape.Shape<ClientProperties> = shape.mapOf(v.string());
 
 /** Returns the parsed JSON or an error message. The message never quotes the text, which may be a secret. */
 export function parseStored<T extends object>(text: string, valueShape: shape.Shape<T>): T | string {
   try {
-    return valueShape(JSON.parse(text));
+    return shape.readShape(valueShape, JSON.parse(text));
   } catch (error) {
     if (error instanceof shape.ShapeError) return `${error.path || 'the value'} ${error.message}`;
     if (error instanceof SyntaxError) return 'the value must be JSON';

@@ -2,7 +2,7 @@
  * Called by generated code for the `extension` lines of the schemas. On the wire an extension is an ordinary tagged
  * field (KIP-482), which other brokers and clients skip. In a message it is an optional property.
  */
-import { type Shape, ShapeError } from '../base/json-shapes.ts';
+import { readShape, type Shape, ShapeError } from '../base/json-shapes.ts';
 import { nullIfMalformed } from './null-if-malformed.ts';
 import { ProtocolError } from './protocol-error.ts';
 import { Reader } from './reader.ts';
@@ -77,7 +77,7 @@ export function readToEnd<Element>(reader: Reader, read: (reader: Reader) => Ele
 export function readJson<Value>(reader: Reader, shape: Shape<Value>, name: string): Value {
   const bytes = reader.rest();
   try {
-    return shape(JSON.parse(decodeUtf8(bytes, 0, bytes.length)));
+    return readShape(shape, JSON.parse(decodeUtf8(bytes, 0, bytes.length)));
   } catch (error) {
     if (error instanceof ShapeError) throw new ProtocolError('bad-json', `${name}${error.path} ${error.message}`);
     if (error instanceof SyntaxError) throw new ProtocolError('bad-json', `${name} is not JSON: ${error.message}`);

@@ -1,4 +1,5 @@
 /** The response to DescribeLoad. */
+import * as v from 'valibot';
 import * as shape from '../base/json-shapes.ts';
 
 /** Bytes of records that producers sent and consumers fetched. Replication does not count. */
@@ -65,49 +66,47 @@ export interface BrokerLoad {
   readonly handoffs?: number;
 }
 
-const traffic = { bytesIn: shape.number, bytesOut: shape.number };
+const traffic = { bytesIn: shape.finite, bytesOut: shape.finite };
 
 const shardLoadShape = shape.fields<ShardLoad>({
-  sinceMs: shape.number,
-  atMs: shape.number,
-  busyMs: shape.number,
-  requests: shape.number,
-  connections: shape.number,
-  partitions: shape.listOf(
-    shape.fields<PartitionTraffic>({ topic: shape.text, partition: shape.whole(0), ...traffic }),
-  ),
-  clients: shape.listOf(
+  sinceMs: shape.finite,
+  atMs: shape.finite,
+  busyMs: shape.finite,
+  requests: shape.finite,
+  connections: shape.finite,
+  partitions: v.array(shape.fields<PartitionTraffic>({ topic: v.string(), partition: shape.whole(0), ...traffic })),
+  clients: v.array(
     shape.fields<ClientTraffic>({
-      user: shape.text,
-      clientId: shape.text,
-      host: shape.text,
-      requests: shape.number,
+      user: v.string(),
+      clientId: v.string(),
+      host: v.string(),
+      requests: shape.finite,
       ...traffic,
     }),
   ),
-  groups: shape.listOf(
+  groups: v.array(
     shape.fields<GroupTotals>({
-      group: shape.text,
-      isShare: shape.flag,
-      members: shape.orNull(shape.number),
-      records: shape.number,
-      seconds: shape.orNull(shape.number),
+      group: v.string(),
+      isShare: v.boolean(),
+      members: v.nullable(shape.finite),
+      records: shape.finite,
+      seconds: v.nullable(shape.finite),
     }),
   ),
-  delayed: shape.optional(
-    shape.listOf(
+  delayed: v.optional(
+    v.array(
       shape.fields<DelayedRecords>({
-        topic: shape.text,
+        topic: v.string(),
         partition: shape.whole(0),
-        waiting: shape.number,
-        deadLetters: shape.number,
-        nextDueMs: shape.orNull(shape.number),
+        waiting: shape.finite,
+        deadLetters: shape.finite,
+        nextDueMs: v.nullable(shape.finite),
       }),
     ),
   ),
 });
 
 export const brokerLoadShape = shape.fields<BrokerLoad>({
-  shards: shape.listOf(shape.orNull(shardLoadShape)),
-  handoffs: shape.optional(shape.number),
+  shards: v.array(v.nullable(shardLoadShape)),
+  handoffs: v.optional(shape.finite),
 });

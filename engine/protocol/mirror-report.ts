@@ -1,4 +1,5 @@
 /** The messages of DescribeMirrors and PrepareMirrorPromotion. */
+import * as v from 'valibot';
 import * as shape from '../base/json-shapes.ts';
 import { type MirrorDefinition, mirrorDefinitionShape } from '../base/mirror.ts';
 
@@ -187,47 +188,47 @@ export interface MirrorThreadCalls {
 
 const count = shape.whole(0);
 
-const texts = shape.listOf(shape.text);
+const texts = v.array(v.string());
 
 export const partitionFailureShape = shape.fields<PartitionFailure>({
   partition: count,
   reason: shape.oneOf(...(Object.keys(failureRecoveries) as FailureReason[])),
-  message: shape.text,
-  endOffset: shape.number,
-  recoveryOffset: shape.number,
+  message: v.string(),
+  endOffset: shape.finite,
+  recoveryOffset: shape.finite,
 });
 
 const topicReportShape = shape.fields<MirroredTopicReport>({
-  topic: shape.text,
+  topic: v.string(),
   aligning: count,
   mirroring: count,
   failed: count,
-  lagRecords: shape.number,
-  lagSeconds: shape.number,
-  copiedBytes: shape.number,
-  failures: shape.listOf(partitionFailureShape),
-  error: shape.orNull(shape.text),
-  unmeasured: shape.optional(count),
-  startingLate: shape.optional(count),
-  skippedOffsets: shape.optional(shape.number),
+  lagRecords: shape.finite,
+  lagSeconds: shape.finite,
+  copiedBytes: shape.finite,
+  failures: v.array(partitionFailureShape),
+  error: v.nullable(v.string()),
+  unmeasured: v.optional(count),
+  startingLate: v.optional(count),
+  skippedOffsets: v.optional(shape.finite),
 });
 
 export const sourceActivityShape = shape.fields<SourceActivity>({
-  topic: shape.text,
-  group: shape.optional(shape.text),
-  message: shape.text,
+  topic: v.string(),
+  group: v.optional(v.string()),
+  message: v.string(),
 });
 
 const syncReportShape = shape.fields<SyncReport>({
   task: shape.oneOf(...syncTasks),
-  succeededAtMs: shape.orNull(shape.number),
+  succeededAtMs: v.nullable(shape.finite),
   count,
-  error: shape.orNull(shape.text),
+  error: v.nullable(v.string()),
   skipped: texts,
-  blockers: shape.optional(texts),
-  missingCount: shape.optional(count),
-  storedSuccessMs: shape.optional(shape.number),
-  activity: shape.optional(shape.listOf(sourceActivityShape)),
+  blockers: v.optional(texts),
+  missingCount: v.optional(count),
+  storedSuccessMs: v.optional(shape.finite),
+  activity: v.optional(v.array(sourceActivityShape)),
 });
 
 const namesByLocationShape = shape.fields<NamesByLocation>({ source: texts, moving: texts, here: texts });
@@ -240,36 +241,36 @@ const locationsShape = shape.fields<MirrorLocations>({
 });
 
 export const mirrorDescriptionsShape = shape.fields<MirrorDescriptions>({
-  mirrors: shape.listOf(shape.fields<DescribedMirror>({ name: shape.text, definition: mirrorDefinitionShape })),
-  reports: shape.orNull(
-    shape.listOf(
+  mirrors: v.array(shape.fields<DescribedMirror>({ name: v.string(), definition: mirrorDefinitionShape })),
+  reports: v.nullable(
+    v.array(
       shape.fields<MirrorReport>({
-        name: shape.text,
+        name: v.string(),
         version: count,
-        topics: shape.listOf(topicReportShape),
-        sync: shape.listOf(syncReportShape),
-        fencedTopics: shape.optional(texts),
-        locations: shape.optional(locationsShape),
+        topics: v.array(topicReportShape),
+        sync: v.array(syncReportShape),
+        fencedTopics: v.optional(texts),
+        locations: v.optional(locationsShape),
       }),
     ),
   ),
-  level: shape.optional(count),
+  level: v.optional(count),
 });
 
 export const promotionRequestShape = shape.fields<PromotionRequest>({
-  mirror: shape.text,
-  fencesProducers: shape.flag,
+  mirror: v.string(),
+  fencesProducers: v.boolean(),
   quietMs: shape.whole(0, 600_000),
-  topics: shape.optional(texts),
-  waived: shape.optional(shape.fields<Waivers>({ topics: texts, groups: texts, logStarts: texts })),
-  removesFence: shape.optional(shape.flag),
-  onlyFences: shape.optional(shape.flag),
+  topics: v.optional(texts),
+  waived: v.optional(shape.fields<Waivers>({ topics: texts, groups: texts, logStarts: texts })),
+  removesFence: v.optional(v.boolean()),
+  onlyFences: v.optional(v.boolean()),
 });
 
 export const promotionCheckShape = shape.fields<PromotionCheck>({
-  blockers: shape.listOf(shape.text),
-  isFatal: shape.flag,
+  blockers: v.array(v.string()),
+  isFatal: v.boolean(),
   groupCount: count,
-  unfenced: shape.optional(texts),
-  gaps: shape.optional(texts),
+  unfenced: v.optional(texts),
+  gaps: v.optional(texts),
 });

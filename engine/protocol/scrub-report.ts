@@ -1,4 +1,5 @@
 /** The messages of the private APIs DescribeScrub and AlterScrub (docs/decisions/0056). */
+import * as v from 'valibot';
 import * as shape from '../base/json-shapes.ts';
 
 /**
@@ -72,49 +73,49 @@ export interface AlterScrubRequest {
 }
 
 const offsetFields = {
-  topic: shape.text,
+  topic: v.string(),
   partition: shape.whole(0),
   firstOffset: shape.whole(0),
   lastOffset: shape.whole(-1),
 };
-const topicsShape = shape.orNull(shape.listOf(shape.text));
+const topicsShape = v.nullable(v.array(v.string()));
 
 export const corruptionShape = shape.fields<Corruption>({
   ...offsetFields,
   state: shape.oneOf(...corruptionStates),
-  detail: shape.text,
+  detail: v.string(),
 });
 
 export const alterScrubRequestShape = shape.fields<AlterScrubRequest>({
-  start: shape.optional(
+  start: v.optional(
     shape.fields<NonNullable<AlterScrubRequest['start']>>({ topics: topicsShape, bytesPerSecond: shape.whole(0) }),
   ),
-  acceptLoss: shape.optional(shape.fields<PartitionOffsets>(offsetFields)),
-  endWaits: shape.optional(shape.flag),
+  acceptLoss: v.optional(shape.fields<PartitionOffsets>(offsetFields)),
+  endWaits: v.optional(v.boolean()),
 });
 
 export const scrubStatusShape = shape.fields<ScrubStatus>({
-  pass: shape.orNull(
+  pass: v.nullable(
     shape.fields<ScrubPass>({
-      startedMs: shape.number,
-      endedMs: shape.number,
-      isRequested: shape.flag,
+      startedMs: shape.finite,
+      endedMs: shape.finite,
+      isRequested: v.boolean(),
       topics: topicsShape,
-      totalLogs: shape.number,
-      verifiedLogs: shape.number,
-      verifiedBytes: shape.number,
-      skippedLogs: shape.number,
-      skipped: shape.listOf(shape.text),
+      totalLogs: shape.finite,
+      verifiedLogs: shape.finite,
+      verifiedBytes: shape.finite,
+      skippedLogs: shape.finite,
+      skipped: v.array(v.string()),
     }),
   ),
-  completedMs: shape.number,
-  unresolvedCount: shape.number,
-  corruptions: shape.listOf(corruptionShape),
-  waits: shape.optional(
+  completedMs: shape.finite,
+  unresolvedCount: shape.finite,
+  corruptions: v.array(corruptionShape),
+  waits: v.optional(
     shape.fields<ReplicaWaits>({
-      count: shape.number,
-      brokers: shape.listOf(shape.number),
-      partitions: shape.listOf(shape.text),
+      count: shape.finite,
+      brokers: v.array(shape.finite),
+      partitions: v.array(v.string()),
     }),
   ),
 });

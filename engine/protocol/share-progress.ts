@@ -1,3 +1,4 @@
+import * as v from 'valibot';
 import * as shape from '../base/json-shapes.ts';
 
 /** The state of a share partition's in-flight records, which only its leader knows. */
@@ -22,16 +23,14 @@ export interface ShareProgress {
 }
 
 export const shareProgressShape = shape.fields<ShareProgress>({
-  startOffset: shape.number,
-  endOffset: shape.number,
-  lockedCount: shape.number,
-  waitingCount: shape.number,
-  pausedCount: shape.number,
-  deadLetterCount: shape.number,
-  doneCount: shape.number,
-  deliveries: shape.listOf(shape.number),
-  members: shape.listOf(
-    shape.fields<ShareProgress['members'][number]>({ memberId: shape.text, lockedCount: shape.number }),
-  ),
-  deadLetterProblem: shape.orNull(shape.text),
+  startOffset: shape.finite,
+  endOffset: shape.finite,
+  lockedCount: shape.finite,
+  waitingCount: shape.finite,
+  pausedCount: shape.finite,
+  deadLetterCount: shape.finite,
+  doneCount: shape.finite,
+  deliveries: v.array(shape.finite),
+  members: v.array(shape.fields<ShareProgress['members'][number]>({ memberId: v.string(), lockedCount: shape.finite })),
+  deadLetterProblem: v.nullable(v.string()),
 });

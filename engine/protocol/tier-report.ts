@@ -1,4 +1,5 @@
 /** The remote thread's status report, for metrics and `millrace status`. */
+import * as v from 'valibot';
 import * as shape from '../base/json-shapes.ts';
 
 export type TierWork = 'copy' | 'delete' | 'read' | 'metadata';
@@ -90,31 +91,32 @@ export interface TieredSize {
 export type TierStatusResponse = TierStatus | 'silent';
 
 const figuresShape = shape.fields<TierMetrics>({
-  ...(Object.fromEntries([...tierCounters, ...tierGauges].map((name) => [name, shape.number])) as Record<
+  ...(Object.fromEntries([...tierCounters, ...tierGauges].map((name) => [name, shape.finite])) as Record<
     keyof TierMetrics,
     shape.Shape<number>
   >),
   // Release f2bcebd7 does not send it.
-  unlistedOffsets: (value) => shape.number(value ?? 0),
+  unlistedOffsets: v.nullish(shape.finite, 0),
 });
 
 const tierStatusShape = shape.fields<TierStatus>({
-  address: shape.text,
-  prefix: shape.text,
+  address: v.string(),
+  prefix: v.string(),
   layout: shape.oneOf('aiven', 'local'),
-  isLoaded: shape.flag,
+  isLoaded: v.boolean(),
   total: figuresShape,
-  problems: shape.listOf(
+  problems: v.array(
     shape.fields<TierProblem>({
       work: shape.oneOf(...(Object.keys(tierFailureMessages) as TierWork[])),
-      reason: shape.text,
-      message: shape.text,
-      sinceMs: shape.number,
+      reason: v.string(),
+      message: v.string(),
+      sinceMs: shape.finite,
     }),
   ),
-  topics: shape.optional(shape.listOf(shape.fields<TieredSize>({ topic: shape.text, sizeBytes: shape.number }))),
-  topicProperties: shape.optional(shape.listOf(shape.fields<TopicProperty>({ name: shape.text, value: shape.number }))),
+  topics: v.optional(v.array(shape.fields<TieredSize>({ topic: v.string(), sizeBytes: shape.finite }))),
+  topicProperties: v.optional(v.array(shape.fields<TopicProperty>({ name: v.string(), value: shape.finite }))),
 });
 
-export const tierStatusResponseShape: shape.Shape<TierStatusResponse> = (value) =>
-  value === 'silent' ? value : tierStatusShape(value);
+export const tierStatusResponseShape: shape.Shape<TierStatusResponse> = v.lazy((value) =>
+  value === 'silent' ? v.literal('silent') : tierStatusShape,
+);

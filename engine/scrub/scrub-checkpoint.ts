@@ -1,3 +1,4 @@
+import * as v from 'valibot';
 import { type Disk, DiskError } from '../base/disk.ts';
 import * as shape from '../base/json-shapes.ts';
 import type { Logger } from '../base/logger.ts';
@@ -28,12 +29,12 @@ export interface ScrubCheckpoint {
 }
 
 const checkpointShape = shape.fields<ScrubCheckpoint>({
-  startedMs: shape.number,
-  completedMs: shape.number,
-  position: shape.orNull(
-    shape.fields<ScrubPosition>({ topic: shape.text, partition: shape.whole(0), offset: shape.whole(0) }),
+  startedMs: shape.finite,
+  completedMs: shape.finite,
+  position: v.nullable(
+    shape.fields<ScrubPosition>({ topic: v.string(), partition: shape.whole(0), offset: shape.whole(0) }),
   ),
-  unresolved: shape.listOf(corruptionShape),
+  unresolved: v.array(corruptionShape),
 });
 
 export async function readCheckpoint(disk: Disk, logger: Logger): Promise<ScrubCheckpoint | null> {

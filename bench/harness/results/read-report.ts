@@ -1,5 +1,7 @@
 /** Reads result files, and checks their shape. */
+
 import { readFileSync, statSync } from 'node:fs';
+import * as v from 'valibot';
 import * as json from '#engine/base/json-shapes.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import type {
@@ -17,60 +19,64 @@ import { parseLines, reportOfLines } from './suite-lines.ts';
 const maxFileBytes = 256 * 1024 * 1024;
 
 const count = json.whole(0);
-const figures = json.mapOf(json.number);
-const texts = json.listOf(json.text);
-const buckets = json.listOf(json.ruled(json.listOf(count), (pair) => (pair.length === 2 ? null : 'must be a pair')));
-const round = json.fields<Round>({ startedAtMs: json.number, endedAtMs: json.number, figures });
+const figures = json.mapOf(json.finite);
+const texts = v.array(v.string());
+const buckets = v.array(v.pipe(v.array(count), v.length(2, 'must be a pair')));
+const round = json.fields<Round>({ startedAtMs: json.finite, endedAtMs: json.finite, figures });
 
 const measurement = json.fields<Measurement>({
-  name: json.text,
-  cluster: json.text,
-  workload: json.text,
-  rounds: json.ruled(json.listOf(round), (rounds) => (rounds.length > 0 ? null : 'must not be empty')),
+  name: v.string(),
+  cluster: v.string(),
+  workload: v.string(),
+  rounds: v.pipe(v.array(round), v.nonEmpty('must not be empty')),
   warnings: texts,
-  warmUp: json.optional(json.fields({ seconds: json.number, isSteady: json.flag })),
-  latency: json.optional(json.fields({ endToEnd: buckets, produce: buckets })),
-  pooled: json.optional(figures),
-  verified: json.optional(
-    json.fields<Verification>({ records: count, lost: count, duplicates: count, reordered: json.optional(count) }),
+  warmUp: v.optional(json.fields({ seconds: json.finite, isSteady: v.boolean() })),
+  latency: v.optional(json.fields({ endToEnd: buckets, produce: buckets })),
+  pooled: v.optional(figures),
+  verified: v.optional(
+    json.fields<Verification>({ records: count, lost: count, duplicates: count, reordered: v.optional(count) }),
   ),
-  partitionCount: json.optional(json.whole(1)),
-  shardCount: json.optional(json.whole(1)),
-  isTrial: json.optional(json.flag),
-  isSearched: json.optional(json.flag),
-  isPaired: json.optional(json.flag),
-  stealShare: json.optional(json.number),
-  published: json.optional(json.text),
+  partitionCount: v.optional(json.whole(1)),
+  shardCount: v.optional(json.whole(1)),
+  isTrial: v.optional(v.boolean()),
+  isSearched: v.optional(v.boolean()),
+  isPaired: v.optional(v.boolean()),
+  stealShare: v.optional(json.finite),
+  published: v.optional(v.string()),
 });
 
-const samples = json.listOf(json.fields<TimelineSample>({ seconds: json.number, figures }));
-const phases = json.optional(json.listOf(json.fields<TimelinePhase>({ seconds: json.number, name: json.text })));
+const samples = v.array(json.fields<TimelineSample>({ seconds: json.finite, figures }));
+const phases = v.optional(v.array(json.fields<TimelinePhase>({ seconds: json.finite, name: v.string() })));
 
-const reportShape = json.ruled(
+const reportShape = v.pipe(
   json.fields<BenchReport>({
     format: json.whole(1, 1) as json.Shape<1>,
-    version: json.text,
-    commit: json.optional(json.text),
-    startedAt: json.text,
+    version: v.string(),
+    commit: v.optional(v.string()),
+    startedAt: v.string(),
     generators: texts,
-    clusters: json.listOf(
+    clusters: v.array(
       json.fields<MeasuredCluster>({
-        name: json.text,
-        clusterId: json.text,
+        name: v.string(),
+        clusterId: v.string(),
         brokers: count,
-        setup: json.optional(json.text),
+        setup: v.optional(v.string()),
       }),
     ),
-    measurements: json.listOf(measurement),
-    timelines: json.listOf(json.fields<Timeline>({ name: json.text, samples, phases })),
+    measurements: v.array(measurement),
+    timelines: v.array(json.fields<Timeline>({ name: v.string(), samples, phases })),
     warnings: texts,
     failures: texts,
   }),
-  ({ clusters, measurements }) => {
-    const stray = measurements.find(({ cluster }) => !clusters.some(({ name }) => name === cluster));
-    return stray === undefined ? null : `does not list the cluster ${stray.cluster}`;
-  },
+  v.check(
+    (report) => unlistedCluster(report) === undefined,
+    ({ input }) => `does not list the cluster ${unlistedCluster(input)}`,
+  ),
 );
+
+function unlistedCluster({ clusters, measurements }: BenchReport): string | undefined {
+  return measurements.find(({ cluster }) => !clusters.some(({ name }) => name === cluster))?.cluster;
+}
 
 /** Throws CommandError. */
 export function readReport(path: string): BenchReport {
@@ -80,7 +86,7 @@ export function readReport(path: string): BenchReport {
 /** Throws CommandError. */
 export function parseReport(text: string, name: string): BenchReport {
   try {
-    return name.endsWith('.jsonl') ? reportOfLines(parseLines(text)) : reportShape(JSON.parse(text));
+    return name.endsWith('.jsonl') ? reportOfLines(parseLines(text)) : json.readShape(reportShape, JSON.parse(text));
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof json.ShapeError)) throw error;
     const fault = error instanceof json.ShapeError ? `${error.path || 'it'} ${error.message}` : error.message;

@@ -1,5 +1,6 @@
 /** Parses the result log of a checkout's benchmarks, which has one line per workload, and converts it to a report. */
 
+import * as v from 'valibot';
 import * as json from '#engine/base/json-shapes.ts';
 import { stealWarnings } from '../cluster/host-noise.ts';
 import { machineText } from '../cluster/process-stats.ts';
@@ -36,35 +37,37 @@ export interface SuiteLine {
 }
 
 /** JSON serializes NaN as null. */
-const figures: json.Shape<Figures> = (value) => {
-  const entries = Object.entries(json.mapOf(json.orNull(json.number))(value));
-  return Object.fromEntries(entries.flatMap(([name, each]) => (each === null ? [] : [[name, each]])));
-};
-const rounds = json.listOf(json.fields<SideRound>({ target: json.oneOf(...sides), figures }));
-const maybeText = json.optional(json.text);
+const figures: json.Shape<Figures> = v.pipe(
+  json.mapOf(v.nullable(json.finite)),
+  v.transform((all) =>
+    Object.fromEntries(Object.entries(all).flatMap(([name, each]) => (each === null ? [] : [[name, each]]))),
+  ),
+);
+const rounds = v.array(json.fields<SideRound>({ target: json.oneOf(...sides), figures }));
+const maybeText = v.optional(v.string());
 
 const lineShape = json.fields<SuiteLine>({
-  at: json.text,
+  at: v.string(),
   suite: maybeText,
-  workload: (value) => currentWorkloadName(json.text(value)),
+  workload: v.pipe(v.string(), v.transform(currentWorkloadName)),
   version: maybeText,
-  commit: json.text,
-  dirty: json.optional(json.flag),
+  commit: v.string(),
+  dirty: v.optional(v.boolean()),
   machine: json.fields({
-    cpu: json.text,
-    cores: json.number,
-    memoryMb: json.number,
-    system: json.text,
-    node: json.text,
+    cpu: v.string(),
+    cores: json.finite,
+    memoryMb: json.finite,
+    system: v.string(),
+    node: v.string(),
   }),
   setup: maybeText,
   peerName: maybeText,
   rounds,
-  stalled: json.optional(rounds),
-  warmth: json.optional(json.mapOf(json.fields({ seconds: json.number, isSteady: json.flag }))),
-  pooled: json.optional(json.mapOf(figures)),
-  doubts: json.optional(json.listOf(json.text)),
-  stealShare: json.optional(json.number),
+  stalled: v.optional(rounds),
+  warmth: v.optional(json.mapOf(json.fields({ seconds: json.finite, isSteady: v.boolean() }))),
+  pooled: v.optional(json.mapOf(figures)),
+  doubts: v.optional(v.array(v.string())),
+  stealShare: v.optional(json.finite),
 });
 
 /** Stored results may have the former name of a workload. */
@@ -75,7 +78,9 @@ function currentWorkloadName(name: string): string {
 /** Skips the lines of crash tests and fuzzers, which have no measurements. Throws SyntaxError or ShapeError. */
 export function parseLines(text: string): SuiteLine[] {
   const values = text.split('\n').flatMap((line) => (line.trim() === '' ? [] : [JSON.parse(line)]));
-  return values.filter((value) => sides.some((side) => value?.summary?.[side] !== undefined)).map(lineShape);
+  return values
+    .filter((value) => sides.some((side) => value?.summary?.[side] !== undefined))
+    .map((value) => json.readShape(lineShape, value));
 }
 
 export function roundValues({ rounds }: SuiteLine, side: SideName, figure: string): number[] {

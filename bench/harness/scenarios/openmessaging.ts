@@ -1,6 +1,8 @@
 /** Reads the workload files of the OpenMessaging benchmark. */
+
 import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
+import * as v from 'valibot';
 import { parseDocument } from 'yaml';
 import * as json from '#engine/base/json-shapes.ts';
 import { CommandError } from '#features/common/command-error.ts';
@@ -13,32 +15,37 @@ const maxFileBytes = 64 * 1024;
 /** The stock workloads use this rate or higher to mean unlimited. */
 const unlimitedRate = 10_000_000;
 
-const share = json.ruled(json.number, (value) => (value >= 0 && value <= 1 ? null : 'must be from 0 to 1'));
-const minutes = json.ruled(json.number, (value) => (value >= 0 && value <= 10_080 ? null : 'must be from 0 to 10080'));
+const upTo = (max: number) =>
+  v.pipe(
+    v.number(),
+    v.check((value) => value >= 0 && value <= max, `must be from 0 to ${max}`),
+  );
+const share = upTo(1);
+const minutes = upTo(10_080);
 
 const shapes = {
-  name: json.optional(json.text),
+  name: v.optional(v.string()),
   topics: json.whole(1, limits.partitions),
   partitionsPerTopic: json.whole(1, limits.partitions),
-  keyDistributor: json.optional(json.oneOf('NO_KEY', 'KEY_ROUND_ROBIN', 'RANDOM_NANO')),
+  keyDistributor: v.optional(json.oneOf('NO_KEY', 'KEY_ROUND_ROBIN', 'RANDOM_NANO')),
   messageSize: json.whole(1, limits.recordBytes),
-  payloadFile: json.optional(json.text),
-  useRandomizedPayloads: json.optional(json.flag),
-  randomBytesRatio: json.optional(share),
+  payloadFile: v.optional(v.string()),
+  useRandomizedPayloads: v.optional(v.boolean()),
+  randomBytesRatio: v.optional(share),
   // Ignored: the records of a batch always have distinct values.
-  randomizedPayloadPoolSize: json.optional(json.whole(0)),
+  randomizedPayloadPoolSize: v.optional(json.whole(0)),
   subscriptionsPerTopic: json.whole(1, limits.subscriptions),
   producersPerTopic: json.whole(1, limits.clients),
   consumerPerSubscription: json.whole(1, limits.clients),
   producerRate: json.whole(0, limits.rate),
-  consumerBacklogSizeGB: json.optional(json.whole(0)),
+  consumerBacklogSizeGB: v.optional(json.whole(0)),
   // A backlog is always drained completely.
-  backlogDrainRatio: json.optional(share),
+  backlogDrainRatio: v.optional(share),
   testDurationMinutes: minutes,
-  warmupDurationMinutes: json.optional(minutes),
+  warmupDurationMinutes: v.optional(minutes),
 };
 
-type Fields = { readonly [Key in keyof typeof shapes]: ReturnType<(typeof shapes)[Key]> };
+type Fields = { readonly [Key in keyof typeof shapes]: v.InferOutput<(typeof shapes)[Key]> };
 
 export interface WorkloadFile {
   readonly name: string;
@@ -79,7 +86,7 @@ export function parseWorkload(text: string, path: string): Fields {
   if (document.errors.length > 0) throw refuse(document.errors[0].message.split('\n')[0]);
   try {
     const value: unknown = document.toJS();
-    const fields = json.fields<Fields>(shapes)(value);
+    const fields = json.readShape(json.fields<Fields>(shapes), value);
     const unknown = Object.keys(value as object).find((key) => !Object.hasOwn(shapes, key));
     if (unknown !== undefined) throw refuse(`the setting ${unknown} is not supported`);
     return fields;

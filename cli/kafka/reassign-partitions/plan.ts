@@ -1,9 +1,10 @@
 /** Reassignment plan files. */
+import * as v from 'valibot';
 import { partitionName } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { duplicatesOf } from '../../kit/duplicates-of.ts';
-import { JsonFields, parseJson } from '../../kit/json-fields.ts';
+import { integer, list, object, parseJson, string, version } from '../../kit/json-fields.ts';
 
 export interface PartitionAssignment extends TopicPartition {
   /** Node ids, the preferred leader first. */
@@ -13,6 +14,15 @@ export interface PartitionAssignment extends TopicPartition {
 }
 
 export const anyDirectory = 'any';
+
+const plannedPartition = object({
+  replicas: list(integer),
+  log_dirs: v.optional(list(string)),
+  topic: string,
+  partition: integer,
+});
+const planFile = object({ version, partitions: v.optional(list(plannedPartition), []) });
+const topicsFile = object({ version, topics: v.optional(list(object({ topic: string })), []) });
 
 /** Sorted by topic and partition. The last entry of a duplicated partition wins. Throws CommandError. */
 export function parsePlan(text: string): PartitionAssignment[] {
@@ -42,30 +52,25 @@ export function parsePlanToExecute(text: string): PartitionAssignment[] {
 }
 
 function readPartitions(text: string): PartitionAssignment[] {
-  const file = readVersion1(text);
-  return !file.has('partitions') ? [] : file.objects('partitions').map(readPartition);
+  return parseJson(planFile, text).partitions.map(readPartition);
 }
 
-function readPartition(fields: JsonFields): PartitionAssignment {
-  const replicas = fields.integers('replicas');
-  const directories = fields.has('log_dirs') ? fields.strings('log_dirs') : replicas.map(() => anyDirectory);
-  const placed = { topic: fields.string('topic'), partition: fields.integer('partition'), replicas, directories };
+function readPartition({
+  topic,
+  partition,
+  replicas,
+  log_dirs,
+}: v.InferOutput<typeof plannedPartition>): PartitionAssignment {
+  const directories = log_dirs ?? replicas.map(() => anyDirectory);
+  const placed = { topic, partition, replicas, directories };
   if (replicas.length === directories.length) return placed;
   const both = `replicas list [${replicas.join(', ')}] is different from size of log dirs list [${directories.join(', ')}]`;
   throw new CommandError(`Size of ${both} for partition ${partitionName(placed)}`);
 }
 
-function readVersion1(text: string): JsonFields {
-  const file = new JsonFields(parseJson(text));
-  const version = file.has('version') ? file.integer('version') : 1;
-  if (version !== 1) throw new CommandError(`Not supported version field value ${version}`);
-  return file;
-}
-
 /** Names of the topics to move. Throws CommandError. */
 export function parseTopics(text: string): string[] {
-  const file = readVersion1(text);
-  const topics = !file.has('topics') ? [] : file.objects('topics').map((each) => each.string('topic'));
+  const topics = parseJson(topicsFile, text).topics.map(({ topic }) => topic);
   const twice = duplicatesOf(topics);
   if (twice.length === 0) return topics.sort();
   throw new CommandError(`List of topics to reassign contains duplicate entries: [${twice.join(', ')}]`);

@@ -8,7 +8,7 @@
  *     locks/NAME      running commands, and the checkpoints of unfinished backups
  */
 
-import type { Shape } from '#engine/base/json-shapes.ts';
+import { readShape, type Shape } from '#engine/base/json-shapes.ts';
 import { listAll, type ObjectStore, readAll, StoreError } from '#engine/base/object-store.ts';
 import type { SegmentStore, StoredSegment } from '#engine/base/segment-store.ts';
 import { AivenLayout } from '#engine/buckets/aiven/aiven-layout.ts';
@@ -135,7 +135,7 @@ export class BackupDestination {
   }
 
   async writeManifest(manifest: Manifest): Promise<void> {
-    await this.objects.put(folders.backups + manifest.id, encodeDocument(manifestShape(manifest)));
+    await this.objects.put(folders.backups + manifest.id, encodeDocument(readShape(manifestShape, manifest)));
   }
 
   /** Parts in `known` were just read, and are not written again. */
@@ -162,7 +162,7 @@ export class BackupDestination {
 
   /** Validates the part first, so that nothing unreadable is written. */
   private async writePart<T>(value: T, shape: Shape<T>, known: readonly PartName[]): Promise<PartName> {
-    const { name, bytes } = encodePart(shape(value));
+    const { name, bytes } = encodePart(readShape(shape, value));
     if (!known.includes(name)) await this.objects.put(folders.parts + name, bytes());
     return name;
   }

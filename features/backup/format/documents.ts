@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { type Shape, ShapeError } from '#engine/base/json-shapes.ts';
+import { readShape, type Shape, ShapeError } from '#engine/base/json-shapes.ts';
 import { keyIdIn } from '#engine/buckets/encrypted-store.ts';
 import { CommandError } from '../../common/command-error.ts';
 
@@ -60,7 +60,7 @@ function jsonOf(value: unknown): string {
 function verifyAndParse<T>(json: string, checksum: string, shape: Shape<T>, name: string): T {
   if (hash('sha256', json) !== checksum) throw new DamagedBackup(`${name} is damaged: its checksum is wrong`);
   try {
-    return shape(JSON.parse(json));
+    return readShape(shape, JSON.parse(json));
   } catch (error) {
     if (error instanceof ShapeError) throw new DamagedBackup(`${name} is damaged: ${error.path} ${error.message}`);
     if (error instanceof SyntaxError) throw new DamagedBackup(`${name} is damaged: it is not JSON`);

@@ -1,19 +1,7 @@
 /** Validates a backup's objects. Names used in object keys have strict formats. */
+import * as v from 'valibot';
 import type { EntityLimits } from '#client/quotas.ts';
-import {
-  fields,
-  flag,
-  listOf,
-  mapOf,
-  matching,
-  number,
-  oneOf,
-  optional,
-  orNull,
-  ruled,
-  text,
-  whole,
-} from '#engine/base/json-shapes.ts';
+import { fields, finite, mapOf, oneOf, whole } from '#engine/base/json-shapes.ts';
 import type { SegmentEpoch } from '#engine/base/segment-store.ts';
 import type { AclContent } from '#engine/security/acl-filter.ts';
 import type * as format from './manifest.ts';
@@ -27,6 +15,8 @@ const timeMs = whole(0, 8.64e15);
 const epoch = whole(-1, maxInt32);
 const partition = whole(0, maxInt32);
 const crc = whole(0, 0xffff_ffff);
+const text = v.string();
+const matching = (expected: string, pattern: RegExp) => v.pipe(text, v.regex(pattern, `must be ${expected}`));
 const backupId = matching('the id of a backup', backupIdPattern);
 const uuid = matching('22 characters of base64url', /^[\w-]{22}$/);
 const topicName = matching('the name of a topic', /^(?!\.\.?$)[\w.-]{1,249}$/);
@@ -42,7 +32,7 @@ const topic = fields<format.TopicEntry>({
   configs: mapOf(text),
   sizeBytes: count,
   segmentCount: count,
-  parts: listOf(partName),
+  parts: v.array(partName),
 });
 
 export const manifestShape = fields<format.Manifest>({
@@ -50,16 +40,17 @@ export const manifestShape = fields<format.Manifest>({
   clusterId: text,
   takenAtMs: timeMs,
   finishedAtMs: timeMs,
-  selection: orNull(listOf(text)),
+  selection: v.nullable(v.array(text)),
   highestProducerId: producerId,
-  topics: ruled(listOf(topic), (all) =>
-    new Set(all.map(({ name }) => name)).size < all.length ? 'names a topic twice' : null,
+  topics: v.pipe(
+    v.array(topic),
+    v.check((all) => new Set(all.map(({ name }) => name)).size === all.length, 'names a topic twice'),
   ),
-  internalTopicIds: optional(listOf(uuid)),
+  internalTopicIds: v.optional(v.array(uuid)),
   groups: partName,
   access: partName,
   addedBytes: count,
-  warnings: listOf(text),
+  warnings: v.array(text),
 });
 
 const segment = fields<format.SegmentEntry>({
@@ -67,12 +58,12 @@ const segment = fields<format.SegmentEntry>({
   startOffset: count,
   endOffset: count,
   sizeBytes: whole(1, maxInt32),
-  maxTimestampMs: number,
-  leaderEpochs: listOf(fields<SegmentEpoch>({ epoch, startOffset: count })),
-  hasAborts: flag,
-  hasDelayMarks: flag,
-  hasGaps: optional(flag),
-  checksums: orNull(fields({ log: crc, indexes: crc })),
+  maxTimestampMs: finite,
+  leaderEpochs: v.array(fields<SegmentEpoch>({ epoch, startOffset: count })),
+  hasAborts: v.boolean(),
+  hasDelayMarks: v.boolean(),
+  hasGaps: v.optional(v.boolean()),
+  checksums: v.nullable(fields({ log: crc, indexes: crc })),
 });
 
 const partitionEntry = fields<format.PartitionEntry>({
@@ -80,8 +71,8 @@ const partitionEntry = fields<format.PartitionEntry>({
   startOffset: count,
   endOffset: count,
   leaderEpoch: epoch,
-  segments: listOf(segment),
-  openTransactions: listOf(fields<format.OpenTransaction>({ producerId, producerEpoch: epoch, firstOffset: count })),
+  segments: v.array(segment),
+  openTransactions: v.array(fields<format.OpenTransaction>({ producerId, producerEpoch: epoch, firstOffset: count })),
   base: fields({ takenAtMs: timeMs, sizeBytes: count }),
 });
 
@@ -96,20 +87,28 @@ function gapIn({ startOffset, endOffset, segments }: format.PartitionEntry): str
   return next === endOffset ? null : `ends at offset ${endOffset}, and its segments at ${next}`;
 }
 
-export const partitionsShape = fields<format.PartitionsPart>({ partitions: listOf(ruled(partitionEntry, gapIn)) });
+const gaplessPartition = v.pipe(
+  partitionEntry,
+  v.check(
+    (entry) => gapIn(entry) === null,
+    ({ input }) => gapIn(input)!,
+  ),
+);
+
+export const partitionsShape = fields<format.PartitionsPart>({ partitions: v.array(gaplessPartition) });
 
 export const checkpointShape = fields<format.Checkpoint>({
   writtenAtMs: timeMs,
   highestProducerId: producerId,
-  partitions: listOf(
-    fields<format.CheckpointedPartition>({ topicId: uuid, takenAtMs: timeMs, entry: ruled(partitionEntry, gapIn) }),
+  partitions: v.array(
+    fields<format.CheckpointedPartition>({ topicId: uuid, takenAtMs: timeMs, entry: gaplessPartition }),
   ),
 });
 
-const transaction = optional(
-  fields<format.CommitTransaction>({ producerId, producerEpoch: epoch, timeMs: number, markerEpoch: epoch }),
+const transaction = v.optional(
+  fields<format.CommitTransaction>({ producerId, producerEpoch: epoch, timeMs: finite, markerEpoch: epoch }),
 );
-const history = listOf(fields<format.Commit>({ timeMs: number, offset: count, transaction }));
+const history = v.array(fields<format.Commit>({ timeMs: finite, offset: count, transaction }));
 
 const groupOffset = fields<format.GroupOffset>({
   topic: topicName,
@@ -117,7 +116,7 @@ const groupOffset = fields<format.GroupOffset>({
   offset: count,
   leaderEpoch: epoch,
   metadata: text,
-  timeMs: number,
+  timeMs: finite,
   logOffset: whole(-1),
   transaction,
   history,
@@ -125,20 +124,22 @@ const groupOffset = fields<format.GroupOffset>({
 
 const group = fields<format.GroupEntry>({
   name: text,
-  type: orNull(oneOf('classic', 'consumer', 'streams', 'share')),
+  type: v.nullable(oneOf('classic', 'consumer', 'streams', 'share')),
   configs: mapOf(text),
-  offsets: listOf(groupOffset),
+  offsets: v.array(groupOffset),
 });
 
 export const groupsShape = fields<format.GroupsPart>({
-  groups: listOf(group),
+  groups: v.array(group),
   historyFromMs: timeMs,
   historyStepMs: count,
-  incompleteUntilMs: optional(number),
-  deleted: optional(
-    listOf(fields<format.OffsetTombstone>({ group: text, topic: topicName, partition, history, deletedAtMs: number })),
+  incompleteUntilMs: v.optional(finite),
+  deleted: v.optional(
+    v.array(fields<format.OffsetTombstone>({ group: text, topic: topicName, partition, history, deletedAtMs: finite })),
   ),
-  resume: orNull(fields({ topicId: uuid, partitions: listOf(fields<format.LogPosition>({ offset: count, epoch })) })),
+  resume: v.nullable(
+    fields({ topicId: uuid, partitions: v.array(fields<format.LogPosition>({ offset: count, epoch })) }),
+  ),
 });
 
 const code = whole(0, 127);
@@ -163,9 +164,9 @@ const user = fields<format.UserCredential>({
 });
 
 export const accessShape = fields<format.AccessPart>({
-  acls: orNull(listOf(rule)),
-  users: listOf(user),
-  quotas: listOf(fields<EntityLimits>({ entity: mapOf(orNull(text)), limits: mapOf(number) })),
+  acls: v.nullable(v.array(rule)),
+  users: v.array(user),
+  quotas: v.array(fields<EntityLimits>({ entity: mapOf(v.nullable(text)), limits: mapOf(finite) })),
 });
 
-export const pinShape = fields<format.Pin>({ backupId, clusterId: text, topics: listOf(text), createdAtMs: timeMs });
+export const pinShape = fields<format.Pin>({ backupId, clusterId: text, topics: v.array(text), createdAtMs: timeMs });

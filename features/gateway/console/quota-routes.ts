@@ -1,24 +1,23 @@
+import * as v from 'valibot';
 import { allQuotas, changeQuotas } from '#client/quotas.ts';
-import { HttpError } from '../../common/http-error.ts';
 import { RawNumber } from '../http/json-text.ts';
 import { Reply, type Route, withBody } from '../http/route.ts';
-import { mapOf, nullable, object, type Shape, text } from '../http/shapes.ts';
+import { mapOf, object, text } from '../http/shapes.ts';
 import type { ConsoleServices } from './services.ts';
 
 const path = '/console/api/quotas';
 
 /** Allows fractions, such as a request percentage of 12.5. */
-const limit: Shape<number> = {
-  schema: { type: 'number' },
-  read: (value, name) => {
-    const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof RawNumber;
-    const number = isNumber ? Number(value) : Number.NaN;
-    if (!Number.isFinite(number)) throw new HttpError(422, `${name} is not a number`);
-    return number;
-  },
-};
+const limit = v.pipe(
+  v.unknown(),
+  v.transform((value) =>
+    typeof value === 'number' || typeof value === 'bigint' || value instanceof RawNumber ? Number(value) : Number.NaN,
+  ),
+  v.check((value) => Number.isFinite(value), 'is not a number'),
+  v.metadata({ type: 'number' }),
+);
 
-const changedQuota = object({ entity: mapOf(nullable(text)), limits: mapOf(nullable(limit)) });
+const changedQuota = object({ entity: mapOf(v.nullable(text)), limits: mapOf(v.nullable(limit)) });
 
 /** Quotas. An entity is an object such as `{"user": "alice", "client-id": null}`, where null is the default entity. */
 export function quotaRoutes({ client }: ConsoleServices): Route[] {

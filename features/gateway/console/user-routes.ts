@@ -6,20 +6,14 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { type ScramMechanism, scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
 import { HttpError } from '../../common/http-error.ts';
 import { Reply, type Route, withBody } from '../http/route.ts';
-import { filledText, object, oneOf, optional, type Shape } from '../http/shapes.ts';
+import { converted, filledText, object, oneOf, optional } from '../http/shapes.ts';
 import { requiredText } from './query.ts';
 import type { ConsoleServices } from './services.ts';
 
 const path = '/console/api/users';
 
 /** Validation errors never echo the value. */
-const secret: Shape<string> = {
-  schema: { type: 'string', minLength: 1 },
-  read: (value) => {
-    if (typeof value !== 'string' || value === '') throw new HttpError(422, 'password is required');
-    return value;
-  },
-};
+const secret = converted((value) => (typeof value === 'string' ? value : ''), filledText);
 
 const newPassword = object({ name: filledText, password: secret });
 const newUser = object({

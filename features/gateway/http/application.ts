@@ -8,6 +8,7 @@ import { inAcceptedCoding } from './content-coding.ts';
 import { HeldBodies } from './held-bodies.ts';
 import { readJsonText, writeJson } from './json-text.ts';
 import { type BodySource, type Call, Reply, type Route } from './route.ts';
+import { isOptional, readValue } from './shapes.ts';
 
 export interface RouteGroup {
   readonly routes: readonly Route[];
@@ -243,9 +244,8 @@ function callOf({ request, bytes, part, hold, route, maxBodyBytes }: CallSource)
     const value =
       text.trim() === '' ? undefined : readJsonText(text, 'the body', { counted: (count) => hold(count * valueBytes) });
     if (route.body === undefined) return value;
-    if (value === undefined && route.body.isOptional !== true)
-      throw new HttpError(422, 'Payload error. The body is empty.');
-    return route.body.read(value, 'the body');
+    if (value === undefined && !isOptional(route.body)) throw new HttpError(422, 'Payload error. The body is empty.');
+    return readValue(route.body, value, 'the body');
   };
   let body: Promise<unknown> | undefined;
   return {

@@ -2,11 +2,12 @@
  * Shapes with the default coercions of Jackson, which reads the requests of Confluent's proxy and registry. Scripts that
  * were written for those quote numbers, for example. The console's API uses the strict shapes.
  */
+import * as v from 'valibot';
 import { RawNumber } from './json-text.ts';
 import * as strict from './shapes.ts';
 
 /** Numbers and booleans are read as their text. */
-export const text: strict.Shape<string> = { ...strict.scalar, schema: strict.text.schema };
+export const text: strict.Shape<string> = v.pipe(strict.scalar, v.metadata({ type: 'string' }));
 
 /** Also accepts the words in quotes, and any integer, which is true unless it is 0. */
 export const flag = coerced(strict.flag, (value) => {
@@ -28,23 +29,19 @@ export function oneOf<const Word extends string>(...words: readonly Word[]): str
     return words.find((each, index) => word === each || word === String(index)) ?? value;
   };
   // An empty text is an error in an enum, so that it cannot select a default such as the operation SET.
-  return { ...coerced(strict.oneOf(...words), toWord), meansNull: () => false };
+  return strict.converted(toWord, strict.oneOf(...words));
 }
 
-const parsedTime = coerced(strict.time, (value) => trimmed(value) || value);
 const maxSeconds = 8.64e12;
 
 /** A number, with or without quotes, counts seconds since the epoch, as it does for Java's Instant. */
-export const time: strict.Shape<number> = {
-  ...parsedTime,
-  read: (value, name) => {
-    const isNumber = typeof value === 'number' || value instanceof RawNumber || /^-?\d+(\.\d+)?$/.test(trimmed(value));
-    const seconds = isNumber ? Number(value) : Number.NaN;
-    // Rounding to microseconds first keeps 1.001 from becoming 1,000 ms. Negative timestamps have special meanings.
-    if (seconds >= 0 && seconds <= maxSeconds) return Math.floor(Math.round(seconds * 1e6) / 1000);
-    return parsedTime.read(value, name);
-  },
-};
+export const time = coerced(strict.time, (value) => {
+  const isNumber = typeof value === 'number' || value instanceof RawNumber || /^-?\d+(\.\d+)?$/.test(trimmed(value));
+  const seconds = isNumber ? Number(value) : Number.NaN;
+  // Rounding to microseconds first keeps 1.001 from becoming 1,000 ms. Negative timestamps have special meanings.
+  if (seconds >= 0 && seconds <= maxSeconds) return new Date(Math.floor(Math.round(seconds * 1e6) / 1000));
+  return trimmed(value) || value;
+});
 
 /** Parses an integer in quotes, and truncates a fraction that has none. Other values are returned as they are. */
 function toInteger(value: unknown): unknown {
@@ -56,11 +53,7 @@ function toInteger(value: unknown): unknown {
 
 /** `coerce` returns a value that it cannot convert unchanged, so that the strict shape reports it. */
 function coerced<Value>(shape: strict.Shape<Value>, coerce: (value: unknown) => unknown): strict.Shape<Value> {
-  return {
-    schema: shape.schema,
-    meansNull: (value) => typeof value === 'string' && ['', 'null'].includes(value.trim()),
-    read: (value, name) => shape.read(coerce(value), name),
-  };
+  return { ...strict.converted(coerce, shape), readsBlankAsNull: true };
 }
 
 /** Empty for values other than strings. */

@@ -1,4 +1,6 @@
+import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema';
 import type { Route } from './route.ts';
+import { isOptional, type Shape } from './shapes.ts';
 
 /** Matches path parameters. A colon inside a segment is part of an action name, as in `records:batch`. */
 const named = /(?<=\/):([a-z]+)/g;
@@ -33,12 +35,31 @@ function describeRoute({ path, summary, query = {}, body, bodyTypes }: Route): o
   };
 }
 
-function describeBody(
-  { schema, isOptional }: NonNullable<Route['body']>,
-  types: readonly string[] = ['application/json'],
-): object {
-  return {
-    required: isOptional !== true,
-    content: Object.fromEntries(types.map((type) => [type, { schema }])),
-  };
+function describeBody(body: Shape<unknown>, types: readonly string[] = ['application/json']): object {
+  const schema = jsonSchemaOf(body);
+  return { required: !isOptional(body), content: Object.fromEntries(types.map((type) => [type, { schema }])) };
+}
+
+/** Describes the last schema of each pipe. The conversions and checks that JSON Schema cannot express are left out. */
+export function jsonSchemaOf(shape: Shape<unknown>): JsonSchema {
+  const { $schema: _, ...schema } = toJsonSchema(shape, {
+    typeMode: 'output',
+    errorMode: 'ignore',
+    overrideSchema: ({ valibotSchema: each, jsonSchema }) => {
+      if (each.type !== 'map') return simplified(jsonSchema);
+      return {
+        type: 'object',
+        additionalProperties: jsonSchemaOf((each as typeof each & { value: Shape<unknown> }).value),
+      };
+    },
+  });
+  return schema;
+}
+
+/** Writes "this or null" as a list of types, which generators of clients turn into an optional field. */
+function simplified({ required, ...schema }: JsonSchema): JsonSchema {
+  const [first, second] = (schema.anyOf ?? []) as JsonSchema[];
+  if (second?.type !== 'null') return { ...schema, ...(required?.length && { required }) };
+  if (first.type === undefined) return first.anyOf === undefined ? first : schema;
+  return { ...first, type: [first.type, 'null' as const].flat(), ...(first.enum && { enum: [...first.enum, null] }) };
 }

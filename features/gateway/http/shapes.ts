@@ -1,215 +1,150 @@
+/**
+ * Valibot schemas for the bodies of requests. The same schema validates a body and documents it in `/openapi.json`, so
+ * the two cannot diverge. A schema's message says what the value must be. Status codes match Confluent's: 422 for
+ * unknown or missing fields, 400 for wrong types.
+ */
+import * as v from 'valibot';
+import * as json from '#engine/base/json-shapes.ts';
 import { HttpError } from '../../common/http-error.ts';
 import { RawNumber, writeJson } from './json-text.ts';
 
-/**
- * The expected shape of a JSON value in a request. The same shape validates a body and documents it in `/openapi.json`,
- * so the two cannot diverge. Status codes match Confluent's: 422 for unknown or missing fields, 400 for wrong types.
- */
-export interface Shape<Value> {
-  /** The equivalent JSON Schema. */
-  readonly schema: Readonly<Record<string, unknown>>;
-  /** The field may be missing. */
-  readonly isOptional?: true;
-  /** Whether another value, such as an empty text, counts as null in an optional field. */
-  readonly meansNull?: (value: unknown) => boolean;
-  /** `value` is undefined if the field `name` is missing. Throws HttpError. */
-  read(value: unknown, name: string): Value;
-}
+export type Shape<Value> = json.Shape<Value> & {
+  /** In an optional field, an empty text and the text `null` count as null. */
+  readonly readsBlankAsNull?: boolean;
+};
 
-export type ValueOf<Kind> = Kind extends Shape<infer Value> ? Value : never;
+export type ValueOf<Kind extends Shape<unknown>> = v.InferOutput<Kind>;
 
 type Fields = Readonly<Record<string, Shape<unknown>>>;
+type ValuesOf<Known extends Fields> = { readonly [Name in keyof Known]: v.InferOutput<Known[Name]> };
 
-/** An object with these fields and no others. */
-export function object<Known extends Fields>(
-  fields: Known,
-): Shape<{ readonly [Name in keyof Known]: ValueOf<Known[Name]> }> {
-  const known = Object.entries(fields);
-  const required = known.filter(([, { isOptional }]) => isOptional !== true).map(([name]) => name);
-  const properties = Object.fromEntries(known.map(([name, { schema }]) => [name, schema]));
-  return {
-    schema: {
-      type: 'object',
-      properties,
-      ...(required.length > 0 && { required }),
-      additionalProperties: false,
-    },
-    read: (value, name) => {
-      if (!isObject(value)) return throwInvalidField(value, name, 'an object');
-      for (const given of Object.keys(value)) {
-        if (!Object.hasOwn(fields, given)) throw new HttpError(422, `Unrecognized field: ${given.slice(0, 100)}`);
-      }
-      const result: Record<string, unknown> = {};
-      for (const [field, shape] of known) result[field] = shape.read(value[field], field);
-      return result as { [Name in keyof Known]: ValueOf<Known[Name]> };
-    },
-  };
+/** A separate class, because some APIs use a different error code for a missing field. */
+export class MissingField extends HttpError {}
+
+/** `whole` names the value in an error that concerns no field. Throws HttpError for the first fault. */
+export function readValue<Value>(shape: Shape<Value>, value: unknown, whole: string): Value {
+  const result = v.safeParse(shape, value, { abortEarly: true });
+  if (result.success) return result.output;
+  const [{ type, input, message, path }] = result.issues;
+  const name = path?.findLast((step) => step.type !== 'array')?.key ?? whole;
+  if (type === 'raw_check') throw new HttpError(422, message);
+  if (['check', 'non_empty', 'min_length', 'max_length'].includes(type)) throw new HttpError(422, `${name} ${message}`);
+  if (input === undefined || input === null) throw new MissingField(422, `${name} is missing: it must be ${message}`);
+  throw new HttpError(400, `${name} must be ${message}, not ${writeJson(input).slice(0, 100)}`);
 }
 
+const anyObject = v.custom<unknown>(
+  (value) => typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof RawNumber),
+  'an object',
+);
+
 /** An object with these fields. Others are ignored, as by Confluent's registry, whose newer clients add fields. */
-export function openObject<Known extends Fields>(fields: Known): ReturnType<typeof object<Known>> {
-  const strict = object(fields);
-  const { additionalProperties: _, ...schema } = strict.schema;
-  const known = (value: object): object =>
-    Object.fromEntries(Object.entries(value).filter(([name]) => Object.hasOwn(fields, name)));
-  return { schema, read: (value, name) => strict.read(isObject(value) ? known(value) : value, name) };
+export function openObject<Known extends Fields>(fields: Known): Shape<ValuesOf<Known>> {
+  // With all keys present, the error for a missing field comes from its own schema, and says what the field must be.
+  const missing = Object.fromEntries(Object.keys(fields).map((name) => [name, undefined]));
+  const withAllKeys = v.transform((value: unknown) => ({ ...missing, ...(value as object) }));
+  return v.pipe(anyObject, withAllKeys, v.object<Fields>(fields)) as Shape<ValuesOf<Known>>;
+}
+
+/** An object with these fields and no others. `v.strictObject` would report a misspelt field as a missing one. */
+export function object<Known extends Fields>(fields: Known): Shape<ValuesOf<Known>> {
+  const onlyKnownKeys = v.rawCheck<unknown>(({ dataset, addIssue }) => {
+    const unknown = Object.keys(dataset.value as object).find((name) => !Object.hasOwn(fields, name));
+    if (unknown !== undefined) addIssue({ message: `Unrecognized field: ${unknown.slice(0, 100)}` });
+  });
+  return v.pipe(anyObject, onlyKnownKeys, openObject(fields), v.metadata({ additionalProperties: false }));
 }
 
 /** An object with arbitrary keys. */
 export function mapOf<Value>(values: Shape<Value>): Shape<Readonly<Record<string, Value>>> {
-  return {
-    schema: { type: 'object', additionalProperties: values.schema },
-    read: (value, name) => {
-      if (!isObject(value)) return throwInvalidField(value, name, 'an object');
-      return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, values.read(each, key)]));
-    },
-  };
+  return v.pipe(anyObject, json.mapOf(values));
 }
 
 export function listOf<Item>(items: Shape<Item>, min = 0, max = Number.MAX_SAFE_INTEGER): Shape<readonly Item[]> {
+  const message = ({ received }: v.BaseIssue<unknown>): string => `must have ${min} to ${max} items, not ${received}`;
+  // The length comes first, so that the items of a list that is too long are not looked at.
+  const anyList = v.pipe(
+    v.custom<unknown[]>(Array.isArray, 'a list'),
+    v.minLength(min, message),
+    v.maxLength(max, message),
+  );
   const limits = { ...(min > 0 && { minItems: min }), ...(max < Number.MAX_SAFE_INTEGER && { maxItems: max }) };
-  return {
-    schema: { type: 'array', items: items.schema, ...limits },
-    read: (value, name) => {
-      if (!Array.isArray(value)) return throwInvalidField(value, name, 'a list');
-      if (value.length < min || value.length > max)
-        throw new HttpError(422, `${name} must have ${min} to ${max} items, not ${value.length}`);
-      return value.map((each) => items.read(each, name));
-    },
-  };
-}
-
-/** The field may be missing. Null means the same, because Java's clients write null for fields that are not set. */
-export function optional<Value>(shape: Shape<Value>): Shape<Value | undefined> {
-  return {
-    schema: orNull(shape.schema),
-    isOptional: true,
-    read: (value, name) => (value === undefined || isNull(shape, value) ? undefined : shape.read(value, name)),
-  };
+  return v.pipe(anyList, v.array(items), v.metadata(limits));
 }
 
 /** An optional field where null is distinct: omitting it keeps a setting, and null removes it. */
 export function settable<Value>(shape: Shape<Value>): Shape<Value | null | undefined> {
-  return {
-    ...optional(shape),
-    read: (value, name) => (value === undefined ? value : isNull(shape, value) ? null : shape.read(value, name)),
-  };
+  if (shape.readsBlankAsNull !== true) return v.nullish(shape);
+  const blankToNull = (value: unknown) =>
+    typeof value === 'string' && ['', 'null'].includes(value.trim()) ? null : value;
+  return v.pipe(v.nullish(v.unknown()), v.transform(blankToNull), v.nullish(shape));
 }
 
-export function nullable<Value>(shape: Shape<Value>): Shape<Value | null> {
-  return {
-    schema: orNull(shape.schema),
-    read: (value, name) => (value === null ? null : shape.read(value, name)),
-  };
+/** The field may be missing. Null means the same, because Java's clients write null for fields that are not set. */
+export function optional<Value>(shape: Shape<Value>): Shape<Value | undefined> {
+  return v.pipe(
+    settable(shape),
+    v.transform((value) => value ?? undefined),
+  );
 }
 
-function isNull(shape: Shape<unknown>, value: unknown): boolean {
-  return value === null || shape.meansNull?.(value) === true;
+export function isOptional(shape: Shape<unknown>): boolean {
+  return shape.type === 'nullish';
 }
 
-export const text = primitive({ type: 'string' }, 'a text', (value): value is string => typeof value === 'string');
-export const flag = primitive(
-  { type: 'boolean' },
-  'true or false',
-  (value): value is boolean => typeof value === 'boolean',
-);
+/** Converts a value before `shape` checks it. A value that cannot be converted must be returned as it is. */
+export function converted<Value>(convert: (value: unknown) => unknown, shape: Shape<Value>): Shape<Value> {
+  return v.pipe(v.unknown(), v.transform(convert), shape);
+}
 
-export const filledText: Shape<string> = {
-  schema: { type: 'string', minLength: 1 },
-  read: (value, name) => {
-    const found = text.read(value, name);
-    if (found === '') throw new HttpError(422, `${name} is required`);
-    return found;
-  },
-};
+export const text = v.string('a text');
+export const filledText = v.pipe(text, v.nonEmpty('is required'));
+export const flag = v.boolean('true or false');
 
 /** Any JSON value, including null. */
-export const anything: Shape<unknown> = {
-  schema: {},
-  read: (value, name) => (value === undefined ? throwInvalidField(value, name, 'a value') : value),
-};
+export const anything = v.custom<unknown>((value) => value !== undefined, 'a value');
 
 /** A string. Numbers and booleans are converted, to allow configs such as `"value": 5000`. */
-export const scalar: Shape<string> = {
-  schema: { type: ['string', 'number', 'boolean'] },
-  read: (value, name) => {
-    const isText = ['string', 'number', 'bigint', 'boolean'].includes(typeof value) || value instanceof RawNumber;
-    return isText ? String(value) : throwInvalidField(value, name, 'a text');
-  },
-};
+export const scalar = v.pipe(
+  converted(
+    (value) =>
+      ['number', 'bigint', 'boolean'].includes(typeof value) || value instanceof RawNumber ? String(value) : value,
+    text,
+  ),
+  v.metadata({ type: ['string', 'number', 'boolean'] }),
+);
 
-/** An integer, by default within the safe 53-bit range. */
+/** An integer, by default within the safe 53-bit range. 5.0 counts as an integer. */
 export function integer(min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER): Shape<number> {
-  const limits = {
-    ...(min > Number.MIN_SAFE_INTEGER && { minimum: min }),
-    ...(max < Number.MAX_SAFE_INTEGER && { maximum: max }),
-  };
-  const expected = `a whole number${rangeText(min, max)}`;
-  return {
-    schema: { type: 'integer', ...limits },
-    read: (value, name) => {
-      // 5.0 counts as an integer.
-      const number = value instanceof RawNumber ? Number(value) : value;
-      const isWhole = Number.isSafeInteger(number) && (number as number) >= min && (number as number) <= max;
-      return isWhole ? (number as number) : throwInvalidField(value, name, expected);
-    },
-  };
+  const [hasMin, hasMax] = [min > Number.MIN_SAFE_INTEGER, max < Number.MAX_SAFE_INTEGER];
+  const range = !hasMin ? '' : hasMax ? ` from ${min} to ${max}` : ` from ${min} on`;
+  const isInRange = (number: number): boolean => Number.isInteger(number) && number >= min && number <= max;
+  return v.pipe(
+    v.custom(
+      (value) => (typeof value === 'number' || value instanceof RawNumber) && isInRange(Number(value)),
+      `a whole number${range}`,
+    ),
+    v.transform(Number),
+    v.metadata({ type: 'integer', ...(hasMin && { minimum: min }), ...(hasMax && { maximum: max }) }),
+  );
 }
 
 /** Partition numbers, broker IDs and schema IDs. */
 export const int32 = integer(-(2 ** 31), 2 ** 31 - 1);
 
-/** One of these words. */
 export function oneOf<const Word extends string>(...words: readonly Word[]): Shape<Word> {
-  const isWord = (value: unknown): value is Word => words.includes(value as Word);
-  return primitive({ type: 'string', enum: words }, `one of ${words.join(', ')}`, isWord);
+  return v.picklist(words, `one of ${words.join(', ')}`);
 }
-
-/** A date-time with a zone, or a UTC date, converted to milliseconds. */
-export const time: Shape<number> = {
-  schema: { type: 'string', format: 'date-time' },
-  read: (value, name) => {
-    const isTime = typeof value === 'string' && timeText.test(value);
-    const milliseconds = isTime ? Date.parse(value) : Number.NaN;
-    return Number.isNaN(milliseconds)
-      ? throwInvalidField(value, name, 'a time such as 2026-12-24T03:30:00Z')
-      : milliseconds;
-  },
-};
 
 const timeText = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d))?$/;
 
-function primitive<Value>(
-  schema: Shape<Value>['schema'],
-  expected: string,
-  isValue: (value: unknown) => value is Value,
-): Shape<Value> {
-  return { schema, read: (value, name) => (isValue(value) ? value : throwInvalidField(value, name, expected)) };
-}
-
-/** A separate class, because some APIs use a different error code for a missing field. */
-export class MissingField extends HttpError {}
-
-function throwInvalidField(value: unknown, name: string, expected: string): never {
-  if (value === undefined || value === null) throw new MissingField(422, `${name} is missing: it must be ${expected}`);
-  throw new HttpError(400, `${name} must be ${expected}, not ${writeJson(value).slice(0, 100)}`);
-}
-
-function orNull(schema: Shape<unknown>['schema']): Shape<unknown>['schema'] {
-  if (schema.type === undefined) return schema.anyOf === undefined ? schema : { anyOf: [schema, { type: 'null' }] };
-  const { enum: words } = schema;
-  return {
-    ...schema,
-    type: [schema.type, 'null'].flat(),
-    ...(Array.isArray(words) && { enum: [...words, null] }),
-  };
-}
-
-function rangeText(min: number, max: number): string {
-  if (min === Number.MIN_SAFE_INTEGER) return '';
-  return max === Number.MAX_SAFE_INTEGER ? ` from ${min} on` : ` from ${min} to ${max}`;
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof RawNumber);
-}
+/** A date-time with a zone, a UTC date, or a Date from an earlier conversion, converted to milliseconds. */
+export const time: Shape<number> = v.pipe(
+  v.custom<string | Date>(
+    (value) =>
+      value instanceof Date || (typeof value === 'string' && timeText.test(value) && !Number.isNaN(Date.parse(value))),
+    'a time such as 2026-12-24T03:30:00Z',
+  ),
+  v.transform((value) => new Date(value).getTime()),
+  v.metadata({ type: 'string', format: 'date-time' }),
+);

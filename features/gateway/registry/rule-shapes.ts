@@ -1,3 +1,4 @@
+import * as v from 'valibot';
 import { refused } from '../../common/schemas/errors.ts';
 import { type Metadata, type Rule, type RuleSet, ruleKinds } from '../../common/schemas/types.ts';
 import { flag, oneOf, text } from '../http/jackson-shapes.ts';
@@ -73,13 +74,9 @@ function validationError(
 
 /** Drops undefined fields, so that they do not affect digests and responses. */
 function withoutMissing<Value extends object>(shape: Shape<Value>): Shape<Present<Value>> {
-  return {
-    schema: shape.schema,
-    read: (value, name) => {
-      const entries = Object.entries(shape.read(value, name)).filter(([, each]) => each !== undefined);
-      return Object.fromEntries(entries) as Present<Value>;
-    },
-  };
+  const present = (value: Value) =>
+    Object.fromEntries(Object.entries(value).filter(([, each]) => each !== undefined)) as Present<Value>;
+  return v.pipe(shape, v.transform(present));
 }
 
 type Present<Value> = { readonly [Name in keyof Value]?: NonNullable<Value[Name]> };

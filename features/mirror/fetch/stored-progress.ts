@@ -1,4 +1,5 @@
 /** Stores the progress and the failures of partitions, and restores them on their next leader. */
+import * as v from 'valibot';
 import * as shape from '#engine/base/json-shapes.ts';
 import type { MirrorStore, MirrorTable } from '#engine/base/mirror-store.ts';
 import { restoreEpochStep } from '#engine/base/restore.ts';
@@ -13,17 +14,17 @@ interface ProgressRecord extends PartitionProgress {
 }
 
 const recordShape = shape.fields<ProgressRecord>({
-  topicId: shape.text,
-  startMs: shape.number,
-  leaderEpoch: shape.number,
-  endOffset: shape.number,
-  sourceEndOffset: shape.number,
-  isMeasured: shape.flag,
-  caughtUpMs: shape.number,
-  isFirstCopy: shape.flag,
-  skippedOffsets: shape.number,
-  tombstoneRetentionMs: shape.orNull(shape.number),
-  failure: shape.orNull(partitionFailureShape),
+  topicId: v.string(),
+  startMs: shape.finite,
+  leaderEpoch: shape.finite,
+  endOffset: shape.finite,
+  sourceEndOffset: shape.finite,
+  isMeasured: v.boolean(),
+  caughtUpMs: shape.finite,
+  isFirstCopy: v.boolean(),
+  skippedOffsets: shape.finite,
+  tombstoneRetentionMs: v.nullable(shape.finite),
+  failure: v.nullable(partitionFailureShape),
 });
 
 /** How often an idle partition's progress is stored. After a crash, its time lag may be overstated by this much. */

@@ -1,5 +1,6 @@
 /** The changes that a mirror makes to the topics of this cluster. Each throws KafkaError if the controller refuses it. */
 
+import * as v from 'valibot';
 import type { Client } from '#client/client.ts';
 import { throwIfError } from '#client/errors.ts';
 import { backOff } from '#client/with-retries.ts';
@@ -26,8 +27,8 @@ const metadataTimeoutMs = 10_000;
 /** Room for elections after a partition's progress was last stored. */
 const unstoredEpochs = 1000;
 const storedEpochShape = shape.fields<{ topicId: string; leaderEpoch: number }>({
-  topicId: shape.text,
-  leaderEpoch: shape.number,
+  topicId: v.string(),
+  leaderEpoch: shape.finite,
 });
 
 export interface NewTopicSettings {

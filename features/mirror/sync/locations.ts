@@ -2,6 +2,7 @@
  * Where each topic, group and transactional ID of a mirror is (docs/decisions/0054). A topic is here from its cutover
  * on, and the locations of groups follow from their topics, so the two cannot disagree. Pure.
  */
+import * as v from 'valibot';
 import * as shape from '#engine/base/json-shapes.ts';
 import type { MirrorDefinition } from '#engine/base/mirror.ts';
 import type { MirrorStore, MirrorTable } from '#engine/base/mirror-store.ts';
@@ -24,9 +25,9 @@ export interface LocatedGroup extends GroupRow {
 
 const topicShape = shape.fields<{ state: CopyState }>({ state: shape.oneOf('missing', 'copied', 'promoted') });
 const groupShape = shape.fields<GroupRow>({
-  topics: shape.listOf(shape.text),
-  isUsedHere: shape.flag,
-  deadLetterTopic: shape.optional(shape.text),
+  topics: v.array(v.string()),
+  isUsedHere: v.boolean(),
+  deadLetterTopic: v.optional(v.string()),
 });
 const locationShape = shape.fields<{ location: MirrorLocation }>({ location: shape.oneOf(...locations) });
 

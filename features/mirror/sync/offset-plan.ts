@@ -1,4 +1,5 @@
 /** Which of a group's offsets are written here, and with what values. Pure. */
+import * as v from 'valibot';
 import { partitionName } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import * as shape from '#engine/base/json-shapes.ts';
@@ -41,9 +42,9 @@ interface LastCopy {
 }
 
 const lastCopyShape = shape.fields<LastCopy>({
-  value: shape.text,
-  isKept: shape.flag,
-  isFinal: shape.optional(shape.flag),
+  value: v.string(),
+  isKept: v.boolean(),
+  isFinal: v.optional(v.boolean()),
 });
 
 /** Only the name of a group can contain a slash. */

@@ -2,7 +2,7 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Shape, ShapeError } from '#engine/base/json-shapes.ts';
+import { readShape, type Shape, ShapeError } from '#engine/base/json-shapes.ts';
 import type { ClientProperties } from '#engine/base/mirror.ts';
 import { registryTokenKey, registryUserKey, tlsMaterialOf } from './source-connection.ts';
 
@@ -53,7 +53,7 @@ export class RegistryClient implements Disposable {
       }
       if (status === 404) return null;
       if (status !== 200) throw new Error(`the response has status ${status}`);
-      return shape(JSON.parse(text));
+      return readShape(shape, JSON.parse(text));
     } catch (error) {
       throw new Error(`GET ${path} failed at the registry ${this.url.origin}: ${reasonOf(error)}`);
     }

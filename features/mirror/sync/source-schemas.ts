@@ -1,5 +1,6 @@
 /** The content of the source's registry, read with the requests that all registries of this kind support. */
 
+import * as v from 'valibot';
 import { inParallel } from '#engine/base/in-parallel.ts';
 import * as shape from '#engine/base/json-shapes.ts';
 import { decodeRecord } from '../../common/schemas/stored-records.ts';
@@ -12,11 +13,11 @@ const requestsAtOnce = 8;
 /** The limit on the total length of all schemas, which are kept in memory. */
 const maxTotalLength = 256 * 1024 * 1024;
 
-const versionNumbers = shape.listOf(shape.whole(1));
+const versionNumbers = v.array(shape.whole(1));
 const withIdRange = shape.fields<Pick<RegistryContent, 'idRangeStart'>>({
-  idRangeStart: shape.optional(shape.whole(1)),
+  idRangeStart: v.optional(shape.whole(1)),
 });
-const anyObject = shape.mapOf((value) => value);
+const anyObject = shape.mapOf(v.unknown());
 
 export interface RegistryContent {
   readonly versions: SchemaVersion[];
@@ -34,7 +35,7 @@ export class SourceSchemas {
   private totalLength = 0;
 
   async read(registry: RegistryClient, findings: Findings): Promise<RegistryContent> {
-    const listed = await registry.get('/subjects?deleted=true', shape.listOf(shape.text));
+    const listed = await registry.get('/subjects?deleted=true', v.array(v.string()));
     if (listed === null) throw new Error("the source's registry responds to GET /subjects with status 404");
     const subjects = new Set(listed.map(normalizeSubject));
     for (const subject of this.known.keys()) if (!subjects.has(subject)) this.known.delete(subject);

@@ -1,3 +1,4 @@
+import * as v from 'valibot';
 import { backoffDelayMs } from '#engine/base/backoff.ts';
 import * as shape from '#engine/base/json-shapes.ts';
 import type { MirrorTable } from '#engine/base/mirror-store.ts';
@@ -29,10 +30,10 @@ interface LastSuccess {
 }
 
 const lastSuccessShape = shape.fields<LastSuccess>({
-  atMs: shape.number,
-  blockers: shape.listOf(shape.text),
+  atMs: shape.finite,
+  blockers: v.array(v.string()),
   missingCount: shape.whole(0),
-  activity: shape.optional(shape.listOf(sourceActivityShape)),
+  activity: v.optional(v.array(sourceActivityShape)),
 });
 
 /** Runs one of the coordinator's tasks. Its runs never overlap, and do not wait for other tasks. */

@@ -1,7 +1,8 @@
+import * as v from 'valibot';
 import { HttpError } from '../../../common/http-error.ts';
 import { int32, oneOf, text } from '../../http/jackson-shapes.ts';
 import { writeJson } from '../../http/json-text.ts';
-import { anything, listOf, object, optional, type Shape, type ValueOf } from '../../http/shapes.ts';
+import { anything, listOf, object, optional, type ValueOf } from '../../http/shapes.ts';
 import type { Payloads, SchemaType, SchemaVersion } from '../../shared/payloads.ts';
 import { bytesOfBase64, chosenSchema, encoded, newestSchema } from '../embedded.ts';
 import { subjectBy, subjectStrategies } from './subject-strategies.ts';
@@ -10,10 +11,7 @@ const schemaTypes: Readonly<Record<string, SchemaType>> = { AVRO: 'AVRO', JSONSC
 const typeOfSchema = { AVRO: 'AVRO', JSON: 'JSONSCHEMA', PROTOBUF: 'PROTOBUF' } as const;
 const plainTypes = ['BINARY', 'JSON', 'STRING'];
 /** Accepts any string, so that an unknown type fails only its own record. */
-const typeName: Shape<string> = {
-  ...text,
-  schema: { type: 'string', enum: [...plainTypes, ...Object.keys(schemaTypes)] },
-};
+const typeName = v.pipe(text, v.metadata({ enum: [...plainTypes, ...Object.keys(schemaTypes)] }));
 
 /** The key or the value of a record. */
 export const recordData = object({

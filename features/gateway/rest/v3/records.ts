@@ -6,7 +6,7 @@ import { int32, text, time } from '../../http/jackson-shapes.ts';
 import { jsonObjects } from '../../http/json-stream.ts';
 import { readJsonText, writeJson } from '../../http/json-text.ts';
 import { Reply, type Route, withBody } from '../../http/route.ts';
-import { anything, listOf, object, optional, type ValueOf } from '../../http/shapes.ts';
+import { anything, listOf, object, optional, readValue, type ValueOf } from '../../http/shapes.ts';
 import { bytesOfBase64, maxProduceBytes } from '../embedded.ts';
 import { errorOf } from '../errors.ts';
 import type { RestServices } from '../v2/topics.ts';
@@ -131,7 +131,7 @@ async function* linesOf(first: Response, further: AsyncIterable<Response[]>): As
 
 function recordIn(json: string): ValueOf<typeof newRecord> {
   try {
-    return newRecord.read(readJsonText(json, 'the record'), 'the record');
+    return readValue(newRecord, readJsonText(json, 'the record'), 'the record');
   } catch (error) {
     throw error instanceof HttpError ? new HttpError(400, error.message) : error;
   }

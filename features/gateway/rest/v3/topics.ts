@@ -1,11 +1,13 @@
+import * as v from 'valibot';
 import type { KnownTopic } from '#client/cluster.ts';
 import { throwIfError } from '#client/errors.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { aclOperation, constantOf } from '#engine/security/acl-codes.ts';
 import { flag, int32, integer, text } from '../../http/jackson-shapes.ts';
 import { writeJson } from '../../http/json-text.ts';
+import { jsonSchemaOf } from '../../http/openapi.ts';
 import { Reply, type Route, withBody } from '../../http/route.ts';
-import { listOf, mapOf, object, optional, type Shape, scalar, type ValueOf } from '../../http/shapes.ts';
+import { listOf, mapOf, object, optional, readValue, type Shape, scalar, type ValueOf } from '../../http/shapes.ts';
 import type { RestServices } from '../v2/topics.ts';
 import { partitionRoutes } from './partitions.ts';
 import { type ClusterCall, clusterHandler, topicNamed } from './services.ts';
@@ -19,21 +21,23 @@ interface Assignment {
 }
 
 const partitionNumber = integer(0, 2 ** 31 - 1);
-const byPartition = mapOf(listOf(int32));
 const inList = listOf(object({ partition_id: partitionNumber, broker_ids: listOf(int32) }));
-/** The brokers of each partition: `{"0": [1, 2]}`, or a list. */
-const replicas: Shape<readonly Assignment[]> = {
-  schema: { anyOf: [byPartition.schema, inList.schema] },
-  read: (value, name) => {
+const byPartition = mapOf(listOf(int32));
+/** The brokers of each partition: `{"0": [1, 2]}`, or a list. `v.union` would not say which field is wrong. */
+const replicas: Shape<readonly Assignment[]> = v.pipe(
+  v.unknown(),
+  v.transform((value) => {
+    const name = 'replicas_assignments';
     const given = Array.isArray(value)
-      ? inList.read(value, name).map((each) => [each.partition_id, each.broker_ids] as const)
-      : Object.entries(byPartition.read(value, name));
+      ? readValue(inList, value, name).map((each) => [each.partition_id, each.broker_ids] as const)
+      : Object.entries(readValue(byPartition, value, name));
     return given.map(([partition, brokers]) => ({
-      partitionIndex: partitionNumber.read(/^\d+$/.test(`${partition}`) ? Number(partition) : partition, name),
+      partitionIndex: readValue(partitionNumber, partition, name),
       brokerIds: [...brokers],
     }));
-  },
-};
+  }),
+  v.metadata({ anyOf: [byPartition, inList].map(jsonSchemaOf) }),
+);
 const newTopic = object({
   topic_name: text,
   partitions_count: optional(int32),

@@ -1,5 +1,5 @@
+import * as v from 'valibot';
 import { schemasTopic } from '#engine/base/feature-topics.ts';
-import * as shape from '#engine/base/json-shapes.ts';
 import { countText } from '../../../common/text/count-text.ts';
 import { RegistryClient } from '../../sync/registry-client.ts';
 import { type CheckFinding, type DryRun, finding } from './findings.ts';
@@ -16,7 +16,7 @@ export async function* checkSchemas({ source, options, properties, topics }: Dry
 async function checkRegistry(url: string, properties: DryRun['properties']): Promise<CheckFinding> {
   using registry = await RegistryClient.open(url, properties, new AbortController().signal);
   try {
-    const subjects = await registry.get('/subjects', shape.listOf(shape.text));
+    const subjects = await registry.get('/subjects', v.array(v.string()));
     if (subjects === null) return finding('blocker', `${url} is not a schema registry.`);
     return finding('ok', `The registry has ${countText(subjects.length, 'subject')}`, subjects);
   } catch (error) {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { flag, int32, integer, oneOf, text, time } from '#features/gateway/http/jackson-shapes.ts';
 import { readJsonText } from '#features/gateway/http/json-text.ts';
-import { optional, type Shape, settable } from '#features/gateway/http/shapes.ts';
+import { optional, readValue, type Shape, settable } from '#features/gateway/http/shapes.ts';
 
-const read = (shape: Shape<unknown>, json: string) => shape.read(readJsonText(json), 'it');
+const read = (shape: Shape<unknown>, json: string) => readValue(shape, readJsonText(json), 'it');
 const operation = oneOf('SET', 'DELETE');
 
 test('values are coerced as Jackson coerces them', () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import * as v from 'valibot';
 import { readJsonText } from '#features/gateway/http/json-text.ts';
 import {
   anything,
@@ -8,10 +9,10 @@ import {
   integer,
   listOf,
   mapOf,
-  nullable,
   object,
   oneOf,
   optional,
+  readValue,
   type Shape,
   scalar,
   settable,
@@ -19,7 +20,7 @@ import {
   time,
 } from '#features/gateway/http/shapes.ts';
 
-const read = (shape: Shape<unknown>, json: string) => shape.read(readJsonText(json), 'it');
+const read = (shape: Shape<unknown>, json: string) => readValue(shape, readJsonText(json), 'it');
 
 test('an optional field may also be null, which is how Java clients write unset fields', () => {
   const shape = object({ a: optional(text), b: settable(int32), c: settable(int32) });
@@ -55,7 +56,7 @@ test('values are converted to the type that their shape declares', () => {
     ['5000', '1.50', 'true', 'a'],
   );
   assert.deepEqual(
-    read(mapOf(nullable(text)), '{"a": null, "__proto__": "b"}'),
+    read(mapOf(v.nullable(text)), '{"a": null, "__proto__": "b"}'),
     JSON.parse('{"a": null, "__proto__": "b"}'),
   );
   assert.equal(read(time, '"2026-12-24T03:30:00+01:00"'), Date.UTC(2026, 11, 24, 2, 30));

@@ -2,6 +2,7 @@
  * Every route rejects unknown fields in its body, so that no input is silently dropped. Only the registry ignores them,
  * as Confluent's does.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HttpError } from '#features/common/http-error.ts';
@@ -10,7 +11,9 @@ import { TopicHistory } from '#features/gateway/console/history/topic-history.ts
 import { MaintenanceRuns } from '#features/gateway/console/maintenance/runs.ts';
 import { consoleRoutes } from '#features/gateway/console/routes.ts';
 import { makeApplication } from '#features/gateway/http/application.ts';
+import { jsonSchemaOf } from '#features/gateway/http/openapi.ts';
 import type { Route } from '#features/gateway/http/route.ts';
+import { readValue } from '#features/gateway/http/shapes.ts';
 import { registryRoutes } from '#features/gateway/registry/routes.ts';
 import { routesV2, routesV3 } from '#features/gateway/rest/routes.ts';
 import { Consumers } from '#features/gateway/rest/v2/consumers.ts';
@@ -111,13 +114,13 @@ test('mutating routes have a schema for their body', () => {
 for (const route of withBodies) {
   const isOpen = ofRegistry.some(({ path }) => path === route.path);
   test(`${route.method} ${route.path} ${isOpen ? 'ignores' : 'refuses'} an unknown field, and refuses a body that is not in its charset`, async () => {
-    const { schema } = route.body;
+    const schema = jsonSchemaOf(route.body) as Json;
     const whole = sampleOf(schema);
-    const read = route.body.read(whole, 'the body');
-    if (isOpen) assert.deepEqual(route.body.read(withComments(whole, schema), 'the body'), read);
+    const read = readValue(route.body, whole, 'the body');
+    if (isOpen) assert.deepEqual(readValue(route.body, withComments(whole, schema), 'the body'), read);
     for (const { name, value } of isOpen ? [] : misspelt(whole, schema)) {
       const wanted = `Unrecognized field: ${name}`;
-      assert.throws(() => route.body.read(value, 'the body'), { code: 422, message: wanted });
+      assert.throws(() => readValue(route.body, value, 'the body'), { code: 422, message: wanted });
       if (route.isStreamed === true) continue;
       const { status, text } = await statusOf(route, JSON.stringify(value));
       assert.deepEqual([status, JSON.parse(text)], [422, { error_code: 422, message: wanted }]);
@@ -134,10 +137,10 @@ test("every route of Confluent's APIs accepts its numbers and booleans in quotes
   let quotedCount = 0;
   for (const { body, path } of ofConfluent) {
     if (body === undefined) continue;
-    const whole = sampleOf(body.schema);
+    const whole = sampleOf(jsonSchemaOf(body) as Json);
     const quoted = JSON.stringify(whole, quote);
     if (quoted !== JSON.stringify(whole)) quotedCount++;
-    assert.deepEqual(body.read(JSON.parse(quoted), 'the body'), body.read(whole, 'the body'), path);
+    assert.deepEqual(readValue(body, JSON.parse(quoted), 'the body'), readValue(body, whole, 'the body'), path);
   }
   assert.ok(quotedCount > 10);
 });

@@ -1,8 +1,10 @@
 /** Small schemas that could cause unbounded work or an internal server error. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HttpError } from '#features/common/http-error.ts';
 import type { SchemaType } from '#features/common/schemas/types.ts';
+import { readValue } from '#features/gateway/http/shapes.ts';
 import { incompatibilities } from '#features/gateway/registry/compatibility.ts';
 import { registrationOf, schemaShape } from '#features/gateway/registry/request-fields.ts';
 import { type ParsedSchema, StepBudget, TooManySteps } from '#features/gateway/registry/schema-format.ts';
@@ -105,7 +107,7 @@ test('nested Avro defaults are encoded, and infinitely recursive defaults are re
 });
 
 test('fields that accompany a schema must have the right types', () => {
-  const read = (fields: object) => registrationOf(schemaShape.read({ schema: '"int"', ...fields }, 'the body'));
+  const read = (fields: object) => registrationOf(readValue(schemaShape, { schema: '"int"', ...fields }, 'the body'));
   const wrong: object[] = [
     { metadata: { properties: { a: [5] } } },
     { metadata: { tags: { a: 'b' } } },

@@ -1,7 +1,9 @@
 /** Metadata and rules of a schema stay with its subject when clients register the schema without them. */
+
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import type { Config } from '#features/common/schemas/types.ts';
+import { readValue } from '#features/gateway/http/shapes.ts';
 import type { Registry } from '#features/gateway/registry/registry.ts';
 import { registrationOf, schemaShape } from '#features/gateway/registry/request-fields.ts';
 import { Payloads } from '#features/gateway/shared/payloads.ts';
@@ -22,7 +24,7 @@ beforeEach(() => {
   ({ registry } = registryWith());
 });
 
-const fieldsOf = (body: object) => registrationOf(schemaShape.read(body, 'the body'));
+const fieldsOf = (body: object) => registrationOf(readValue(schemaShape, body, 'the body'));
 const register = (body: object, subject = 'people') => registry.register(subject, fieldsOf(body));
 const configure = (config: Record<string, unknown>, subject = 'people') =>
   registry.setConfig(subject, config as Config);

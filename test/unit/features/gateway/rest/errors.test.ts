@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { HttpError } from '#features/common/http-error.ts';
-import { object, text } from '#features/gateway/http/shapes.ts';
+import { object, readValue, text } from '#features/gateway/http/shapes.ts';
 import { bytesOfBase64 } from '#features/gateway/rest/embedded.ts';
 import { errorOf, errorOfV3 } from '#features/gateway/rest/errors.ts';
 
@@ -21,7 +21,7 @@ test("cluster errors map to the REST proxy's error codes", () => {
 test('v3 treats a missing field like a field of the wrong type', () => {
   for (const body of [{}, { name: 5 }]) {
     assert.throws(
-      () => object({ name: text }).read(body, 'the body'),
+      () => readValue(object({ name: text }), body, 'the body'),
       (error: HttpError) => (errorOfV3(error) ?? error).code === 400,
     );
   }

@@ -4,7 +4,7 @@ import { createServer, type RequestListener } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import * as shape from '#engine/base/json-shapes.ts';
+import * as v from 'valibot';
 import { RegistryState } from '#features/common/schemas/state.ts';
 import type { Config, SchemaVersion } from '#features/common/schemas/types.ts';
 import { Findings } from '#features/mirror/sync/findings.ts';
@@ -125,7 +125,7 @@ test('a registry is read over TLS with a password, and failures give clear error
   const given = { [registryUserKey]: 'me:hunter2', 'schema.registry.ssl.truststore.location': certificates.trustStore };
   const abort = new AbortController();
   using registry = await RegistryClient.open(url, await portableProperties(given), abort.signal);
-  const get = (path: string, client = registry) => client.get(path, shape.listOf(shape.text));
+  const get = (path: string, client = registry) => client.get(path, v.array(v.string()));
   assert.deepEqual(await get('/throttled'), ['ok']);
   await assert.rejects(get('/moved'), /: the response has status 302$/);
   await assert.rejects(get('/huge'), /: the response has more than 16777216 bytes$/);

@@ -6,7 +6,7 @@ import type { ShardListener, ShardReport } from '#engine/shard/shard-task.ts';
 type Serving = Omit<ListenOptions, 'host' | 'port' | 'reusePort' | 'backlog'>;
 
 interface OpenListener {
-  readonly sockets: Listener[];
+  socket?: Listener;
   isClosed: boolean;
 }
 
@@ -26,7 +26,7 @@ export class ShardListeners {
     for (const wanted of listeners) {
       const { name: listener } = wanted;
       if (this.open.has(listener)) continue;
-      const open: OpenListener = { sockets: [], isClosed: false };
+      const open: OpenListener = { isClosed: false };
       this.open.set(listener, open);
       this.bind(wanted, backlog, open).then(
         () => this.report({ kind: 'listening', listener }),
@@ -43,7 +43,7 @@ export class ShardListeners {
     if (open === undefined) return;
     this.open.delete(name);
     open.isClosed = true;
-    for (const socket of open.sockets) socket.close(() => {});
+    open.socket?.close(() => {});
   }
 
   closeAll(): void {
@@ -51,16 +51,8 @@ export class ShardListeners {
   }
 
   private async bind(wanted: ShardListener, backlog: number, open: OpenListener): Promise<void> {
-    const { name, hosts, port, reusePort, isPortHeld } = wanted;
-    const serving = this.serving(name);
-    const results = await Promise.allSettled(
-      hosts.map(async (host) => {
-        const socket = await listen({ ...serving, host, port, reusePort, backlog });
-        if (open.isClosed) socket.close(() => {});
-        else open.sockets.push(socket);
-      }),
-    );
-    const failures = results.filter((result) => result.status === 'rejected');
-    if (failures.length >= (isPortHeld ? hosts.length : 1)) throw failures[0].reason;
+    const { name, host, port, reusePort } = wanted;
+    open.socket = await listen({ ...this.serving(name), host, port, reusePort, backlog });
+    if (open.isClosed) open.socket.close(() => {});
   }
 }

@@ -68,7 +68,7 @@ export interface RevocationLists {
 export interface UnusedInput {
   /** A sentence without its full stop. */
   readonly text: string;
-  /** The file is truncated or corrupt. A node starts with it, as release 0.8.0 did, but does not reload it. */
+  /** The file is truncated or corrupt. A node starts with the rest of it, but does not reload it. */
   readonly isDamage: boolean;
 }
 

@@ -1,6 +1,6 @@
 import { reasonOf } from '../base/failure-log.ts';
 import { transportLimits } from '../base/io-limits.ts';
-import { addressesToBind, freeAddresses, lockPort, sharesPort } from '../io/net/bind-addresses.ts';
+import { addressToBind, freeAddress, lockPort, sharesPort } from '../io/net/bind-addresses.ts';
 import { probeBind } from '../io/net/bind-probe.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
 import { usesTls } from '../security/protocols.ts';
@@ -138,11 +138,11 @@ export class BrokerListeners {
     const all = [...stores.effective.brokerListeners, ...node.config.controllerListeners];
     const isHeld = node.ports?.holds(endpoint) === true;
     using _lock = await lockPort(endpoint.port);
-    const hosts = await (isHeld ? addressesToBind : freeAddresses)(endpoint, all);
-    const port = endpoint.port === 0 ? await probeBind(hosts[0], 0) : endpoint.port;
+    const host = await (isHeld ? addressToBind : freeAddress)(endpoint, all);
+    const port = endpoint.port === 0 ? await probeBind(host, 0) : endpoint.port;
     // Without SO_REUSEPORT, the kernel itself keeps other processes off the port.
     const isShared = reusePort && (this.shards > 1 || isHeld || sharesPort(endpoint, all));
-    this.open.set(endpoint, { name, hosts, port, reusePort: isShared, isPortHeld: isHeld });
+    this.open.set(endpoint, { name, host, port, reusePort: isShared });
     const shards = new Set(Array.from({ length: this.shards }, (_, shard) => shard));
     this.opening = { ...Promise.withResolvers<void>(), name, shards };
     for (const shard of [...shards]) this.attach(shard);

@@ -3,7 +3,7 @@ import type { Listener } from '../base/transport.ts';
 import { ControllerListener } from '../controller-access/listener/controller-listener.ts';
 import type { ControllerServices } from '../controller-access/listener/controller-services.ts';
 import { systemClock } from '../io/clock.ts';
-import { freeAddresses } from '../io/net/bind-addresses.ts';
+import { freeAddress } from '../io/net/bind-addresses.ts';
 import { listen } from '../io/net/listener.ts';
 import type { ThreadTls } from '../io/net/thread-tls.ts';
 import type { Metrics } from '../metrics/metrics.ts';
@@ -33,11 +33,12 @@ export class ControllerSockets {
   /** Rejects with BindError. */
   async listen(): Promise<void> {
     const { config, logger } = this.services;
-    const bound = config.controllerListeners.map(async (endpoint) =>
-      (await freeAddresses(endpoint, config.listeners)).map((host) => ({ ...endpoint, host })),
-    );
+    const bound = config.controllerListeners.map(async (endpoint) => ({
+      ...endpoint,
+      host: await freeAddress(endpoint, config.listeners),
+    }));
     this.listeners = await Promise.all(
-      (await Promise.all(bound)).flat().map(({ listener, host, port }) =>
+      (await Promise.all(bound)).map(({ listener, host, port }) =>
         listen({
           host,
           port,

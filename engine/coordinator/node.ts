@@ -4,7 +4,7 @@ import type { CertificateExpiry, StoreWarning } from '../base/tls.ts';
 import { ControllerRegistration } from '../controller-access/channel/controller-registration.ts';
 import { systemClock } from '../io/clock.ts';
 import type { DirectoryLock } from '../io/directory-lock.ts';
-import { freeAddresses } from '../io/net/bind-addresses.ts';
+import { freeAddress } from '../io/net/bind-addresses.ts';
 import { probeBind, supportsReusePort } from '../io/net/bind-probe.ts';
 import { serveMaterials } from '../io/tls/material-link.ts';
 import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
@@ -352,7 +352,7 @@ export class Node {
     const reusePort = await supportsReusePort();
     const { config, ports } = this.options;
     for (const endpoint of config.listeners) {
-      if (ports?.holds(endpoint) !== true) await freeAddresses(endpoint, config.listeners);
+      if (ports?.holds(endpoint) !== true) await freeAddress(endpoint, config.listeners);
     }
     const metrics = config.metricsListener;
     if (metrics?.isDefault === false && this.options.metricsEntry !== undefined) {

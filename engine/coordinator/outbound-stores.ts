@@ -1,7 +1,7 @@
 import { clientPrefix, clientPropertiesShape, parseStored } from '../base/mirror.ts';
 import type { EffectiveBrokerConfig } from '../metadata/config/resolve.ts';
 import { listenerValues, protocolOf, usesSasl } from '../security/protocols.ts';
-import { ignoredStrimziOverrides, providerSslOptions, strimziSslOptions } from '../security/sasl/oauth-settings.ts';
+import { providerSslOptions, strimziSslOptions } from '../security/sasl/oauth-settings.ts';
 
 type SslOptions = Readonly<Record<string, string | undefined>>;
 
@@ -37,14 +37,4 @@ export function outboundStores(config: EffectiveBrokerConfig, listeners: readonl
     }
   }
   return found;
-}
-
-/** A sentence without its full stop for each listener whose login module wins over Strimzi's variables. */
-export function overrideWarnings(config: EffectiveBrokerConfig, listeners: readonly string[]): string[] {
-  return listeners.flatMap((listener) => {
-    if (!usesSasl(protocolOf(config.protocolMap, listener))) return [];
-    const names = ignoredStrimziOverrides(listenerValues(config, listener, 'OAUTHBEARER')).join(', ');
-    const text = `the login module of ${listener} names Strimzi's keys, so variables and system properties do not change ${names}`;
-    return names === '' ? [] : [text];
-  });
 }

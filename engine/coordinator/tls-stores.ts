@@ -12,7 +12,7 @@ import { principalRules } from '../security/principal-mapping.ts';
 import { httpListener, listenerValues, protocolOf, usesTls } from '../security/protocols.ts';
 import { httpsTexts, type TextOf, textsOf, tlsSettings } from '../security/tls-settings.ts';
 import { ExpiryLog } from './expiry-log.ts';
-import { outboundStores, overrideWarnings } from './outbound-stores.ts';
+import { outboundStores } from './outbound-stores.ts';
 
 export interface TlsStoresOptions {
   readonly config: BrokerConfig;
@@ -143,8 +143,7 @@ export class TlsStores {
 
   private async checkDates(): Promise<void> {
     const stores = this.otherStores();
-    const ofOverrides = overrideWarnings(this.effective, this.allListeners);
-    if (this.listeners.length + stores.size + ofOverrides.length === 0 && this.expiryTimer === undefined) return;
+    if (this.listeners.length + stores.size === 0 && this.expiryTimer === undefined) return;
     const { certificateDates } = await import('../io/tls/certificate-dates.ts');
     const { listenerCircumstances } = await import('../io/tls/listener-material.ts');
     const { materialProblems } = await import('../io/tls/usability.ts');
@@ -169,7 +168,6 @@ export class TlsStores {
         (text, users) => `the certificates of ${users} cannot be read: ${text}`,
       ),
       ...this.idleLists(inUse),
-      ...ofOverrides,
     ]);
     for (const warning of warnings.difference(this.loggedProblems)) this.options.logger.warn({}, warning);
     this.loggedProblems = warnings;

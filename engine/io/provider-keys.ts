@@ -12,7 +12,7 @@ import { Backoff } from '../base/backoff.ts';
 import { type PeerFailures, reasonOf } from '../base/failure-log.ts';
 import type { Logger } from '../base/logger.ts';
 import type { OauthSettings } from '../security/sasl/oauth-settings.ts';
-import { authorizationOf, ProviderStatusError, providerTimeoutMs, requestFromProvider } from './provider-request.ts';
+import { authorizationOf, providerTimeoutMs, requestFromProvider } from './provider-request.ts';
 import { verificationKeysOf } from './verification-keys.ts';
 
 /** How long token validation waits for new keys while the old ones can be used. */
@@ -115,13 +115,9 @@ async function fetchKeys(settings: OauthSettings, options: ProviderKeysOptions):
 
 async function requestKeys({ keysUrl, ssl, skipsHostName, credentials }: OauthSettings): Promise<string> {
   const accept = 'application/json, application/jwk-set+json';
-  const request = (more: object) => requestFromProvider(keysUrl, { ssl, skipsHostName, headers: { accept, ...more } });
-  try {
-    return await request(await authorizationOf(credentials));
-  } catch (error) {
-    // Release 0.8.0 sent no client secret, and a provider whose keys are public may refuse a request that has one.
-    if (credentials === undefined || 'bearer' in credentials) throw error;
-    if (!((error as Error).cause instanceof ProviderStatusError)) throw error;
-    return request({}).catch(() => Promise.reject(error));
-  }
+  return requestFromProvider(keysUrl, {
+    ssl,
+    skipsHostName,
+    headers: { accept, ...(await authorizationOf(credentials)) },
+  });
 }

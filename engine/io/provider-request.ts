@@ -25,11 +25,6 @@ export interface ProviderRequest {
   readonly form?: URLSearchParams;
 }
 
-/** The provider has responded, but not with success. */
-export class ProviderStatusError extends Error {
-  override readonly name = 'ProviderStatusError';
-}
-
 /**
  * Sends a request to an OAuth provider, and returns the body of its response. It follows redirects only within the
  * URL's origin, because no other is known to be allowed, and uses the proxy of Java's options. Throws an Error that
@@ -39,6 +34,8 @@ export async function requestFromProvider(url: string, providerRequest: Provider
   const { ssl = {}, skipsHostName, headers, form } = providerRequest;
   const isEncrypted = url.startsWith('https:');
   const { options, problem } = isEncrypted ? await providerTls(ssl) : { options: {}, problem: null };
+  // Without its truststore, the request would trust the public CAs.
+  if (options === null) throw new Error(problem);
   const { request, Agent } = isEncrypted
     ? process.getBuiltinModule('node:https')
     : process.getBuiltinModule('node:http');
@@ -121,6 +118,6 @@ async function bodyOf(response: IncomingMessage, url: string): Promise<string> {
     parts.push(part);
   }
   const { statusCode: status = 0 } = response;
-  if (status < 200 || status > 299) throw new ProviderStatusError(`${url} responded with status ${status}`);
+  if (status < 200 || status > 299) throw new Error(`${url} responded with status ${status}`);
   return new TextDecoder().decode(Buffer.concat(parts));
 }

@@ -11,12 +11,14 @@ import { KeyStoreError } from './tls/store-error.ts';
 
 type SslOptions = Readonly<Record<string, string>>;
 
-interface ProviderTls {
-  readonly options: RequestOptions & { readonly secureContext?: SecureContext };
-  /** Why the `ssl.` options, or their changed files, are not used. */
-  readonly problem: string | null;
-  readonly material?: TlsMaterial;
-}
+type ProviderTls =
+  | {
+      readonly options: RequestOptions & { readonly secureContext: SecureContext };
+      /** Why the changed files of the `ssl.` options are not used. */
+      readonly problem: string | null;
+      readonly material: TlsMaterial;
+    }
+  | { readonly options: null; readonly problem: string; readonly material?: undefined };
 
 /**
  * Reading a store and creating a context occupy the thread for tens of milliseconds. With introspection, any client can
@@ -48,14 +50,9 @@ export function providerTls(ssl: SslOptions, nowMs = () => performance.now()): P
   return tls;
 }
 
-/**
- * Earlier releases ignored the `ssl.` options. So Node's own CAs stay trusted, and options that cannot be used are
- * only named if the request fails without them.
- */
 async function read(ssl: SslOptions, last: Promise<ProviderTls> | undefined): Promise<ProviderTls> {
   const { loadMaterial } = await import('./tls/load-material.ts');
   const { renewal } = await import('./tls/renewal.ts');
-  const { withDefaultAuthorities } = await import('./tls/default-trust.ts');
   const before = await last;
   try {
     const settings = tlsSettings((key) => ssl[key] ?? null);
@@ -64,18 +61,12 @@ async function read(ssl: SslOptions, last: Promise<ProviderTls> | undefined): Pr
       : { material: await loadMaterial(settings), rejection: null };
     const problem = rejection && `the changed stores of the login module are not used: ${rejection.message}`;
     if (material === before?.material) return { ...before, problem };
-    const options = contextOptions({
-      ...material,
-      trusted: material.trusted && withDefaultAuthorities(material.trusted),
-    });
+    const options = contextOptions(material);
     const secureContext = process.getBuiltinModule('node:tls').createSecureContext(options);
     // Node's agent tells cached sessions apart by the options, and not by the context.
     return { options: { ...options, secureContext, checkServerIdentity }, problem, material };
   } catch (error) {
     if (!(error instanceof KeyStoreError || error instanceof ConfigError)) throw error;
-    return {
-      options: { checkServerIdentity },
-      problem: `the ssl options of the login module are ignored: ${error.message}`,
-    };
+    return { options: null, problem: `the ssl options of the login module cannot be used: ${error.message}` };
   }
 }

@@ -56,12 +56,10 @@ export interface ShardDirectory {
 
 export interface ShardListener {
   readonly name: string;
-  /** The addresses to bind. An empty one stands for all addresses of both families. */
-  readonly hosts: readonly string[];
+  /** The address to bind. An empty one stands for all addresses of both families. */
+  readonly host: string;
   readonly port: number;
   readonly reusePort: boolean;
-  /** The coordinator holds the port, so it could not try the addresses. Only one of them has to work. */
-  readonly isPortHeld: boolean;
 }
 
 /** Coordinator to shard. */

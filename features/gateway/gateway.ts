@@ -9,7 +9,6 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { HttpError } from '../common/http-error.ts';
 import { KafkaSchemaLog, type SchemaTopic } from '../common/schemas/schema-log.ts';
 import { RegistryState } from '../common/schemas/state.ts';
-import { settingsWarnings } from '../health/schemas.ts';
 import { type Audit, GatewayAccessControl } from './access-control.ts';
 import { type AccessSettings, accessSettings } from './access-settings.ts';
 import { CallerClients } from './caller-clients.ts';
@@ -102,7 +101,6 @@ export class Gateway implements AsyncDisposable {
   );
   #sampler: TopicSampler | undefined;
   #client: Promise<Client> | null = null;
-  #isClosed = false;
 
   private constructor(options: GatewayOptions) {
     const { logger, schemas, schemaIds } = options;
@@ -155,10 +153,7 @@ export class Gateway implements AsyncDisposable {
       for (const listener of options.listeners) gateway.#services.push(await listen(listener, respond, settings));
       gateway.#publisher?.follow(gateway.#schemaLog, gateway.#registry.state);
       gateway.#monitor.start(gateway.#schemaLog, options.schemaCheckIntervalMs);
-      if (options.listeners.length > 0) {
-        gateway.#sample();
-        void gateway.#warnOfSchemas();
-      }
+      if (options.listeners.length > 0) gateway.#sample();
       return gateway;
     } catch (error) {
       await gateway[Symbol.asyncDispose]();
@@ -171,7 +166,6 @@ export class Gateway implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isClosed = true;
     clearInterval(this.#clientLogTimer);
     const published = this.#publisher?.[Symbol.asyncDispose]();
     const monitored = this.#monitor[Symbol.asyncDispose]();
@@ -184,19 +178,6 @@ export class Gateway implements AsyncDisposable {
     const client = await this.#client?.catch(() => null);
     await client?.close();
     await Promise.all([published, monitored, sampled]);
-  }
-
-  /** Logs the same registry warnings as `millrace status` at startup. */
-  async #warnOfSchemas(): Promise<void> {
-    const { logger, schemas } = this.#options;
-    try {
-      for (const { what, advice } of await settingsWarnings(await this.#getClient(), schemas.name))
-        logger.warn({ topic: schemas.name }, `${what} ${advice}`);
-    } catch (error) {
-      // If the cluster is not reachable yet, the first request reports that.
-      const level = this.#isClosed || error instanceof NoResponse ? 'debug' : 'warn';
-      logger[level]({ err: error }, 'the settings of the schema registry could not be checked');
-    }
   }
 
   #sample(): void {

@@ -13,7 +13,6 @@ import { diskWarnings, unreadDisks } from './disks.ts';
 import type { HealthFacts } from './facts.ts';
 import type { HealthFinding } from './finding.ts';
 import { internalReplication } from './internal-replication.ts';
-import { listenerWarnings } from './listeners.ts';
 import { sharedMachines } from './machines.ts';
 import { partitionWarnings } from './partitions.ts';
 import { stalledQueues } from './queues.ts';
@@ -45,8 +44,6 @@ export interface HealthCheck extends Omit<StatusCheck, 'run'> {
   /** It works without Describe on the cluster. */
   readonly isForEveryone?: true;
 }
-
-const stopsWork = { isCritical: true, mayBeUnknown: true } as const;
 
 const factChecks: readonly HealthCheck[] = [
   {
@@ -146,14 +143,14 @@ export function healthChecks(schemasTopic = defaultSchemasTopic): HealthCheck[] 
       name: 'coordinators',
       subject: 'the coordinators',
       run: (client) => unloadedCoordinators(client),
-      ...stopsWork,
+      isCritical: true,
       page: 'brokers',
     },
     {
       name: 'queues',
       subject: 'for stalled queues',
       run: stalledQueues,
-      ...stopsWork,
+      isCritical: true,
       page: 'groups',
       namesTopics: true,
     },
@@ -161,7 +158,7 @@ export function healthChecks(schemasTopic = defaultSchemasTopic): HealthCheck[] 
       name: 'transactions',
       subject: 'for hanging transactions',
       run: hangingTransactions,
-      ...stopsWork,
+      isCritical: true,
       page: 'transactions',
       namesTopics: true,
     },
@@ -169,7 +166,6 @@ export function healthChecks(schemasTopic = defaultSchemasTopic): HealthCheck[] 
       name: 'internal-replication',
       subject: 'the replication of internal topics',
       run: (client) => internalReplication(client, schemasTopic),
-      mayBeUnknown: true,
       page: 'reassignments',
     },
     { name: 'tier', subject: 'tiered storage', run: tierWarnings },
@@ -182,7 +178,6 @@ export function healthChecks(schemasTopic = defaultSchemasTopic): HealthCheck[] 
     { name: 'restores', subject: 'unfinished restores', run: unfinishedRestores, namesTopics: true },
     { name: 'mirrors', subject: 'mirrors', run: mirrorWarnings, page: 'mirrors', namesTopics: true },
     { name: 'schemas', subject: 'the schema topic', run: (client) => registryWarnings(client, schemasTopic) },
-    { name: 'listeners', subject: 'the client authentication of listeners', run: listenerWarnings },
     differencesCheck,
     { subject: 'for settings that do not apply', run: unappliedSettings, mayBeUnknown: true, onlyIn: 'status' },
   ];

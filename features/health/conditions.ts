@@ -9,6 +9,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeLogDirsResponse } from '#engine/protocol/generated/describe-log-dirs-response.js';
 import type { Diagnostic } from '../common/diagnostic.ts';
 import { printable } from '../common/text/printable.ts';
+import type { HealthFinding } from './finding.ts';
 import { notChecked } from './run-checks.ts';
 
 const timeoutMs = 10_000;
@@ -53,16 +54,15 @@ export async function controllerWarnings(
   return all.flatMap(({ node, found }) => (members.has(node) ? found : []));
 }
 
-/** It does not fail `status --check`, which the same files passed with release 0.8.0. */
-function storeWarning(role: string, node: number, text: string): Diagnostic {
+function storeWarning(role: string, node: number, text: string): HealthFinding {
   return {
     what: `On ${role} ${node}, ${printable(text)}.`,
     advice: `Correct the file or the setting. The ${role} reloads a file when it changes.`,
-    isAdvanceNotice: true,
+    isCritical: false,
   };
 }
 
-/** Apache Kafka and earlier releases report no condition. */
+/** Apache Kafka reports no condition. */
 export function conditionWarnings(node: number, condition: DescribeLogDirsResponse['condition']): Diagnostic[] {
   if (condition == null) return [];
   const { stalledReplicas: count, certificates } = condition;
@@ -104,12 +104,7 @@ export async function brokerConditions(client: Client): Promise<Diagnostic[]> {
         { node, timeoutMs },
       );
       throwIfError(response.errorCode, 'DescribeLogDirs');
-      // A broker of an earlier release knows less about the controllers.
-      if (
-        ofControllers.controllerStoreWarnings == null &&
-        (response.controllerStoreWarnings ?? response.controllerExpiries)
-      )
-        ofControllers = response;
+      if (response.controllerStoreWarnings ?? response.controllerExpiries) ofControllers = response;
       return [
         ...rejectedStoreWarnings(node, response.rejectedStores),
         ...storeProblemWarnings(node, response.storeProblems),

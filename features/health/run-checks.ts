@@ -8,7 +8,7 @@ export interface StatusCheck {
   readonly subject: string;
   /** May throw KafkaError, NoResponse and CommandError, which means that the check did not run. */
   readonly run: (client: Client) => Promise<Diagnostic[]>;
-  /** If it cannot run, that changes no exit code, because 0.6.0 did not need its permissions. */
+  /** Its findings change no exit code, so neither does a failure to run it. */
   readonly mayBeUnknown?: true;
 }
 

@@ -1,7 +1,5 @@
-import { lookup } from 'node:dns/promises';
 import { createServer, isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isLoopback } from '../../base/host-address.ts';
 import { javaNetwork } from '../java-options.ts';
 import { BindError } from './bind-error.ts';
 import { probeBind } from './bind-probe.ts';
@@ -24,42 +22,30 @@ export function sharesPort(endpoint: Endpoint, all: readonly Endpoint[]): boolea
 }
 
 /**
- * The addresses that a listener binds, of which the first is required. As in Java, `0.0.0.0` takes both families and a
- * name takes its IPv4 address. A name also keeps the resolver's first address, which earlier releases bound. With
+ * The address that a listener binds. As in Java, `0.0.0.0` takes both families and a name takes its IPv4 address. With
  * java.net.preferIPv4Stack, only an explicit IPv6 address is bound.
  */
-export async function addressesToBind(endpoint: Endpoint, all: readonly Endpoint[]): Promise<string[]> {
+export async function addressToBind(endpoint: Endpoint, all: readonly Endpoint[]): Promise<string> {
   const { host, port } = endpoint;
-  const { isIpv4Only } = javaNetwork();
-  if (isIpv4Only && isOnAllInterfaces(host)) return ['0.0.0.0'];
-  if (host === '0.0.0.0') return [sharesPort(endpoint, all) ? host : bothFamilies];
-  if (host === bothFamilies || isIP(host) !== 0) return [host];
+  if (javaNetwork().isIpv4Only && isOnAllInterfaces(host)) return '0.0.0.0';
+  if (host === '0.0.0.0') return sharesPort(endpoint, all) ? host : bothFamilies;
+  if (host === bothFamilies || isIP(host) !== 0) return host;
   try {
-    const [{ address: first }, ofJava] = await Promise.all([lookup(host), addressOfHost(host)]);
-    // Node binds no link-local address for a name.
-    if (isIpv4Only || /^fe[89ab].:/i.test(first)) return [ofJava];
-    return first === ofJava || (isLoopback(first) && !isLoopback(ofJava)) ? [first] : [first, ofJava];
+    return await addressOfHost(host);
   } catch (error) {
     throw new BindError(host, port, error as NodeJS.ErrnoException);
   }
 }
 
-/** Those of `addressesToBind` that are free now. Rejects with BindError if the listener cannot be opened. */
-export async function freeAddresses(endpoint: Endpoint, all: readonly Endpoint[]): Promise<string[]> {
+/** Like `addressToBind`, but rejects with BindError unless the address is free now. */
+export async function freeAddress(endpoint: Endpoint, all: readonly Endpoint[]): Promise<string> {
   const { host, port } = endpoint;
-  const free: string[] = [];
-  const errors: BindError[] = [];
-  for (const address of await addressesToBind(endpoint, all)) {
-    const error = await bindError(address, port);
-    if (error === null) free.push(address);
-    else errors.push(error);
-    // An address of a family that is off is merely not available.
-    if (free.length === 0 && error?.reason === 'address-in-use') break;
-  }
-  if (free.length > 0) return free;
+  const address = await addressToBind(endpoint, all);
+  const error = await bindError(address, port);
+  if (error === null) return address;
   // Another program may have this port for IPv6 only.
-  if (host === '0.0.0.0' && (await bindError(host, port)) === null) return [host];
-  throw new BindError(host, port, errors[0].cause as NodeJS.ErrnoException);
+  if (host === '0.0.0.0' && (await bindError(host, port)) === null) return host;
+  throw new BindError(host, port, error.cause as NodeJS.ErrnoException);
 }
 
 export function isOnAllInterfaces(host: string): boolean {

@@ -17,8 +17,8 @@ export function withDefaultAuthorities(trusted: readonly string[]): string[] {
 
 /**
  * The servers that are trusted where no trust store is configured. Null stands for Node's own CAs, and the store that
- * `-Djavax.net.ssl.trustStore` names is added to them. If it cannot be read, `problem` says why: earlier releases
- * ignored the option, so it must not keep a node from starting.
+ * `-Djavax.net.ssl.trustStore` names is added to them. If it cannot be read, `problem` says why. Without it
+ * fewer servers are trusted, so it does not keep a node from starting.
  */
 export async function defaultClientTrust(): Promise<{ trusted: string[] | null; problem: string | null }> {
   try {

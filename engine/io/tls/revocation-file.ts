@@ -20,8 +20,6 @@ export interface ParsedList {
 
 export interface RevocationFile {
   readonly lists: readonly ParsedList[];
-  /** How many of the lists must be usable. Release 0.8.0 read all lists in PEM, but only the first in DER. */
-  readonly requiredCount: number;
   /** The labels of PEM blocks that are no lists. */
   readonly otherLabels: readonly string[];
   /** Where the first bytes begin that are neither a list nor text; null if there are none. */
@@ -45,14 +43,14 @@ const binary = /[^\t-\r -\xff]/;
 /** The lists may be in DER or PEM, in any order. Throws DerError if there is none, or one in PEM is malformed. */
 export function parseRevocationFile(content: Uint8Array): RevocationFile {
   const bytes = withoutUtf16(Buffer.from(content.buffer, content.byteOffset, content.length));
-  const [inPem, inDer]: ParsedList[][] = [[], []];
+  const lists: ParsedList[] = [];
   const otherLabels = new Set<string>();
   let damagedAt: number | null = null;
   for (let at = 0, count = 0; at < bytes.length; count++) {
     if (count > maxLists) throw new DerError(`it has more than ${maxLists} parts`);
     const list = listAt(bytes, at);
     if (list !== null) {
-      inDer.push(list);
+      lists.push(list);
       at = afterLineBreaks(bytes, at + list.der.length);
       continue;
     }
@@ -63,13 +61,12 @@ export function parseRevocationFile(content: Uint8Array): RevocationFile {
     const block = blockAt(bytes, start);
     if (block.label !== label) otherLabels.add(block.label);
     else if (block.base64 === null) throw new DerError('a list in PEM is incomplete');
-    else inPem.push(parseList(element(Buffer.from(block.base64, 'base64'))));
+    else lists.push(parseList(element(Buffer.from(block.base64, 'base64'))));
     if (block.base64 === null) damagedAt ??= start;
     at = block.end;
   }
-  const lists = [...inPem, ...inDer];
   if (lists.length === 0) throw new DerError('it has no whole list in PEM or DER');
-  return { lists, requiredCount: Math.max(1, inPem.length), otherLabels: [...otherLabels], damagedAt };
+  return { lists, otherLabels: [...otherLabels], damagedAt };
 }
 
 /** Whether the bytes between lists are text, and not the rest of a list or its first few bytes in PEM or DER. */

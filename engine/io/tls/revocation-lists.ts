@@ -50,11 +50,8 @@ export async function readRevocationLists(
     unused.push(...unusedParts(location, file));
     const authorities = trusted.map((text) => new X509Certificate(text));
     const all = await packed(location, file.lists, authorities);
-    if (await isWellFormed(all)) return all;
-    const required = await packed(location, file.lists.slice(0, file.requiredCount), authorities);
-    if (!(await isWellFormed(required))) throw new Error('a list is malformed');
-    unused.push({ text: `${location} has a malformed list in DER, so only its first lists are used`, isDamage: true });
-    return required;
+    if (!(await isWellFormed(all))) throw new Error('a list is malformed');
+    return all;
   } catch (error) {
     throw new KeyStoreError(`${key}=${location} has no usable revocation list: ${(error as Error).message}`);
   }

@@ -182,7 +182,17 @@ export function brokerConfigWarnings(config: BrokerConfig): string[] {
   if (config.originals.has('broker.id') && !config.originals.has('node.id')) {
     warnings.push('broker.id is deprecated: use node.id');
   }
-  return warnings;
+  return [...warnings, ...clientAuthWarnings(config)];
+}
+
+/** As in Apache Kafka, an unprefixed `ssl.client.auth` does not make the clients of SASL_SSL present certificates. */
+function clientAuthWarnings({ values, listeners, originals }: BrokerConfig): string[] {
+  if (values.text('ssl.client.auth') === 'none') return [];
+  return listeners.flatMap(({ listener, securityProtocol }) => {
+    const key = `listener.name.${listener.toLowerCase()}.ssl.client.auth`;
+    if (securityProtocol !== 'SASL_SSL' || originals.has(key)) return [];
+    return `ssl.client.auth does not apply to the SASL_SSL listener ${listener}, so its clients need no certificate: set ${key}`;
+  });
 }
 
 /**
@@ -191,7 +201,7 @@ export function brokerConfigWarnings(config: BrokerConfig): string[] {
  */
 const memoryBytesOf = { process: 256 * 1024 * 1024, shard: 192 * 1024 * 1024 };
 
-/** An operator who asks for shards with `millrace.shards.min` gets them if each has this much, as in release 0.8.0. */
+/** An operator who asks for shards with `millrace.shards.min` accepts less margin, and gets them if each has this much. */
 const memoryBytesPerRequiredShard = 128 * 1024 * 1024;
 
 /** How many saturated shards fit into a node's memory. A node always has one. */

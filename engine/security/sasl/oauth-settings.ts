@@ -1,4 +1,4 @@
-import { strimziLogin, strimziOverPlain, strimziValidator } from '../../metadata/config/guard-classes.ts';
+import { strimziOverPlain, strimziValidator } from '../../metadata/config/guard-classes.ts';
 import type { ConfigValues } from '../../metadata/config/values.ts';
 import { JaasError, parseJaas } from './jaas.ts';
 import type { StrimziRules } from './strimzi-claims.ts';
@@ -11,7 +11,6 @@ import {
   strimziOptions,
   strimziOverridesKey,
   urlOptions,
-  validatorOptions,
 } from './strimzi-options.ts';
 
 /** The configuration of a node or a client. */
@@ -67,7 +66,7 @@ export function oauthSettings(values: ConfigValues): ValidatorSettings | string 
     retryBackoffMaxMs: values.number('sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'),
   };
   if (hasStrimziHandler(values)) {
-    const { options } = strimziOptionsOf(values);
+    const options = strimziOptionsOf(values);
     const own = strimziSettings(options, backoffs);
     if (typeof own === 'string') return own;
     const url = isOauthOverPlain(values) ? options.get('token.endpoint.uri') : undefined;
@@ -111,25 +110,14 @@ function hasStrimziHandler(values: OauthValues): boolean {
   return values.textOrNull('sasl.server.callback.handler.class') === strimziValidator || isOauthOverPlain(values);
 }
 
-function strimziOptionsOf(values: OauthValues): { options: StrimziOptions; ignored: string[] } {
-  const [own, overrides] = [
-    loginOptions(values.textOrNull('sasl.jaas.config')),
-    values.textOrNull(strimziOverridesKey),
-  ];
-  const followsAll =
-    isOauthOverPlain(values) || values.textOrNull('sasl.login.callback.handler.class') === strimziLogin;
-  return followsAll ? { options: strimziOptions(own, overrides), ignored: [] } : validatorOptions(own, overrides);
-}
-
-/** The options in variables or system properties that Strimzi's handler would follow, but this listener does not. */
-export function ignoredStrimziOverrides(values: OauthValues): string[] {
-  return hasStrimziHandler(values) ? strimziOptionsOf(values).ignored : [];
+function strimziOptionsOf(values: OauthValues): StrimziOptions {
+  return strimziOptions(loginOptions(values.textOrNull('sasl.jaas.config')), values.textOrNull(strimziOverridesKey));
 }
 
 /** The `ssl.` options with which Strimzi's handler would reach its provider; null unless it does so over HTTPS. */
 export function strimziSslOptions(values: OauthValues): Record<string, string> | null {
   if (!hasStrimziHandler(values)) return null;
-  const { options } = strimziOptionsOf(values);
+  const options = strimziOptionsOf(values);
   return urlOptions.some((name) => options.get(name)?.startsWith('https:')) ? providerTrust(options).ssl : null;
 }
 

@@ -75,28 +75,6 @@ export function strimziOptions(ofLoginModule: ReadonlyMap<string, string>, overr
   return new Map(all.map(([key, value]) => [key.slice(prefix.length), value]));
 }
 
-/** What variables may add to a login module that names the keys. The options of a truststore belong together. */
-const addable = [/^client\.id$/, /^client\.secret$/, /^ssl\.truststore\./];
-const ofValidator = /^(client\.(id|secret)|server\.bearer|ssl\.(truststore|endpoint)|access\.token\.is|tokens\.not)/;
-
-/**
- * Release 0.8.0 ran a validator whose login module names the keys, and ignored all variables but those for validation,
- * which stopped it. So that such a listener still accepts the same tokens, variables only add what its module lacks.
- * `ignored` names those that would have had an effect in Strimzi.
- */
-export function validatorOptions(
-  ofLoginModule: ReadonlyMap<string, string>,
-  overrides: string | null,
-): { options: StrimziOptions; ignored: string[] } {
-  const [own, others] = [strimziOptions(ofLoginModule, null), strimziOptions(new Map(), overrides)];
-  if (!own.has('jwks.endpoint.uri') || others.keys().some((name) => ofValidation.test(name)))
-    return { options: new Map([...own, ...others]), ignored: [] };
-  const lacking = addable.filter((names) => !own.keys().some((name) => names.test(name)));
-  const options = new Map([...own, ...others.entries().filter(([name]) => lacking.some((names) => names.test(name)))]);
-  const ignored = [...others].filter(([name, value]) => ofValidator.test(name) && options.get(name) !== value);
-  return { options, ignored: ignored.map(([name]) => `${prefix}${name}`) };
-}
-
 /** Names the options that cannot be enforced; null if there are none. It quotes no value. */
 export function unenforcedOptions(options: StrimziOptions): string | null {
   const refused = [...options].flatMap(([name, value]) => {

@@ -144,7 +144,7 @@ test('status, doctor and the console name the expiring certificate or rejected s
   writeFileSync(store, key + certificate.slice(0, 200));
   const rejection = /On controller 1, the new certificates of SECURE cannot be used/;
   await until(async () => rejection.test(await cli.run('status', 0)));
-  assert.doesNotMatch(await cli.run('status --check', 0), /On broker/);
+  assert.doesNotMatch(await cli.run('status --check', 1), /On broker/);
   assert.match(await cli.run('doctor', 0), rejection);
   writeFileSync(store, renewed.key + renewed.certificate);
   await until(async () => !rejection.test(await cli.run('status', 0)));

@@ -12,7 +12,6 @@ import { RegistryState } from '#features/common/schemas/state.ts';
 import type { StoredRecord } from '#features/common/schemas/stored-records.ts';
 import { type Broker, startBroker } from '#features/embed/index.ts';
 import { Registry } from '#features/gateway/registry/registry.ts';
-import { clientAuthWarnings } from '#features/health/listeners.ts';
 import { registryWarnings } from '#features/health/schemas.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
 import { eventually } from '../../support/nodes/until.ts';
@@ -220,37 +219,4 @@ test('a schema stored under a legacy key also gets a tombstone for that key', as
   const compactedLog = new Map((await broker.read('legacy')).map((record) => [record.key, record.value]));
   assert.equal(compactedLog.get(key), null);
   assert.equal((await one.register('new')).id, 2);
-});
-
-test("status and the startup log warn of contexts that do not inherit the default context's settings", async () => {
-  assert.deepEqual(await registryWarnings(client, '_schemas'), []);
-  await using one = open('_schemas');
-  const content = { schemaType: 'AVRO', schema: '"int"', references: [] } as const;
-  for (const context of ['own', 'team']) await one.registry.register(`:.${context}:s`, { content, normalize: false });
-  await one.registry.setConfig(':.own:', { compatibilityLevel: 'NONE' });
-  await one.registry.setConfig('', { compatibilityLevel: 'NONE' });
-  assert.deepEqual(await registryWarnings(client, '_schemas'), []);
-  await one.registry.setConfig('', { compatibilityLevel: 'FULL' });
-  const weakened = /level FULL applies only to the default schema context.*BACKWARD: \.team\./;
-  assert.match((await registryWarnings(client, '_schemas'))[0]!.what, weakened);
-  const logger = new MemoryLogger();
-  await using _gateway = await startGatewayBeside(broker.address, logger);
-  await eventually(() => logger.lines.some(({ message }) => weakened.test(message)), 'the warning at startup');
-  await one.registry.setConfig(':.__GLOBAL:', { compatibilityLevel: 'FULL' });
-  assert.deepEqual(await registryWarnings(client, '_schemas'), []);
-  await one.registry.setMode('', 'READONLY', false);
-  assert.match((await registryWarnings(client, '_schemas'))[0]!.what, /mode READONLY .*: \.own, \.team\./);
-});
-
-test('status warns of SASL_SSL listeners that ignore the unprefixed ssl.client.auth', () => {
-  const configs = new Map([
-    ['ssl.client.auth', 'required'],
-    ['listeners', 'nodes://:1,Clients://:2,CHOSEN://:3'],
-    ['listener.security.protocol.map', 'NODES:SSL, clients:SASL_SSL,CHOSEN:SASL_SSL,UNUSED:SASL_SSL'],
-    ['listener.name.chosen.ssl.client.auth', 'none'],
-  ]);
-  const advices = () => clientAuthWarnings(1, configs).map(({ advice }) => advice.split(' ')[1]);
-  assert.deepEqual(advices(), ['listener.name.clients.ssl.client.auth=required']);
-  configs.set('ssl.client.auth', 'none');
-  assert.deepEqual(advices(), []);
 });

@@ -201,9 +201,9 @@ test('HTTPS reports its rejected files, and lists only if it asks for certificat
   assert.match(storeWarnings(asking.seen.warnings).join(), /delta list of CN=root is not used.*\(http\)/);
 });
 
-test('a node without any certificate reports an unreadable truststore, and ignored variables', async (t) => {
+test('a node without any certificate reports an unreadable truststore', async (t) => {
   const prefix = 'listener.name.plaintext.oauthbearer.sasl';
-  const warningsWith = async (options: string, overrides: string): Promise<string[]> => {
+  const warningsWith = async (options: string): Promise<string[]> => {
     const { seen } = await start(
       t,
       {},
@@ -211,17 +211,11 @@ test('a node without any certificate reports an unreadable truststore, and ignor
         'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
         [`${prefix}.server.callback.handler.class`]: strimziValidator,
         [`${prefix}.jaas.config`]: `a.B required oauth.client.id="kafka" ${options};`,
-        'millrace.strimzi.oauth.overrides': overrides,
       },
     );
     assert.deepEqual(seen.dated, []);
     return storeWarnings(seen.warnings);
   };
   const unreadable = 'oauth.jwks.endpoint.uri="https://127.0.0.1:1" oauth.ssl.truststore.location="/absent"';
-  assert.match((await warningsWith(unreadable, '')).join(), /^the certificates of .* cannot be read: .*absent/);
-  const keys = 'oauth.jwks.endpoint.uri="http://127.0.0.1:1"';
-  assert.deepEqual(await warningsWith(keys, 'oauth.client.id=web&oauth.client.secret=s&oauth.scope=a'), [
-    "the login module of PLAINTEXT names Strimzi's keys, so variables and system properties do not change oauth.client.id",
-  ]);
-  assert.deepEqual(await warningsWith(keys, 'oauth.client.id=kafka'), []);
+  assert.match((await warningsWith(unreadable)).join(), /^the certificates of .* cannot be read: .*absent/);
 });

@@ -92,7 +92,7 @@ test('a provider is trusted through the options of the login module or of the JV
   assert.equal(await get(ssl!), 'keys');
   await assert.rejects(get(ssl!, 'localhost'), /altnames|CN/);
   await assert.rejects(get({}), /unable to verify/);
-  await assert.rejects(get({ 'ssl.truststore.location': '/absent' }), /unable to verify.*cannot read \/absent/);
+  await assert.rejects(get({ 'ssl.truststore.location': '/absent' }), /cannot be used: cannot read \/absent/);
   setJavaOptions(t, `-Djavax.net.ssl.trustStore=${certificates.trustStore}`);
   assert.equal(await get({}), 'keys');
 });

@@ -16,12 +16,12 @@ test("requests share the context of a provider's truststore, which only a good f
     return tls();
   };
   const authority = (days: number): string => bareCertificate('sso', { isAuthority: true, days }).certificate;
-  assert.match((await tls()).problem!, /options of the login module are ignored/);
+  assert.match((await tls()).problem!, /options of the login module cannot be used/);
   const good = authority(100);
   const [first, second] = await Promise.all([later(good), tls()]);
   assert.equal(first.problem, null);
-  assert.ok(first.options.secureContext !== undefined && second === first && (await tls()) === first);
-  assert.ok(first.options.ca!.length > 1, "Node's own CAs stay trusted");
+  assert.ok(first.options !== null && second === first && (await tls()) === first);
+  assert.equal(first.options.ca!.length, 1, "the truststore replaces Node's own CAs");
   assert.equal((await later(good)).options, first.options);
   for (const text of [good.slice(0, 200), authority(-1)]) {
     const { options, problem } = await later(text);
@@ -29,6 +29,6 @@ test("requests share the context of a provider's truststore, which only a good f
     assert.match(problem!, /changed stores of the login module are not used/);
   }
   const renewed = await later(authority(200));
-  assert.notEqual(renewed.options.secureContext, first.options.secureContext);
+  assert.notEqual(renewed.options!.secureContext, first.options.secureContext);
   assert.equal(renewed.problem, null);
 });

@@ -56,7 +56,6 @@ async function respond(request: IncomingMessage, response: ServerResponse): Prom
   const demands: Record<string, boolean> = {
     '/basic': basic === 'kafka:secret',
     '/bearer': headers.authorization === 'Bearer of-pod',
-    '/public': headers.authorization === undefined,
   };
   return send(demands[url] ?? true, { keys: [{ ...key, ...(url === '/encryption' && { use: 'enc' }) }] });
 }
@@ -168,7 +167,6 @@ test('keys are fetched with the credentials and the trust that the options give'
     assert.match(await listenerWith(without).bearer(), /^refused/, option);
     assert.equal(await listenerWith(`${without} ${option}`).bearer(), 'id', option);
   }
-  assert.equal(await listenerWith(`${keysAt('public')} ${client}`).bearer(), 'id');
 });
 
 test("a redirect of the keys' URL is followed only within its origin, and not for ever", async () => {
@@ -271,34 +269,20 @@ test('variables override the login module, and system properties override variab
   assert.equal(strimziOverrides({ PATH: '/bin' }, new Map()), null);
 });
 
-test('variables that release 0.8.0 ignored only add to a login module that names the keys', async () => {
-  const variables = (all: Record<string, string>) => ({
-    'listener.name.plaintext.sasl.enabled.mechanisms': 'OAUTHBEARER',
-    'sasl.mechanism.inter.broker.protocol': 'OAUTHBEARER',
+test('variables also override a login module that names the keys', async () => {
+  const { bearer } = listenerWith(`${keysAt()} oauth.check.audience="true" oauth.client.id="kafka"`, {
     'listener.name.plaintext.oauthbearer.sasl.login.callback.handler.class': kafkaLogin,
-    [strimziOverridesKey]: strimziOverrides(all, new Map())!,
+    [strimziOverridesKey]: strimziOverrides({ OAUTH_CLIENT_ID: 'web' }, new Map())!,
   });
-  const options = `${keysAt()} oauth.check.audience="true" oauth.client.id="kafka"`;
-  const foreign = {
-    OAUTH_CLIENT_ID: 'web',
-    OAUTH_ACCESS_TOKEN_IS_JWT: 'false',
-    OAUTH_SERVER_BEARER_TOKEN_LOCATION: '/',
-  };
-  const { bearer } = listenerWith(options, variables(foreign));
-  assert.equal(await bearer(), 'id');
-  assert.match(await bearer({ aud: 'web' }), /aud lacks/);
-  const added = { OAUTH_CLIENT_ID: 'kafka', OAUTH_CLIENT_SECRET: 'secret' };
-  assert.equal(await listenerWith(keysAt('basic'), variables(added)).bearer(), 'id');
-  const secure = `oauth.jwks.endpoint.uri="${secureHome}/keys" ${issuer} oauth.ssl.truststore.location="${certificates.trustStore}"`;
-  const skipping = variables({ OAUTH_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM: '' });
-  assert.match(await listenerWith(secure, skipping).bearer(), /refused/);
-  const lenient = `${secure} oauth.ssl.endpoint.identification.algorithm=""`;
-  assert.equal(await listenerWith(lenient, variables({ OAUTH_SSL_TRUSTSTORE_LOCATION: '/absent' })).bearer(), 'id');
-  // That release did not start with a variable for validation, nor with the login handler.
-  const validating = variables({ OAUTH_CLIENT_ID: 'web', OAUTH_CHECK_ISSUER: 'true' });
-  const withLogin = { [strimziOverridesKey]: 'oauth.client.id=web' };
-  for (const more of [validating, withLogin])
-    assert.equal(await listenerWith(options, more).bearer({ aud: 'web' }), 'id');
+  assert.equal(await bearer({ aud: 'web' }), 'id');
+  assert.match(await bearer({ aud: 'kafka' }), /aud lacks/);
+});
+
+test('a truststore that cannot be read fails the request', async () => {
+  const ssl = { 'ssl.truststore.location': '/absent' };
+  await assert.rejects(requestForClient(`${secureHome}/keys`, { ssl, headers: {} }), {
+    message: /^the ssl options of the login module cannot be used: .*absent/,
+  });
 });
 
 test('a session whose host name was not verified is not resumed by a request that verifies it', async () => {

@@ -25,7 +25,7 @@ test('a bug in a check is not hidden', async () => {
   await assert.rejects(runChecks(client, [{ subject: 'it', run: () => Promise.reject(new TypeError()) }]), TypeError);
 });
 
-test('a newer check that cannot run is unknown without changing the exit code, but its findings change it', async () => {
+test('an advisory check that cannot run is unknown without changing the exit code, but its findings change it', async () => {
   const error = new KafkaError(errorCode.GROUP_AUTHORIZATION_FAILED, 'groups');
   const found = await runChecks(client, [
     { subject: 'the queues', mayBeUnknown: true, run: () => Promise.reject(error) },

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { DerError } from '#engine/io/tls/der.ts';
 import { parseRevocationFile } from '#engine/io/tls/revocation-file.ts';
+import { readRevocationLists } from '#engine/io/tls/revocation-lists.ts';
+import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { bareCertificate } from '../../../../support/samples/bare-certificates.ts';
 import { listInPem, revocationList } from '../../../../support/samples/revocation-lists.ts';
 import { freshRuns } from '../../../../support/samples/seeds.ts';
@@ -45,6 +49,19 @@ test('a file that is truncated within any list is refused or reported as damaged
       }
     }
   }
+});
+
+test('a malformed list after a good one makes the file unusable, because its revocations would be missing', async (t) => {
+  const malformed = Buffer.from(lists[1]);
+  // The serial number of the first entry becomes an octet string.
+  malformed[malformed.indexOf(Buffer.from('02080101010100000000', 'hex'))] = 0x04;
+  const file = join(tempDirFor(t), 'lists');
+  const read = (second: Buffer) => {
+    writeFileSync(file, Buffer.concat([lists[0], second]));
+    return readRevocationLists(file, '', [], []);
+  };
+  assert.ok(await read(lists[1]));
+  await assert.rejects(read(malformed), /has no usable revocation list: a list is malformed/);
 });
 
 test('blocks that are no lists are named', () => {

@@ -93,6 +93,19 @@ test('a misspelled key is reported with the closest valid key', () => {
   assert.doesNotMatch(warningsOf('my.own.key=1'), /did you mean/);
 });
 
+test('a SASL_SSL listener that ignores the unprefixed ssl.client.auth is reported', () => {
+  const listeners =
+    'listeners=NODES://a:1,CLIENTS://a:2,CHOSEN://a:3,CONTROLLER://a:4 ; advertised.listeners=NODES://a:1 ; ' +
+    'listener.security.protocol.map=NODES:SSL,CLIENTS:SASL_SSL,CHOSEN:SASL_SSL,UNUSED:SASL_SSL,CONTROLLER:SSL ; ' +
+    'inter.broker.listener.name=NODES ; listener.name.chosen.ssl.client.auth=none';
+  const advised = (asked: string) =>
+    brokerConfigWarnings(parseBrokerConfig(withPairs(`${listeners} ; ssl.client.auth=${asked}`))).flatMap(
+      (warning) => /need no certificate: set (.*)/.exec(warning)?.[1] ?? [],
+    );
+  assert.deepEqual(advised('required'), ['listener.name.clients.ssl.client.auth']);
+  assert.deepEqual(advised('none'), []);
+});
+
 test('an unresolved variable is rejected, but kept literally if its provider is not configured', () => {
   const providers = 'config.providers=env,file ; config.providers.env.class=org.example.Env';
   assert.match(outcome(`${providers} ; log.dirs=/a,\${env:DATA}`), /^log\.dirs needs env /);

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { freshSeeds } from '../../support/samples/seeds.ts';
-import { describeFailure, runSeeds, type SeedKind, type SeedsResult } from '../run-seeds.ts';
+import { freshSeeds, isInSlice, scaled } from '../../support/samples/seeds.ts';
+import { describeFailure, range, runSeeds, type SeedKind, type SeedsResult } from '../run-seeds.ts';
 import type { TestedKind } from './kinds.ts';
+
+/** Each counter has a range of its own, so that no run repeats the seeds of another. */
+const seedsPerCounter = 1000;
 
 /** The message of a failure ends with the command that replays it. */
 export async function assertSeedsPass(seeds: readonly number[], kind: SeedKind): Promise<SeedsResult> {
@@ -13,21 +16,24 @@ export async function assertSeedsPass(seeds: readonly number[], kind: SeedKind):
   return result;
 }
 
+/**
+ * Runs fresh seeds of each kind. In its slice, a kind continues until it has reached every fault and rare path, so that
+ * a checker cannot pass by being idle.
+ */
 export function testFreshSeeds(kinds: readonly TestedKind[]): void {
-  for (const { title, kind, freshCount, offset = 0 } of kinds) {
-    const seeds = freshSeeds(freshCount).map((seed) => offset + seed);
-    test(`${title}: seeds ${seeds[0]} to ${seeds.at(-1)}`, async () => void (await assertSeedsPass(seeds, kind)));
-  }
-}
-
-/** Uses the first seeds, because fresh ones might miss a rare path, and stops once all paths are reached. */
-export function testCoverage(kinds: readonly TestedKind[]): void {
-  for (const { title, kind, offset = 0, coverage } of kinds) {
-    if (coverage === undefined) continue;
-    test(`the first ${coverage.withinSeeds} seeds reach every fault and rare path: ${title}`, async (t) => {
-      let missing = coverage.paths;
-      assert.notDeepEqual(missing, []);
-      for (let seed = offset + 1; seed <= offset + coverage.withinSeeds && missing.length > 0; seed++) {
+  for (const [index, { title, kind, freshCount, offset = 0, coverage }] of kinds.entries()) {
+    const fresh = freshSeeds(seedsPerCounter).map((seed) => offset + seed);
+    test(`${title}: seeds from ${fresh[0]}`, async (t) => {
+      const shown = await assertSeedsPass(fresh.splice(0, scaled(freshCount)), kind);
+      if (coverage === undefined || !isInSlice(index)) return;
+      assert.notDeepEqual(coverage.paths, []);
+      let missing = shown.coverage.missing(coverage.paths);
+      // Fresh seeds may miss a rare path by accident, so the first seeds, which are known to reach it, come last.
+      for (const seed of [
+        ...fresh.slice(0, coverage.withinSeeds),
+        ...range(offset + 1, offset + coverage.withinSeeds),
+      ]) {
+        if (missing.length === 0) break;
         const left = (await assertSeedsPass([seed], kind)).coverage.missing(missing);
         if (left.length < missing.length) t.diagnostic(`after seed ${seed}, ${left.length} paths are missing`);
         missing = left;

@@ -12,7 +12,7 @@ export interface TestedKind {
   readonly freshCount: number;
   /** This kind's seeds begin after this number. */
   readonly offset?: number;
-  /** The faults and rare paths that the first seeds must reach, so that a checker cannot pass by being idle. */
+  /** The faults and rare paths that this kind must reach, and the number of first seeds that are known to do so. */
   readonly coverage?: { readonly withinSeeds: number; readonly paths: readonly string[] };
 }
 
@@ -111,14 +111,14 @@ export const sendfileKinds: readonly TestedKind[] = [
 ];
 
 export const hardwareKinds: readonly TestedKind[] = [
-  tested('durable records and offsets survive power failures of all nodes', durable, { fresh: 6, within: 60 }),
+  tested('durable records and offsets survive power failures of all nodes', durable, { fresh: 10, within: 60 }),
   tested('durable transactions survive power failures of all nodes', { ...durable, ...transactions }, { fresh: 4 }),
   tested('durable share state survives power failures of all nodes', { ...durable, withShares: true }, { fresh: 1 }),
   tested('durable records survive handoffs and power failures', { ...durable, ...handoffs }, { fresh: 2 }),
   tested(
     "nothing acknowledged is lost when one replica's files are damaged",
     { ...data, withDamage: true },
-    { fresh: 2, within: 150 },
+    { fresh: 10, within: 150 },
   ),
   tested(
     'transactions survive damage to one replica of any topic',
@@ -128,7 +128,7 @@ export const hardwareKinds: readonly TestedKind[] = [
   tested(
     'no intact committed record is destroyed or skipped when disks lose pages',
     { withLosses: true },
-    { fresh: 12, within: 300 },
+    { fresh: 30, within: 300 },
   ),
   tested('restarts that lose nothing leave no warning about records', { withRestarts: true }, { fresh: 4, within: 30 }),
   tested(
@@ -139,7 +139,7 @@ export const hardwareKinds: readonly TestedKind[] = [
   tested(
     'the cluster comes back with the best copies after an operator has changed its files',
     { withOperators: true },
-    { fresh: 12, within: 600 },
+    { fresh: 30, within: 600 },
   ),
   tested(
     'full and hung disks lose no records, and healthy replicas take over',

@@ -1,4 +1,0 @@
-import { testCoverage } from './assertions.ts';
-import { basicKinds } from './kinds.ts';
-
-testCoverage(basicKinds);

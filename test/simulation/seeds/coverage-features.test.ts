@@ -1,4 +1,0 @@
-import { testCoverage } from './assertions.ts';
-import { featureKinds } from './kinds.ts';
-
-testCoverage(featureKinds);

@@ -1,4 +1,0 @@
-import { testCoverage } from './assertions.ts';
-import { handoffKinds } from './kinds.ts';
-
-testCoverage(handoffKinds);

@@ -1,4 +1,0 @@
-import { testCoverage } from './assertions.ts';
-import { hardwareKinds } from './kinds.ts';
-
-testCoverage(hardwareKinds);

@@ -1,4 +1,0 @@
-import { testCoverage } from './assertions.ts';
-import { sendfileKinds } from './kinds.ts';
-
-testCoverage(sendfileKinds);

@@ -1,11 +1,12 @@
 /** Finds the tests of what has changed since a commit. */
 import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, matchesGlob } from 'node:path';
 import { git, importsOf, readSource, repositoryRoot } from '../source-files.ts';
+import { isUnitTest, type Rotation } from './rotation.ts';
 
 export interface ChangedTests {
-  /** The files whose own tests were edited. */
-  readonly edited: readonly string[];
+  /** The files whose own tests were edited, those that a trigger selects, and the unit files that a change affects. */
+  readonly required: readonly string[];
   /** The files that test other changes. Those that import or name a changed file come first. */
   readonly related: readonly string[];
 }
@@ -22,8 +23,16 @@ export function changedPaths(base: string): string[] {
   return lists.join('').split('\n').filter(Boolean);
 }
 
-export function changedTests(files: readonly string[], changed: readonly string[]): ChangedTests {
-  const [edited, direct, nearby]: string[][] = [[], [], []];
+export function changedTests(
+  files: readonly string[],
+  changed: readonly string[],
+  triggers: Rotation['triggers'],
+): ChangedTests {
+  const [required, direct, nearby]: string[][] = [[], [], []];
+  const triggered = Object.entries(triggers)
+    .filter(([sources]) => changed.some((path) => matchesGlob(path, sources)))
+    .flatMap(([, tests]) => files.filter((file) => matchesGlob(file, tests)));
+  const selected = new Set([...triggered, ...affectedTests(files.filter(isUnitTest), changed)]);
   const folders = changed.flatMap(foldersThatTest);
   for (const file of files) {
     const modules = testModulesOf(file);
@@ -32,12 +41,14 @@ export function changedTests(files: readonly string[], changed: readonly string[
     const own = [...modules].filter(([path]) => !isShared(path));
     const imported = new Set(own.flatMap(([path]) => moduleAt(path)!.imports));
     const isNamed = (path: string): boolean => path.includes('/') && own.some(([, source]) => source.includes(path));
-    if (changedModules.some((path) => path === file || (!isShared(path) && declaresTests(modules.get(path)!)))) {
-      edited.push(file);
-    } else if (changed.some((path) => imported.has(path) || isNamed(path))) direct.push(file);
+    const isEdited = changedModules.some(
+      (path) => path === file || (!isShared(path) && declaresTests(modules.get(path)!)),
+    );
+    if (isEdited || selected.has(file)) required.push(file);
+    else if (changed.some((path) => imported.has(path) || isNamed(path))) direct.push(file);
     else if (changedModules.length > 0 || folders.some((folder) => file.startsWith(`${folder}/`))) nearby.push(file);
   }
-  return { edited, related: [...direct, ...nearby] };
+  return { required, related: [...direct, ...nearby] };
 }
 
 /**

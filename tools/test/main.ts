@@ -33,7 +33,7 @@ Object.assign(process.env, { AWS_EC2_METADATA_DISABLED: 'true', AWS_CONFIG_FILE:
 
 function select({ choice, filters, node, flags }: Options, rotation: Rotation): readonly string[] {
   if (choice === 'all') return all;
-  if (choice === 'default') return defaultFiles(all);
+  if (choice === 'default') return defaultFiles(rotation, all);
   if (choice === 'quick') {
     return all.filter((file) => isUnitTest(file) && costOf(file, costs).wallSeconds <= quickSeconds);
   }
@@ -44,15 +44,16 @@ function select({ choice, filters, node, flags }: Options, rotation: Rotation): 
   }
   if (choice === 'affected') return affectedTests(all.filter(isUnitTest), changedPaths('HEAD'));
   if (choice === 'rotation' && node !== undefined) return repeatedFiles(rotation, all);
-  const { counter, base } = rotation;
-  const endToEnd = all.filter((file) => !isUnitTest(file));
-  const changed = changedTests(endToEnd, changedPaths(base));
-  if (choice === 'changed') return [...changed.edited, ...changed.related].sort();
+  const { counter, base, triggers } = rotation;
+  const always = new Set(everyRunFiles(rotation, all));
+  const candidates = all.filter((file) => !isUnitTest(file) || !always.has(file));
+  const changed = changedTests(candidates, changedPaths(base), triggers);
+  if (choice === 'changed') return [...changed.required, ...changed.related].sort();
   const { files, deferred } = rotationRun(rotation, all, changed, costs);
   if (flags.list) return files;
   print(`Counter ${counter}: the core, slice ${counter % sliceCount}, and the changes since ${base.slice(0, 8)}.`);
   if (deferred.length > 0) {
-    print(`${deferred.length} related files wait for their slices. \`npm test -- --changed\` runs them now.`);
+    print(`${deferred.length} related files wait for their turn. \`npm test -- --changed\` runs them now.`);
   }
   return files;
 }
@@ -141,7 +142,7 @@ async function runAll(selected: readonly string[], options: Options, rotation: R
 
 await reportUsageErrors(async () => {
   const [options, rotation] = [readOptions(), readRotation()];
-  const omitted = new Set(options.flags.rest ? defaultFiles(all) : []);
+  const omitted = new Set(options.flags.rest ? defaultFiles(rotation, all) : []);
   const selected = select(options, rotation).filter((file) => !omitted.has(file));
   if (options.flags.list) for (const file of selected) print(file);
   else if (selected.length === 0) throw new UsageError('No test file is selected.');

@@ -15,9 +15,13 @@ export interface Rotation {
   readonly core: readonly string[];
   /** Each run has one of these lists of files. */
   readonly slices: readonly (readonly string[])[];
+  /** Costly files that catch little. Unless a change selects them, only the whole suite has them, before a release. */
+  readonly release: readonly string[];
+  /** A change to a path that matches a key selects the files that match its value, whatever they cost. Both are globs. */
+  readonly triggers: Readonly<Record<string, string>>;
 }
 
-export const sliceCount = 6;
+export const sliceCount = 8;
 export const rotationPath = join(import.meta.dirname, 'rotation.json');
 
 /** `MILLRACE_ROTATION` overrides the counter, to repeat an earlier run or to try a later one. */
@@ -43,13 +47,13 @@ export function isUnitTest(file: string): boolean {
   return file.startsWith('test/unit/');
 }
 
-/** The files of every run: the unit tests, the core, and any file that is in no slice yet. */
-export function everyRunFiles({ core, slices }: Rotation, all: readonly string[]): string[] {
+/** The files of every run: the core, and any file that no other list names, such as most unit tests. */
+export function everyRunFiles({ core, slices, release }: Rotation, all: readonly string[]): string[] {
   const missing = core.filter((file) => !all.includes(file));
   if (missing.length > 0)
     throw new UsageError(`${rotationPath} names core files that do not exist: ${missing.join(' ')}`);
-  const rotating = new Set(slices.flat());
-  return all.filter((file) => isUnitTest(file) || core.includes(file) || !rotating.has(file));
+  const rotating = new Set([...slices.flat(), ...release]);
+  return all.filter((file) => !rotating.has(file));
 }
 
 export function sliceFiles({ counter, slices }: Rotation, all: readonly string[]): string[] {
@@ -57,8 +61,8 @@ export function sliceFiles({ counter, slices }: Rotation, all: readonly string[]
 }
 
 /**
- * Drops deleted files from the slices, and adds each new file to the cheapest one. No other file moves, because a move
- * can make a file miss its turn.
+ * Drops deleted files from the lists, and adds each new end-to-end file to the cheapest slice. No other file moves,
+ * because a move can make a file miss its turn.
  */
 export function withAllFiles(
   rotation: Rotation,
@@ -71,5 +75,6 @@ export function withAllFiles(
   for (const file of added.sort((a, b) => cpuSecondsOf(b) - cpuSecondsOf(a))) {
     slices.reduce((cheapest, slice) => (costOf(slice) < costOf(cheapest) ? slice : cheapest)).push(file);
   }
-  return { ...rotation, slices: slices.map((slice) => slice.sort()) };
+  const release = rotation.release.filter((file) => all.includes(file));
+  return { ...rotation, slices: slices.map((slice) => slice.sort()), release };
 }

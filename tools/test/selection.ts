@@ -25,11 +25,11 @@ export function allTestFiles(): string[] {
 }
 
 /** Returns the files of `npm test`. Throws if a named file is not among `all`. */
-export function defaultFiles(all: readonly string[]): readonly string[] {
+export function defaultFiles(rotation: Rotation, all: readonly string[]): readonly string[] {
   const missing = endToEndFiles.filter((file) => !all.includes(file));
   if (missing.length > 0)
     throw new Error(`tools/test/selection.ts names files that do not exist: ${missing.join(' ')}`);
-  return all.filter((file) => isUnitTest(file) || endToEndFiles.includes(file));
+  return everyRunFiles(rotation, all).filter((file) => isUnitTest(file) || endToEndFiles.includes(file));
 }
 
 export interface RotationRun {
@@ -38,15 +38,15 @@ export interface RotationRun {
   readonly deferred: readonly string[];
 }
 
-/** Returns the files of every run, the slice, the edited files, and as many related files as the budget allows. */
+/** Returns the files of every run, the slice, the required files, and as many related files as the budget allows. */
 export function rotationRun(
   rotation: Rotation,
   all: readonly string[],
-  { edited, related }: ChangedTests,
+  { required, related }: ChangedTests,
   costs: FileCosts,
 ): RotationRun {
   const slice = sliceFiles(rotation, all);
-  const chosen = new Set([...everyRunFiles(rotation, all), ...slice, ...edited]);
+  const chosen = new Set([...everyRunFiles(rotation, all), ...slice, ...required]);
   let leftSeconds = relatedShare * cpuSecondsOf(slice, costs);
   for (const file of related) {
     const { cpuSeconds } = costOf(file, costs);

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
-import { freshSeed, isInSlice } from '../../support/samples/seeds.ts';
+import { isInSlice, sliceTurn } from '../../support/samples/seeds.ts';
 import { actionGroups } from './actions.ts';
 import { describeHistory, type History, histories, historiesNamed } from './histories.ts';
 import { Oracle } from './oracle.ts';
@@ -20,17 +20,17 @@ const maxWarningLength = 700;
 /** Histories of different topologies run at the same time, because they mostly wait. */
 const concurrency = 3;
 
-/** A node costs about 1.4 s of CPU time in each history. With this many, two runs cover the largest topology. */
-const maxRoutineNodeCount = 68;
+/** A node costs about 1.4 s of CPU time in each history. With this many, three turns cover the largest topology. */
+const maxRoutineNodeCount = 48;
 
-/** A routine run prepares only one topology, and continues with its histories where its previous run has stopped. */
+/** A routine run prepares at most one topology, and continues with its histories where its previous run has stopped. */
 function dueHistories(): readonly History[] {
   const due = topologies.filter((_, index) => isInSlice(index));
   if (due.length === topologies.length) return histories;
   return due.flatMap((topology) => {
     const all = historiesNamed([topology.name]);
     const count = Math.floor(maxRoutineNodeCount / nodeIdsOf(topology).length);
-    const first = (Math.floor(freshSeed / topologies.length) * count) % all.length;
+    const first = (sliceTurn * count) % all.length;
     return [...all.slice(first), ...all.slice(0, first)].slice(0, count);
   });
 }

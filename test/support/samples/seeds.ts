@@ -14,6 +14,9 @@ const slice = wholeNumberOf(process.env, 'MILLRACE_SLICE', 0);
 /** The seed of a test that draws all its cases from one generator. */
 export const freshSeed = chosenSeed ?? counter + 1;
 
+/** The number of turns that the current slice has had before this one. */
+export const sliceTurn = Math.floor(counter / sliceCount);
+
 /** A number of rounds or cases, which `npm run test:long` multiplies. No assertion may depend on the factor. */
 export function scaled(count: number): number {
   return count * scale;
@@ -40,7 +43,7 @@ export function freshRuns(count: number): { seed: number; numRuns: number } {
 }
 
 /**
- * Whether the case with this index is checked now. A routine run checks a sixth of the cases, and the next five counters
+ * Whether the case with this index is checked now. A routine run checks an eighth of the cases, and the next seven counters
  * check the others. Any other run checks them all.
  */
 export function isInSlice(index: number): boolean {

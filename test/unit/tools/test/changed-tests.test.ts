@@ -5,13 +5,13 @@ import { isUnitTest } from '#tools/test/rotation.ts';
 import { allTestFiles } from '#tools/test/selection.ts';
 
 const files = allTestFiles().filter((file) => !isUnitTest(file));
-const testsOf = (...changed: string[]) => changedTests(files, changed);
+const testsOf = (...changed: string[]) => changedTests(files, changed, {});
 
 test('a file counts as edited if it changes, or a module that declares some of its tests', () => {
-  assert.deepEqual(testsOf(), { edited: [], related: [] });
-  assert.deepEqual(testsOf('test/crash/limits.test.ts'), { edited: ['test/crash/limits.test.ts'], related: [] });
-  assert.deepEqual(testsOf('test/cli/beside-apache/share-requests.ts').edited, ['test/cli/beside-apache.test.ts']);
-  assert.deepEqual(testsOf('test/crash/deleted.test.ts'), { edited: [], related: [] });
+  assert.deepEqual(testsOf(), { required: [], related: [] });
+  assert.deepEqual(testsOf('test/crash/limits.test.ts'), { required: ['test/crash/limits.test.ts'], related: [] });
+  assert.deepEqual(testsOf('test/cli/beside-apache/share-requests.ts').required, ['test/cli/beside-apache.test.ts']);
+  assert.deepEqual(testsOf('test/crash/deleted.test.ts'), { required: [], related: [] });
 });
 
 test('an edit affects the unit tests that load the file, but not those that only use its types', () => {
@@ -39,8 +39,8 @@ test('a change concerns the tests that import it or name it, and those in the fo
     ['docker/Dockerfile', 'test/packaging/shipped.test.ts'],
     ['cli/millrace/a-new-file.ts', 'test/cli/millrace-command.test.ts'],
   ]) {
-    const { edited, related } = testsOf(changed);
-    assert.deepEqual([edited, related.includes(file)], [[], true], changed);
+    const { required, related } = testsOf(changed);
+    assert.deepEqual([required, related.includes(file)], [[], true], changed);
     assert.ok(related.length < files.length / 4, `${changed} concerns ${related.length} files`);
   }
 });

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { repositoryRoot } from '#tools/source-files.ts';
 import { nodeReleases } from '#tools/test/node-release.ts';
+import { type Rotation, readRotation, sliceCount } from '#tools/test/rotation.ts';
 import { endToEndFiles, repeatedFiles } from '#tools/test/selection.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 
@@ -22,7 +23,12 @@ const standInFor = (version: string): string =>
   `#!/bin/sh\n[ "$1" = --version ] && exec echo ${version}\nSTAND_IN=${version} exec '${process.execPath}' "$@"\n`;
 
 /** Copies the runner into a repository with these files. Returns a function that runs it. */
-function project(t: TestContext, files: Readonly<Record<string, string>>, slices: readonly string[][] = []) {
+function project(
+  t: TestContext,
+  files: Readonly<Record<string, string>>,
+  slices: readonly string[][] = [],
+  lists: Partial<Rotation> = {},
+) {
   const root = tempDirFor(t, 'millrace-runner-');
   for (const path of ['package.json', 'tools/test', 'tools/source-files.ts', 'test/support/samples/seeds.ts']) {
     cpSync(join(repositoryRoot, path), join(root, path), { recursive: true });
@@ -35,7 +41,10 @@ function project(t: TestContext, files: Readonly<Record<string, string>>, slices
     counter: 0,
     base: 'HEAD',
     core: endToEndFiles,
-    slices: [0, 1, 2, 3, 4, 5].map((at) => slices[at] ?? []),
+    slices: Array.from({ length: sliceCount }, (_, at) => slices[at] ?? []),
+    release: [],
+    triggers: {},
+    ...lists,
   };
   const all = { 'tools/test/rotation.json': JSON.stringify(rotation), '.gitignore': '.cache', ...named, ...files };
   for (const [path, text] of Object.entries(all)) write(path, text);
@@ -141,11 +150,25 @@ test('the counter chooses the slice and the seeds, and only files of every run l
   assert.partialDeepStrictEqual(JSON.parse(runner.read('tools/test/rotation.json')), {
     counter: 1,
     base,
-    slices: [[first], [second], ['test/crash/new.test.ts'], [], [], []],
+    slices: [[first], [second], ['test/crash/new.test.ts'], [], [], [], [], []],
   });
   const edited = 'new: seeds 3,4, cases 0,1,2';
   assert.deepEqual(runner.titles('--rotation', '--rest'), ['named', edited, 'second: seeds 3,4, cases 0,1,2']);
   assert.deepEqual(runner.list('--changed'), ['test/crash/new.test.ts']);
+});
+
+test('a file for releases runs in the whole suite or by its trigger, and a listed unit file when it is affected', (t) => {
+  const [costly, slow] = ['test/packaging/costly.test.ts', 'test/unit/slow.test.ts'];
+  const files = { [costly]: passing('costly'), [slow]: `import '../../used.ts';\n${passing('slow')}`, 'used.ts': '' };
+  const runner = project(t, files, [[], [slow]], { release: [costly], triggers: { 'image/**': 'test/packaging/*' } });
+  runner.commit();
+  assert.deepEqual(runner.list(), endToEndFiles);
+  assert.deepEqual(runner.list('--rest'), [costly, slow]);
+  assert.deepEqual(runner.list('--rotation'), endToEndFiles);
+  runner.write('image/Dockerfile', '');
+  assert.deepEqual(runner.list('--rotation', '--rest'), [costly]);
+  runner.write('used.ts', '\n');
+  assert.deepEqual(runner.list('--rotation', '--rest'), [costly, slow]);
 });
 
 test('a rotation repeats a cluster and a slice of the unit files on Node 24, and fails if they fail there', (t) => {
@@ -155,7 +178,9 @@ test('a rotation repeats a cluster and a slice of the unit files on Node 24, and
     const versions = [process.env.STAND_IN ?? process.version, execSync('node --version').toString().trim()];
     test(versions.map((each) => parseInt(each.slice(1))) + ', cases ' + [0, 1].filter(isInSlice), () => {});`;
   const files = Array.from({ length: 60 }, (_, index) => `test/unit/${index}.test.ts`);
-  const slices = [0, 1, 2, 3, 4, 5].map((counter) => repeatedFiles({ counter, base: '', core: [], slices: [] }, files));
+  const slices = Array.from({ length: sliceCount }, (_, counter) =>
+    repeatedFiles({ ...readRotation(), counter }, files),
+  );
   assert.deepEqual(slices.flat().sort(), files.toSorted(), 'each file has one turn');
   assert.ok(slices.every(({ length }) => length > 0));
   const [[now], [later]] = slices;

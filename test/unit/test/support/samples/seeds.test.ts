@@ -28,10 +28,17 @@ test('the seeds of each counter follow those of the one before, unless MILLRACE_
   await assert.rejects(seedsWith(t, { MILLRACE_SCALE: '0' }), /MILLRACE_SCALE must be a whole number of at least 1/);
 });
 
-test('the six slices check each case exactly once, and a run without a slice checks all', async (t) => {
+test("a slice's turn advances once all slices have had theirs", async (t) => {
+  const turns: number[] = [];
+  for (const counter of ['0', '7', '8', '17'])
+    turns.push((await seedsWith(t, { MILLRACE_ROTATION: counter })).sliceTurn);
+  assert.deepEqual(turns, [0, 0, 1, 2]);
+});
+
+test('the eight slices check each case exactly once, and a run without a slice checks all', async (t) => {
   const cases = Array.from({ length: 20 }, (_, index) => index);
   const checked: number[] = [];
-  for (const slice of '012345')
+  for (const slice of '01234567')
     checked.push(...cases.filter((await seedsWith(t, { MILLRACE_SLICE: slice })).isInSlice));
   assert.deepEqual(
     checked.sort((a, b) => a - b),

@@ -3,6 +3,7 @@ import { CodecBuffer, type CompressionCodec, CompressionError, compressionCodec 
 import { batchLimits } from '#engine/base/limits.ts';
 import { lazyNative, loadPrebuilt } from './load-native.ts';
 import { xerialCompress } from './xerial.ts';
+import { zstdCompressInPool } from './zlib-codecs.ts';
 
 /** The result may be a view of `buffer`. */
 export type Decoder = (bytes: Uint8Array, maxBytes: number, buffer: CodecBuffer) => Uint8Array;
@@ -33,6 +34,11 @@ const lz4Package = lazyNative<{
 const zstdPackage = lazyNative<{ compress(bytes: Uint8Array, level: number): Promise<Uint8Array> }>(
   '@mongodb-js/zstd/bindings.js',
 );
+/**
+ * The package has zstd 1.5.2, whose block splitter can corrupt data. Only the optimal parsers use the splitter, and they
+ * begin above this level. Node has a later zstd.
+ */
+const maxZstdPackageLevel = 10;
 
 /** This level selects the fast compressor, as in Apache Kafka. The others are slower, but compress better. */
 export const lz4FastLevel = 9;
@@ -76,8 +82,9 @@ export function packageEncoder(codec: CompressionCodec): Encoder | null {
   return lz4 && ((bytes) => lz4.compressFrameSync(bytes));
 }
 
-/** Compresses in libuv's pool. Returns null if no package can do that for this codec and level. */
+/** Compresses in libuv's pool. Returns null if nothing can do that for this codec and level. */
 export function compressInPool(codec: CompressionCodec, bytes: Uint8Array, level: number): Promise<Uint8Array> | null {
+  if (codec === compressionCodec.zstd && level > maxZstdPackageLevel) return zstdCompressInPool(bytes, level);
   if (codec === compressionCodec.zstd) return zstdPackage?.load()?.compress(bytes, level) ?? null;
   if (codec === compressionCodec.lz4 && level === lz4FastLevel) return lz4Package?.load()?.compressFrame(bytes) ?? null;
   return null;

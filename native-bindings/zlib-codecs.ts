@@ -1,5 +1,13 @@
 /** gzip and zstd with node:zlib, which can stop inflating at a limit. */
-import { constants, gunzipSync, gzipSync, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { promisify } from 'node:util';
+import {
+  constants,
+  gunzipSync,
+  gzipSync,
+  zstdCompress as zstdCompressLater,
+  zstdCompressSync,
+  zstdDecompressSync,
+} from 'node:zlib';
 import { CompressionError } from '#engine/base/codec.ts';
 import { zstdContentSize, zstdFrames } from './zstd-frames.ts';
 
@@ -37,6 +45,12 @@ export function zstdDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array 
 
 export function zstdCompress(bytes: Uint8Array, level: number): Uint8Array {
   return zstdCompressSync(bytes, { params: { [constants.ZSTD_c_compressionLevel]: level } });
+}
+
+export function zstdCompressInPool(bytes: Uint8Array, level: number): Promise<Uint8Array> {
+  // Without the size, a high level would allocate its whole window, and demand as much from every reader.
+  const options = { pledgedSrcSize: bytes.length, params: { [constants.ZSTD_c_compressionLevel]: level } };
+  return promisify(zstdCompressLater)(bytes, options);
 }
 
 interface InflateOptions {

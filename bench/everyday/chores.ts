@@ -2,12 +2,12 @@
 import { globSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import pMap from 'p-map';
 import type { TopicPartition } from '#client/cluster.ts';
 import { electLeaders } from '#client/elect-leaders.ts';
 import { commitOffsets } from '#client/groups.ts';
 import { alterReassignments, listReassignments } from '#client/reassignments.ts';
 import { withRetries } from '#client/with-retries.ts';
-import { inParallel } from '#engine/base/in-parallel.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { type EverydayLoad, type LoadStage, scaled, timed } from './deployments.ts';
 import { configureTopic, type EventCodec, EventTopic, eventBatch, firstNode } from './event-topic.ts';
@@ -83,7 +83,7 @@ export const offsetsCompaction: EverydayLoad = async (stage) => {
   return async () => {
     await configureTopic(stage.admin, topic, { 'cleanup.policy': 'delete', 'segment.ms': `${dayMs}` });
     await sleep(settlingMs);
-    await inParallel(Array(scaled(stage, 7500)).keys(), 16, commit);
+    await pMap(Array(scaled(stage, 7500)).keys(), commit, { concurrency: 16 });
     const old = new Set(segmentsOf(stage, topic));
     const rolled = () => segmentsOf(stage, topic).filter((file) => !old.has(file));
     await configureTopic(stage.admin, topic, { 'segment.ms': '1' });
@@ -147,7 +147,7 @@ export function reassignment(partitionCount: number): EverydayLoad {
 /** Each round moves the coordinator of 2,000 groups to another node, which loads a million records. */
 export const coordinatorLoad: EverydayLoad = async (stage) => {
   const { admin, nodes } = stage;
-  await inParallel(Array(scaled(stage, 10_000)).keys(), 16, await committer(stage, scaled(stage, 2000)));
+  await pMap(Array(scaled(stage, 10_000)).keys(), await committer(stage, scaled(stage, 2000)), { concurrency: 16 });
   const isLoadedOn = async (node: number) => {
     const request = { groups: [{ groupId: 'group-0', topics: null }] };
     const [{ errorCode, topics }] = (await admin.call(apiKey.OffsetFetch, request, { node })).groups;

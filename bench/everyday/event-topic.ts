@@ -1,5 +1,6 @@
 /** Topics with keyed JSON events. */
 
+import pMap from 'p-map';
 import { alterConfigs } from '#client/alter-configs.ts';
 import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
@@ -7,7 +8,6 @@ import { resourceType } from '#client/describe-configs.ts';
 import { throwIfError } from '#client/errors.ts';
 import { withRetries } from '#client/with-retries.ts';
 import { compressionCodec } from '#engine/base/codec.ts';
-import { inParallel } from '#engine/base/in-parallel.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
@@ -89,7 +89,7 @@ export class EventTopic implements AsyncDisposable {
 
   /** Appends every batch to every partition. */
   async fill(batches: readonly Uint8Array[]): Promise<void> {
-    await inParallel(batches, 16, (batch) => this.produce([batch]));
+    await pMap(batches, (batch) => this.produce([batch]), { concurrency: 16 });
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,6 +1,6 @@
 /** Creates a run's topics, fills them for fetch loads, and deletes them afterwards. */
 
-import { inParallel } from '#engine/base/in-parallel.ts';
+import pMap from 'p-map';
 import type { CreateTopicsResponse } from '#engine/protocol/generated/create-topics-response.js';
 import type { DeleteTopicsResponse } from '#engine/protocol/generated/delete-topics-response.js';
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
@@ -111,7 +111,7 @@ export async function fillTopic(port: number, topic: Topic, batch: Batch, batche
     const [{ errorCode }] = responses[0].partitionResponses;
     if (errorCode !== 0) throw new Error(`filling ${topic.name}-${index}: error ${errorCode}`);
   };
-  await inParallel(Array(topic.partitions * batches).keys(), 8, (at) => write(Math.floor(at / batches))).finally(() =>
-    client.close(),
-  );
+  await pMap(Array(topic.partitions * batches).keys(), (at) => write(Math.floor(at / batches)), {
+    concurrency: 8,
+  }).finally(() => client.close());
 }

@@ -1,15 +1,17 @@
+import pMap, { pMapStop } from 'p-map';
+
 /**
- * Processes at most `max` items concurrently. After a failure, starts no more items, and throws once the running ones
- * finish.
+ * `pMap` for work that writes. `pMap` rejects at the first failure, so its caller would close a file or release a lease
+ * under writes that still run. This starts no more items either, but throws only once the running ones have finished.
  */
-export async function inParallel<T>(items: Iterable<T>, max: number, work: (item: T) => Promise<void>): Promise<void> {
-  const left = items[Symbol.iterator]();
+export async function inParallel<T>(
+  items: Iterable<T>,
+  concurrency: number,
+  work: (item: T) => Promise<void>,
+): Promise<void> {
   const failures: unknown[] = [];
-  const worker = async (): Promise<void> => {
-    for (let next = left.next(); next.done !== true && failures.length === 0; next = left.next()) {
-      await work(next.value).catch((error: unknown) => failures.push(error));
-    }
-  };
-  await Promise.all(Array.from({ length: max }, worker));
+  const attempt = (item: T) =>
+    failures.length > 0 ? pMapStop : work(item).catch((error: unknown) => failures.push(error));
+  await pMap(items, attempt, { concurrency });
   if (failures.length > 0) throw failures[0];
 }

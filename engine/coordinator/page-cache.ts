@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path';
 import { getSystemErrorName } from 'node:util';
+import pMap from 'p-map';
 import type { DirectoryEntry } from '../base/disk.ts';
-import { inParallel } from '../base/in-parallel.ts';
 import type { Logger } from '../base/logger.ts';
 import { promised } from '../base/promised.ts';
 import { evictFiles } from '../io/disk/durable-operations.ts';
@@ -34,7 +34,9 @@ async function evictLogs({ disk, path }: NodeDirectory, logger: Logger): Promise
   const logs = entries.filter(
     ({ name, isDirectory }) => isDirectory && ['partition', 'future'].includes(parseDirectoryName(name).kind),
   );
-  await inParallel([path, ...logs.map(({ name }) => join(path, name))], logsAtOnce, (each) => evict(each, logger));
+  await pMap([path, ...logs.map(({ name }) => join(path, name))], (each) => evict(each, logger), {
+    concurrency: logsAtOnce,
+  });
 }
 
 /** A file that cannot be opened takes only its own replica offline, when recovery reaches it. */

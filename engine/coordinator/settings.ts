@@ -12,7 +12,7 @@ import { builtInNode } from '../metadata/config/built-in-node.ts';
 import { keysOfJavaOptions, systemProperties } from '../metadata/config/java-options.ts';
 import { saslListeners } from '../metadata/config/listeners.ts';
 import { withClientPort } from '../metadata/config/moved-port.ts';
-import { decodeProperties, parseProperties } from '../metadata/config/properties.ts';
+import { parseProperties } from '../metadata/config/properties.ts';
 import { mechanismNames } from '../security/sasl/mechanisms.ts';
 import { allowStrimziUrls } from '../security/sasl/oauth-settings.ts';
 import { strimziOverrides, strimziOverridesKey } from '../security/sasl/strimzi-options.ts';
@@ -78,7 +78,9 @@ export function sizeThreadPool(config: BrokerConfig): void {
 
 function propertiesOf({ file, overrides, port }: CommandLine): Map<string, string> {
   if (file === undefined) return builtInNode(resolveNodeProperties(overrides), port);
-  const given = resolveNodeProperties(new Map([...parseProperties(decodeProperties(readFile(file))), ...overrides]));
+  const given = resolveNodeProperties(
+    new Map([...parseProperties(new TextDecoder().decode(readFile(file))), ...overrides]),
+  );
   const ofJava = keysOfJavaOptions(javaOptions(), {
     readFile: (path) => readFile(path).toString(),
     listeners: saslListeners(given.get('listener.security.protocol.map')),

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, isAbsolute, join, relative, sep } from 'node:path';
 import { JavaPattern } from '../base/java-pattern/java-pattern.ts';
-import { decodeProperties, parseProperties, propertiesLimits } from '../metadata/config/properties.ts';
+import { parseProperties, propertiesLimits } from '../metadata/config/properties.ts';
 import { replaceVariables } from '../metadata/config/providers.ts';
 import { ConfigError } from '../metadata/config/types.ts';
 
@@ -85,7 +85,7 @@ function fromEnvironment(path: string, parameter: Parameters): Source {
 }
 
 function fromFile(path: string, parameter: Parameters, read: Reader): Source {
-  const values = parseProperties(decodeProperties(read(requireAllowedPath(path, parameter))));
+  const values = parseProperties(new TextDecoder().decode(read(requireAllowedPath(path, parameter))));
   return (key) => {
     const value = values.get(key);
     if (value === undefined) throw new Error(`${path} has no key ${key}`);

@@ -1,5 +1,5 @@
 import type { Uuid } from '../base/brands.ts';
-import { addressBytes } from '../base/host-address.ts';
+import { type IpAddress, parseAddress } from '../base/host-address.ts';
 import type { StandardAcl } from '../metadata/acls.ts';
 import { aclOperation, aclPattern, aclPermission, everyUser, wildcard } from './acl-codes.ts';
 import { isInNetwork, isNetworkText, type Network, parseNetwork } from './network.ts';
@@ -9,12 +9,12 @@ export interface Requester {
   /** `User:name` */
   readonly principal: string;
   readonly host: string;
-  /** The bytes of `host`; null if it is not an address. */
-  readonly address: Uint8Array | null;
+  /** Null if `host` is not an address. */
+  readonly address: IpAddress | null;
 }
 
 export function requesterAt(principal: string, host: string): Requester {
-  return { principal, host, address: addressBytes(host) };
+  return { principal, host, address: parseAddress(host) };
 }
 
 /** ACLs by principal, each with the network that its host names; null if that is an address or the wildcard. */

@@ -1,9 +1,9 @@
-import { addressBytes, isMappedIpv4 } from '../base/host-address.ts';
+import ipaddr from 'ipaddr.js';
+import { type IpAddress, parseAddress } from '../base/host-address.ts';
 
 /** A CIDR block: the addresses that share the first `prefixBits` bits of `address`. */
 export interface Network {
-  /** Four bytes for IPv4, sixteen for IPv6. */
-  readonly address: Uint8Array;
+  readonly address: IpAddress;
   readonly prefixBits: number;
 }
 
@@ -18,12 +18,8 @@ export function parseNetwork(text: string): Network | string {
 }
 
 /** An address belongs to networks of its own family only. */
-export function isInNetwork({ address, prefixBits }: Network, host: Uint8Array): boolean {
-  if (host.length !== address.length) return false;
-  const whole = prefixBits >> 3;
-  for (let at = 0; at < whole; at++) if (host[at] !== address[at]) return false;
-  const rest = prefixBits & 7;
-  return rest === 0 || (host[whole]! ^ address[whole]!) >> (8 - rest) === 0;
+export function isInNetwork({ address, prefixBits }: Network, host: IpAddress): boolean {
+  return host.kind() === address.kind() && host.match(address, prefixBits);
 }
 
 function parseIpv4(text: string): Network | string {
@@ -33,7 +29,7 @@ function parseIpv4(text: string): Network | string {
   const large = octets.find((octet) => octet > 255);
   if (large !== undefined) return `Value [${large}] not in range [0,255]`;
   if (prefixBits > 32) return `Value [${prefixBits}] not in range [0,32]`;
-  return { address: Uint8Array.from(octets), prefixBits };
+  return { address: new ipaddr.IPv4(octets), prefixBits };
 }
 
 function parseIpv6(text: string): Network | string {
@@ -46,10 +42,10 @@ function parseIpv6(text: string): Network | string {
   }
   if (prefixBits < 0 || prefixBits > 128) return `${parseError(text)} - prefix length must be between 0 and 128`;
   const host = text.slice(0, slash);
-  const address = addressBytes(host);
-  if (address === null || host.endsWith('%')) return parseError(host);
+  const address = parseAddress(host);
+  if (!(address instanceof ipaddr.IPv6) || host.endsWith('%')) return parseError(host);
   // Clients with IPv4-mapped addresses are treated as IPv4 clients.
-  return isMappedIpv4(address) ? `${parseError(host)} - not an IPv6 address` : { address, prefixBits };
+  return address.isIPv4MappedAddress() ? `${parseError(host)} - not an IPv6 address` : { address, prefixBits };
 }
 
 function parseError(text: string): string {

@@ -1,6 +1,6 @@
 /** Verifies backups by reading them back. Shared segments are read once. */
 
-import { inParallel } from '#engine/base/in-parallel.ts';
+import pMap from 'p-map';
 import { checkSegment } from './check-segment.ts';
 import { type BackupDestination, storedSegment } from './format/destination.ts';
 import { DamagedBackup } from './format/documents.ts';
@@ -45,16 +45,22 @@ export class Verifier {
   private async verifyTopic(topic: TopicEntry): Promise<number[]> {
     const partitions = (await this.unlessDamaged(this.destination.partitions(topic))) ?? [];
     const all = partitions.flatMap(({ partition, segments }) => segments.map((entry) => ({ partition, entry })));
-    await inParallel(all, segmentsAtOnce, async ({ partition, entry }) => {
-      const key = topic.id + entry.segmentId;
-      if (!this.checked.has(key)) {
-        const stored = storedSegment(topic, partition, entry);
-        this.checked.set(key, await checkSegment(this.destination.segments, stored, entry, this.progress));
-      }
-      const fault = this.checked.get(key);
-      if (fault)
-        this.problems.push(`${topic.name}-${partition}, offsets ${entry.startOffset} to ${entry.endOffset}: ${fault}`);
-    });
+    await pMap(
+      all,
+      async ({ partition, entry }) => {
+        const key = topic.id + entry.segmentId;
+        if (!this.checked.has(key)) {
+          const stored = storedSegment(topic, partition, entry);
+          this.checked.set(key, await checkSegment(this.destination.segments, stored, entry, this.progress));
+        }
+        const fault = this.checked.get(key);
+        if (fault)
+          this.problems.push(
+            `${topic.name}-${partition}, offsets ${entry.startOffset} to ${entry.endOffset}: ${fault}`,
+          );
+      },
+      { concurrency: segmentsAtOnce },
+    );
     return partitions.map(({ endOffset }) => endOffset);
   }
 

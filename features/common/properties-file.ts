@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { withProvidedValues } from '#engine/io/config-providers.ts';
 import { resolveNodeProperties } from '#engine/io/unsupported-classes.ts';
 import { type BrokerConfig, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
-import { decodeProperties, PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
+import { PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
 import { CommandError, SettingsError } from './command-error.ts';
 
@@ -33,7 +33,7 @@ export function readPropertiesFile(path: string): Map<string, string> {
  */
 export function readPropertiesAsWritten(path: string): Map<string, string> {
   try {
-    return parseProperties(decodeProperties(readFileSync(path)));
+    return parseProperties(new TextDecoder().decode(readFileSync(path)));
   } catch (error) {
     if (error instanceof PropertiesError) throw new SettingsError(`${path}: ${error.message}`);
     throw new SettingsError(`Cannot read ${path}: ${error instanceof Error ? error.message : String(error)}`);

@@ -1,9 +1,10 @@
 /** YAML and JSON files as trees whose errors name the file, the line and the field. */
-import { isUtf8 } from 'node:buffer';
+
 import { closeSync, openSync, readSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
 import { didYouMean } from '#engine/base/similar-word.ts';
+import { isUndecodable, notUtf8 } from '#engine/base/undecodable.ts';
 import { CommandError } from '../common/command-error.ts';
 
 const maxFileBytes = 16 * 1024 * 1024;
@@ -108,16 +109,19 @@ export class Field {
   }
 }
 
-/** Accepts UTF-8, and UTF-16 with a byte order mark as saved on Windows. Throws CommandError. */
-export function readText(path: string, { allowsLatin1 = false } = {}): string {
+/** Reads a file whose whole text is one value. Throws CommandError. */
+export function readWholeValue(path: string): string {
+  const text = readText(path);
+  if (isUndecodable(text)) throw new CommandError(`${path} ${notUtf8}`);
+  return text;
+}
+
+/** The parser of the text must refuse the values that are not UTF-8. Throws CommandError. */
+export function readText(path: string): string {
   try {
     const bytes = readAtMost(path, maxFileBytes + 1);
     if (bytes.length > maxFileBytes) throw new Error(`it has more than ${maxFileBytes / 1024 / 1024} MB`);
-    const mark = bytes.toString('hex', 0, 2);
-    const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[mark] ?? 'utf-8';
-    const isLatin1 = allowsLatin1 && encoding === 'utf-8' && !isUtf8(bytes);
-    const text = isLatin1 ? bytes.toString('latin1') : new TextDecoder(encoding, { fatal: true }).decode(bytes);
-    return text.replaceAll('\r\n', '\n');
+    return new TextDecoder().decode(bytes).replaceAll('\r\n', '\n');
   } catch (error) {
     throw new CommandError(`Cannot read ${path}: ${(error as Error).message}`);
   }
@@ -148,7 +152,10 @@ export function parseFields(file: string, text: string): Field[] {
   const options = { schema: 'failsafe', uniqueKeys: false, prettyErrors: false, lineCounter } as const;
   const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
   return parseAllDocuments(text, options).flatMap(({ errors: [error], contents }) => {
-    if (error !== undefined) throw new CommandError(`${file}:${lineAt(error.pos[0])}: ${error.message}`);
+    if (error !== undefined) {
+      const alsoEncoding = isUndecodable(text) ? `. The file ${notUtf8}` : '';
+      throw new CommandError(`${file}:${lineAt(error.pos[0])}: ${error.message}${alsoEncoding}`);
+    }
     const root = new TreeBuilder(file, lineAt).field(contents, 'the file', 1);
     return root.isAbsent ? [] : [root];
   });
@@ -179,6 +186,7 @@ class TreeBuilder {
   private valueOf(node: unknown, here: Field): Value {
     if (isScalar(node)) {
       const text = String(node.value ?? '');
+      if (isUndecodable(text)) here.refuse(notUtf8);
       return node.type === 'PLAIN' && /^(|~|null)$/.test(text) ? null : text;
     }
     if (isSeq(node)) return node.items.map((item) => this.field(item, here.name, this.lineOf(item, here)));
@@ -194,6 +202,7 @@ class TreeBuilder {
     const own = new Map<string, Field>();
     for (const { key, value } of pairs) {
       if (!isScalar(key)) here.refuse('has a key that is not a string');
+      if (isUndecodable(String(key.value))) here.refuse(`has a key that ${notUtf8}`);
       const field = this.field(value, String(key.value), this.lineOf(key, here));
       if (own.has(field.name)) field.refuse(`appears twice in ${here.name}`);
       own.set(field.name, field);

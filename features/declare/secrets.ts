@@ -1,10 +1,10 @@
 import { CommandError } from '../common/command-error.ts';
-import { type Field, readText } from './field.ts';
+import { type Field, readWholeValue } from './field.ts';
 
 /** A value stored outside the declaring file. It is read on demand and never printed. */
 export interface Secret {
-  /** Java saves properties files as Latin-1. Throws CommandError. */
-  read(options?: { allowsLatin1: boolean }): string;
+  /** `readFile` is for a format with comments, whose parser refuses what is not UTF-8. Throws CommandError. */
+  read(readFile?: (path: string) => string): string;
 }
 
 /** Reads `{env: NAME}` or `{file: PATH}`. */
@@ -19,9 +19,9 @@ export function secretOf(field: Field): Secret {
 
 export function secretInFile(path: string): Secret {
   return {
-    read: (options) => {
+    read: (readFile = readWholeValue) => {
       // The trailing newline that editors add is not part of the secret.
-      const text = readText(path, options).replace(/\n$/, '');
+      const text = readFile(path).replace(/\n$/, '');
       if (text === '') throw new CommandError(`${path} is empty, and should hold a secret`);
       return text;
     },

@@ -1,7 +1,9 @@
 /** Connects the gateway to the cluster on behalf of a caller. */
+
 import { type Client, connect } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import type { ConnectSettings } from '#client/settings.ts';
+import { isUndecodable } from '#engine/base/undecodable.ts';
 import { digests } from '#engine/io/digests.ts';
 import { kerberos } from '#engine/io/kerberos.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -98,6 +100,7 @@ export function authenticateWith(
   const { kind, content } = requireCredentials(header);
   if (kind === 'bearer') return saslClients({ mechanism, jaas: null, digests, fetchToken: async () => content });
   const { name, password } = nameAndPassword(content);
+  if (isUndecodable(name + password)) throw unauthorized('the name and the password must be encoded as UTF-8');
   if (mechanism === 'GSSAPI') {
     return async (host) => {
       if (serviceOn === undefined) throw new KerberosError("the broker's principal names no host");

@@ -1,4 +1,3 @@
-import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { decodeJwt, errors } from 'jose';
 
@@ -25,10 +24,9 @@ export function credentialsIn(header: string): { readonly kind: 'basic' | 'beare
     : { kind: kind.toLowerCase() as 'basic' | 'bearer', content };
 }
 
-/** Browsers send UTF-8, and some programs ISO-8859-1. */
+/** Reads UTF-8, the only charset of RFC 7617. */
 export function nameAndPassword(content: string): { readonly name: string; readonly password: string } {
-  const bytes = Buffer.from(content, 'base64');
-  const text = bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1');
+  const text = Buffer.from(content, 'base64').toString();
   const [, name = '', password = ''] = /^([^:]*):(.*)$/s.exec(text) ?? [];
   return { name, password };
 }

@@ -1,9 +1,10 @@
 /** Finds share groups that cannot get past their failed records. */
+
+import pMap from 'p-map';
 import { partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
 import { type PartitionQueue, shareQueues } from '#client/share-queues.ts';
-import { inParallel } from '#engine/base/in-parallel.ts';
 import type { Diagnostic } from '../common/diagnostic.ts';
 import { requestsAtOnce } from '../common/requests-at-once.ts';
 import { countText } from '../common/text/count-text.ts';
@@ -19,17 +20,23 @@ export async function stalledQueues(client: Client): Promise<Diagnostic[]> {
   );
   const found: Diagnostic[] = [];
   const reasons = (await gaps()).length === 0 ? [] : ['Some groups are hidden, or may have no coordinator.'];
-  await inParallel(active, requestsAtOnce, async ({ groupId }) => {
-    try {
-      const queues = await shareQueues(client, groupId);
-      found.push(...queueWarnings(groupId, queues));
-      if (queues.some(({ dying }) => dying === null))
-        reasons.push('Some leaders do not report their jobs, because they are down, deny access or run Apache Kafka.');
-    } catch (error) {
-      if (!(error instanceof KafkaError)) throw error;
-      reasons.push(printable(error.message));
-    }
-  });
+  await pMap(
+    active,
+    async ({ groupId }) => {
+      try {
+        const queues = await shareQueues(client, groupId);
+        found.push(...queueWarnings(groupId, queues));
+        if (queues.some(({ dying }) => dying === null))
+          reasons.push(
+            'Some leaders do not report their jobs, because they are down, deny access or run Apache Kafka.',
+          );
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error;
+        reasons.push(printable(error.message));
+      }
+    },
+    { concurrency: requestsAtOnce },
+  );
   found.sort((a, b) => a.what.localeCompare(b.what, 'en'));
   return reasons.length === 0 ? found : [...found, notChecked('all queues', reasons[0]!)];
 }

@@ -1,10 +1,10 @@
 /** Measures a fully grown cluster: first writes and, on the benchmark's own nodes, failures and restarts. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import pMap from 'p-map';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { alterReassignments, listReassignments } from '#client/reassignments.ts';
 import { withRetries } from '#client/with-retries.ts';
-import { inParallel } from '#engine/base/in-parallel.ts';
 import type { MetadataResponsePartition } from '#engine/protocol/generated/metadata-response.js';
 import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
@@ -98,7 +98,7 @@ export class LifeCycle {
     const others = Array.from({ length: partitions.count }, (_, number) => number).filter((each) => !inUse.has(each));
     await this.observe('first writes to the others', async (mark) => {
       const groups = chunksOf(others, idleWrites.groupSize);
-      await inParallel(groups, idleWrites.groupsAtOnce, (group) => partitions.write(group));
+      await pMap(groups, (group) => partitions.write(group), { concurrency: idleWrites.groupsAtOnce });
       mark('first records in all other partitions', { withCpu: true });
     });
     await this.letOthersSleep();

@@ -4,12 +4,12 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import pMap from 'p-map';
 import { byTopic, partitionName } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { KafkaError } from '#client/errors.ts';
 import { isRetriable } from '#client/with-retries.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
-import { inParallel } from '#engine/base/in-parallel.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { MetadataResponsePartition } from '#engine/protocol/generated/metadata-response.js';
@@ -90,10 +90,14 @@ export class PartitionSet {
       configs: {},
     }));
     for (const { name } of specs) this.names.push(name);
-    await inParallel(chunksOf(specs, topicsPerCreation).entries(), creationsAtOnce, async ([index, chunk]) => {
-      this.signal.throwIfAborted();
-      await topics.create(chunk, this.signal, brokers[index % brokers.length]);
-    });
+    await pMap(
+      chunksOf(specs, topicsPerCreation).entries(),
+      async ([index, chunk]) => {
+        this.signal.throwIfAborted();
+        await topics.create(chunk, this.signal, brokers[index % brokers.length]);
+      },
+      { concurrency: creationsAtOnce },
+    );
     await this.write(brokers.map((_, back) => count - 1 - back).filter((number) => number >= 0));
     this.count = count;
   }

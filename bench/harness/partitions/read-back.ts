@@ -1,11 +1,12 @@
 /** Reads the records of `millrace bench partitions --written` back. */
+
+import pMap from 'p-map';
 import { byTopic } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { throwIfError } from '#client/errors.ts';
 import { readRecords } from '#client/read-records.ts';
 import { withRetries } from '#client/with-retries.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
-import { inParallel } from '#engine/base/in-parallel.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { BenchTarget } from '../cluster/target.ts';
@@ -36,12 +37,16 @@ export async function readBack(
   signal: AbortSignal,
 ): Promise<Verification> {
   let lost = 0;
-  await inParallel(byTopic(written), topicsAtOnce, async ([topic, partitions]) => {
-    const all = partitions.map(({ partition, keys }) => [partition, { missing: new Map(keys), offset: 0 }] as const);
-    const left = new Map<number, Reading>(all);
-    while (left.size > 0) await withRetries(() => fetchOnce(target, topic, left), { signal });
-    for (const [, { missing }] of all) lost += missing.size;
-  });
+  await pMap(
+    byTopic(written),
+    async ([topic, partitions]) => {
+      const all = partitions.map(({ partition, keys }) => [partition, { missing: new Map(keys), offset: 0 }] as const);
+      const left = new Map<number, Reading>(all);
+      while (left.size > 0) await withRetries(() => fetchOnce(target, topic, left), { signal });
+      for (const [, { missing }] of all) lost += missing.size;
+    },
+    { concurrency: topicsAtOnce },
+  );
   return { records: written.reduce((sum, { keys }) => sum + keys.size, 0), lost, duplicates: 0 };
 }
 

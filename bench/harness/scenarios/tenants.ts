@@ -1,8 +1,9 @@
 /** The tenants of `millrace bench neighbours`. */
+
+import pMap from 'p-map';
 import { allOrError, byTopic } from '#client/call-leaders.ts';
 import { KnownCluster } from '#client/cluster.ts';
 import { listOffsets } from '#client/list-offsets.ts';
-import { inParallel } from '#engine/base/in-parallel.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { encodeListOffsetsRequest } from '#engine/protocol/generated/list-offsets-request.js';
 import { encodeMetadataRequest } from '#engine/protocol/generated/metadata-request.js';
@@ -50,10 +51,14 @@ async function bulk(client: TenantClient, round: TenantRound): Promise<TenantLoa
 async function coldReads(client: TenantClient, round: TenantRound): Promise<TenantLoad> {
   const batch = await client.prepare(round, largeBatches, 1e6 * round.amount);
   const count = Math.ceil((1e6 * round.amount) / batch.bytes.length);
-  await inParallel(Array(count).keys(), 6, async (number) => {
-    round.context.signal.throwIfAborted();
-    await client.write(client.partitionOf(number), batch);
-  });
+  await pMap(
+    Array(count).keys(),
+    async (number) => {
+      round.context.signal.throwIfAborted();
+      await client.write(client.partitionOf(number), batch);
+    },
+    { concurrency: 6 },
+  );
   const obstacle = await evictTopic(client.target.local, client.partitionOf(0).topic);
   if (obstacle !== null)
     client.warnings.add(`the old records were probably still in the page cache, because ${obstacle}.`);

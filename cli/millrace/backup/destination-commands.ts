@@ -1,6 +1,6 @@
 /** `millrace backup list`, `verify` and `prune`. They need no cluster. */
 
-import { inParallel } from '#engine/base/in-parallel.ts';
+import pMap from 'p-map';
 import { isReadOnlyError } from '#engine/base/object-store.ts';
 import { type BackupDestination, folders } from '#features/backup/format/destination.ts';
 import { DamagedBackup } from '#features/backup/format/documents.ts';
@@ -56,24 +56,28 @@ export function list(id: string | undefined, flags: DestinationFlags, context: C
     };
     const pins = [...((await place.pins().catch(unlessDamaged)) ?? [])];
     const rows: Row[] = [];
-    await inParallel((await place.backupIds()).entries(), requestsAtOnce, async ([index, id]) => {
-      const manifest = await place.manifest(id).catch(unlessDamaged);
-      if (manifest === null) return;
-      const { topics, selection, takenAtMs, clusterId, addedBytes, warnings } = manifest;
-      const own = pins.filter(([, pin]) => pin.backupId === id).map(([name]) => name);
-      const sizeBytes = topics.reduce((sum, topic) => sum + topic.sizeBytes, 0);
-      rows[index] = {
-        id,
-        time: new Date(takenAtMs).toISOString(),
-        cluster: clusterId,
-        selection,
-        topics: topics.length,
-        ...sizeCell('size', sizeBytes, flags),
-        ...sizeCell('added', addedBytes, flags),
-        warnings: warnings.length,
-        pins: own.length === 0 ? null : own,
-      };
-    });
+    await pMap(
+      (await place.backupIds()).entries(),
+      async ([index, id]) => {
+        const manifest = await place.manifest(id).catch(unlessDamaged);
+        if (manifest === null) return;
+        const { topics, selection, takenAtMs, clusterId, addedBytes, warnings } = manifest;
+        const own = pins.filter(([, pin]) => pin.backupId === id).map(([name]) => name);
+        const sizeBytes = topics.reduce((sum, topic) => sum + topic.sizeBytes, 0);
+        rows[index] = {
+          id,
+          time: new Date(takenAtMs).toISOString(),
+          cluster: clusterId,
+          selection,
+          topics: topics.length,
+          ...sizeCell('size', sizeBytes, flags),
+          ...sizeCell('added', addedBytes, flags),
+          warnings: warnings.length,
+          pins: own.length === 0 ? null : own,
+        };
+      },
+      { concurrency: requestsAtOnce },
+    );
     context.print(rows.flat(), flags.format);
   });
 }

@@ -10,7 +10,7 @@ import { dirname, join } from 'node:path';
 import type { Logger } from '#engine/base/logger.ts';
 import { homeDirectory } from '#engine/io/java-options.ts';
 import { createLogger } from '#engine/io/logger.ts';
-import { decodeProperties, PropertiesError } from '#engine/metadata/config/properties.ts';
+import { PropertiesError } from '#engine/metadata/config/properties.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { installation } from '#features/common/installation.ts';
 import { readBrokerConfig } from '#features/common/properties-file.ts';
@@ -67,7 +67,10 @@ function configure(container: Container): void {
     warn('the scripts in /docker-entrypoint-initdb.d are not run: use KAFKA_CREATE_TOPICS or MILLRACE_APPLY');
   }
   try {
-    const text = containerProperties(container, mounted === undefined ? '' : decodeProperties(readFileSync(mounted)));
+    const text = containerProperties(
+      container,
+      mounted === undefined ? '' : new TextDecoder().decode(readFileSync(mounted)),
+    );
     mkdirSync(dirname(file), { recursive: true });
     writePrivately(file, text);
     restorePropertiesLink(container, file);

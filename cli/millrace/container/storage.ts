@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { isLoopback } from '#engine/base/host-address.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
-import { decodeProperties, parseProperties } from '#engine/metadata/config/properties.ts';
+import { parseProperties } from '#engine/metadata/config/properties.ts';
 import { randomUuid } from '#engine/protocol/uuid.ts';
 import { metaPropertiesFileName } from '#engine/quorum/meta-properties.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
@@ -31,7 +31,7 @@ export async function formatStorage(config: BrokerConfig, file: string, containe
   const given = clusterIdOf(container, stored);
   // A formatted node keeps its cluster ID if none is given.
   if (given === undefined && isFormatted) return;
-  const properties = parseProperties(decodeProperties(readFileSync(file)));
+  const properties = parseProperties(new TextDecoder().decode(readFileSync(file)));
   // Clients must be able to tell apart the clusters that brokers for ZooKeeper form.
   const isAlone = config.voters.length === 1 && config.voters[0].nodeId === config.nodeId;
   const isSeparate = properties.has('zookeeper.connect') && isAlone && isLoopback(config.voters[0].host);

@@ -1,4 +1,5 @@
-import { archiveOf } from './archive.ts';
+import { gzipSync } from 'node:zlib';
+import { createTar } from 'nanotar';
 import { Secrets } from './secrets.ts';
 
 /** The timeout per part. Parts are collected concurrently. */
@@ -44,9 +45,16 @@ export class Bundle {
   toArchive(timeMs: number): Buffer {
     const files = [...this.files]
       .sort()
-      .map(([name, text]) => [`${folder}/${name}`, this.secrets.clean(text)] as const);
-    const missing = this.missingLines().map((line) => `${line}\n`);
-    return archiveOf(new Map([...files, [`${folder}/missing.txt`, missing.join('')]]), timeMs);
+      .map(([name, text]) => ({ name: `${folder}/${name}`, data: this.secrets.clean(text) }));
+    const missing = {
+      name: `${folder}/missing.txt`,
+      data: this.missingLines()
+        .map((line) => `${line}\n`)
+        .join(''),
+    };
+    const tar = createTar([...files, missing], { attrs: { mode: '600', uid: 0, gid: 0, mtime: timeMs } });
+    // An archive ends with two empty blocks, which the library writes only if its padding has room for them.
+    return gzipSync(Buffer.concat([tar, Buffer.alloc(1024)]));
   }
 }
 

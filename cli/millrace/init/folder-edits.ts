@@ -1,7 +1,6 @@
 /** Changes to the files that `millrace init` has written, which keep the operator's own edits. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { decodeProperties } from '#engine/metadata/config/properties.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { readPropertiesAsWritten } from '#features/common/properties-file.ts';
 import { editProperties, type PropertyEdits } from '#features/common/text/properties-text.ts';
@@ -32,7 +31,7 @@ export function existingNodePath(directory: string, node: PlannedNode, file: key
 /** Throws CommandError. */
 export function editedFile(path: string, editsOf: (present: ReadonlyMap<string, string>) => PropertyEdits): FileText {
   const edits = editsOf(readPropertiesAsWritten(path));
-  return [path, editProperties(decodeProperties(readFileSync(path)), edits)];
+  return [path, editProperties(new TextDecoder().decode(readFileSync(path)), edits)];
 }
 
 /** Writes in order, and leaves unchanged files alone. Throws CommandError. */

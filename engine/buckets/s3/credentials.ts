@@ -2,8 +2,13 @@
 import { readFileSync, statSync } from 'node:fs';
 import { FailureLog, type FailureLogOptions, reasonOf } from '../../base/failure-log.ts';
 import { StoreError } from '../../base/object-store.ts';
-import { decodeProperties, parseProperties } from '../../metadata/config/properties.ts';
-import type { AwsCredentials } from './signature.ts';
+import { parseProperties } from '../../metadata/config/properties.ts';
+
+export interface AwsCredentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+}
 
 /**
  * `hasExpired`: the server has refused the last credentials as expired, so they are loaded again. `renewals` gets the
@@ -61,7 +66,7 @@ function readText(path: string): string {
   try {
     const found = statSync(path);
     if (!found.isFile() || found.size > maxFileBytes) throw new Error('it is not a small file');
-    return decodeProperties(readFileSync(path));
+    return new TextDecoder().decode(readFileSync(path));
   } catch (error) {
     throw new StoreError('forbidden', `The credentials in ${path} cannot be read: ${(error as Error).message}`);
   }
@@ -70,7 +75,8 @@ function readText(path: string): string {
 /** Returns null unless both keys are present. */
 export function credentialsOf(id?: string, secret?: string, token?: string): AwsCredentials | null {
   if (!id?.trim() || !secret?.trim()) return null;
-  return { accessKeyId: id.trim(), secretAccessKey: secret.trim(), sessionToken: token?.trim() || undefined };
+  const sessionToken = token?.trim();
+  return { accessKeyId: id.trim(), secretAccessKey: secret.trim(), ...(sessionToken && { sessionToken }) };
 }
 
 /** The old keys stay valid for a while, in case the file is read while it is being rewritten. */

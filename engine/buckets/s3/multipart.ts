@@ -1,9 +1,11 @@
 // S3 multipart uploads.
+
+import { XMLBuilder } from 'fast-xml-parser';
 import { type StopSignal, StoreError } from '../../base/object-store.ts';
 import { sizeOf } from '../pieces.ts';
 import { untilStopped } from '../stopping.ts';
 import type { S3Client } from './s3-client.ts';
-import { escapeText, textOf } from './xml.ts';
+import { rootOf, textOf } from './xml.ts';
 
 /** An upload holds this many parts in memory, plus the two that are being read. */
 const parallelPartCount = 3;
@@ -27,7 +29,7 @@ export async function uploadParts(
 ): Promise<{ sizeBytes: number; tag: string | null }> {
   const { client, what, key, headers } = upload;
   const begun = await client.call({ what, method: 'POST', key, query: { uploads: '' }, headers }, signal);
-  const uploadId = textOf(begun.text, 'UploadId');
+  const uploadId = textOf(rootOf(begun.text, 'InitiateMultipartUploadResult'), 'UploadId');
   if (uploadId === '') throw new StoreError('damaged', `${what} failed: the server returned no upload id`);
   try {
     const { sizeBytes, tags } = await sendParts(upload, uploadId, parts, signal);
@@ -88,11 +90,11 @@ async function complete(
   tags: readonly string[],
   signal: StopSignal | undefined,
 ): Promise<string | null> {
-  const parts = tags.map((tag, at) => `<Part><PartNumber>${at + 1}</PartNumber><ETag>${escapeText(tag)}</ETag></Part>`);
-  const body = [Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`)];
+  const parts = tags.map((tag, at) => ({ PartNumber: at + 1, ETag: tag }));
+  const body = [Buffer.from(new XMLBuilder().build({ CompleteMultipartUpload: { Part: parts } }))];
   try {
     const { text } = await client.call({ what, method: 'POST', key, query: { uploadId }, body, isSlow: true }, signal);
-    return textOf(text, 'ETag') || null;
+    return textOf(rootOf(text, 'CompleteMultipartUploadResult'), 'ETag') || null;
   } catch (error) {
     if (error instanceof StoreError && error.reason === 'missing') return null;
     throw error;

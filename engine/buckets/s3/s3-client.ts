@@ -1,8 +1,12 @@
 // Sends signed requests to one bucket, classifies their errors and retries them.
 
+import { createHash } from 'node:crypto';
 import type { Agent, IncomingHttpHeaders } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { isIP } from 'node:net';
+import { Sha256 } from '@smithy/core/checksum';
+import { buildQueryString, escapeUriPath } from '@smithy/core/protocols';
+import { SignatureV4 } from '@smithy/signature-v4';
 import { Backoff } from '../../base/backoff.ts';
 import { readAll, type StopSignal, StoreError, type StoreFailure } from '../../base/object-store.ts';
 import { sizeOf } from '../pieces.ts';
@@ -10,8 +14,7 @@ import { pause, untilStopped } from '../stopping.ts';
 import type { CredentialSource } from './credentials.ts';
 import { RetriableError, type StreamedResponse, send } from './http.ts';
 import { LargeBufferAgent } from './large-buffer-agent.ts';
-import { digest, encodePath, encodeQuery, sign } from './signature.ts';
-import { textOf } from './xml.ts';
+import { rootOf, textOf } from './xml.ts';
 
 export interface S3Options {
   readonly bucket: string;
@@ -79,11 +82,16 @@ function reasonOf(status: number, code: string): { reason: StoreFailure; passes:
   return { reason: 'refused', passes: false };
 }
 
+function digest(kind: 'sha256' | 'md5', pieces: readonly Uint8Array[], encoding: 'hex' | 'base64'): string {
+  return pieces.reduce((hash, piece) => hash.update(piece), createHash(kind)).digest(encoding);
+}
+
 function parseErrorResponse(what: string, { status, headers, text }: S3Response): StoreError {
-  const code = textOf(text, 'Code');
-  const region = headers['x-amz-bucket-region'] ?? textOf(text, 'Region');
+  const xml = rootOf(text, 'Error');
+  const code = textOf(xml, 'Code');
+  const region = headers['x-amz-bucket-region'] ?? textOf(xml, 'Region');
   const isElsewhere = (status === 301 || status === 307 || code === 'AuthorizationHeaderMalformed') && region !== '';
-  const said = [`${status} ${code}`.trim(), textOf(text, 'Message'), isElsewhere ? `its region is ${region}` : ''];
+  const said = [`${status} ${code}`.trim(), textOf(xml, 'Message'), isElsewhere ? `its region is ${region}` : ''];
   const cause = said.filter((part) => part !== '').join(': ');
   const message = `${what} failed: ${cause.replace(/\p{Cc}+/gu, ' ').slice(0, 400)}`;
   const { reason, passes } = reasonOf(status, code);
@@ -166,15 +174,28 @@ export class S3Client {
     const loading = options.credentials(this.hasExpiredToken);
     this.hasExpiredToken = false;
     const credentials = await untilStopped(loading, signal, what);
-    const path = request.key === '' ? this.rootPath || '/' : `${this.rootPath}/${encodePath(request.key)}`;
-    const query = encodeQuery(request.query ?? {});
+    const path = request.key === '' ? this.rootPath || '/' : `${this.rootPath}/${escapeUriPath(request.key)}`;
+    const query = { ...request.query };
     const own: Record<string, string> = { ...request.headers, host: origin.host };
-    if (this.sendsMd5 && request.body !== undefined) own['content-md5'] = digest('md5', body).toString('base64');
-    const bodyHash = digest('sha256', body).toString('hex');
+    if (this.sendsMd5 && request.body !== undefined) own['content-md5'] = digest('md5', body, 'base64');
+    // The server rejects a body that does not match this hash.
+    own['x-amz-content-sha256'] = digest('sha256', body, 'hex');
     const signedAt = new Date(Date.now() + this.skewMs);
-    const headers = sign({ method, path, query, headers: own, bodyHash }, credentials, options.region, signedAt);
+    // Unlike other services, S3 signs the path as it is sent.
+    const signer = new SignatureV4({
+      service: 's3',
+      region: options.region,
+      credentials,
+      sha256: Sha256,
+      uriEscapePath: false,
+    });
+    const { protocol, hostname } = origin;
+    const { headers } = await signer.sign(
+      { method, protocol, hostname, path, query, headers: own },
+      { signingDate: signedAt },
+    );
     if (method === 'PUT' || method === 'POST') headers['content-length'] = String(sizeOf(body));
-    const target = query === '' ? path : `${path}?${query}`;
+    const target = request.query === undefined ? path : `${path}?${buildQueryString(query)}`;
     const silenceMs = options.silenceMs * (request.isSlow ? slowFactor : 1);
     const response = await send({ what, origin, method, target, headers, body, agent, silenceMs }, signal);
     if (response.status < 300 || request.expects?.includes(response.status)) return response;
@@ -192,7 +213,7 @@ export class S3Client {
 
   /** Adjusts the client to the server's rejection. Returns true if the next attempt will differ. */
   private adaptTo({ status, headers, text }: S3Response, signedMs: number, hasMd5: boolean): boolean {
-    if (textOf(text, 'Code') === 'ExpiredToken') this.hasExpiredToken = true;
+    if (textOf(rootOf(text, 'Error'), 'Code') === 'ExpiredToken') this.hasExpiredToken = true;
     // The response to HEAD has no body that would name the cause.
     const serverMs = Date.parse(headers.date ?? '');
     const isSkewed = status === 403 && Math.abs(serverMs - signedMs) > maxSkewMs;

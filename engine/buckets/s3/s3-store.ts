@@ -1,5 +1,6 @@
 // An object store on S3 or an S3-compatible server.
 import { randomUUID } from 'node:crypto';
+import { escapeUriPath } from '@smithy/core/protocols';
 import {
   type Body,
   type ByteRange,
@@ -16,8 +17,7 @@ import { boundsOf, sizeOf, split } from '../pieces.ts';
 import { RetriableError, type StreamedResponse } from './http.ts';
 import { uploadParts } from './multipart.ts';
 import { Retries, type S3Client, type S3Response } from './s3-client.ts';
-import { encodePath } from './signature.ts';
-import { elements, textOf } from './xml.ts';
+import { childrenOf, rootOf, textOf, type XmlElement } from './xml.ts';
 
 /** Distinguishes the result of one multipart upload from other objects with the same key. */
 const writeIdHeader = 'x-amz-meta-write-id';
@@ -73,14 +73,19 @@ export class S3Store implements ObjectStore {
       source instanceof S3Store && source.client.options.endpoint.href === this.client.options.endpoint.href;
     const original = isNear ? await source.head(sourceKey, signal) : null;
     if (isNear && original !== null) {
-      const from = encodePath(`/${source.client.options.bucket}/${source.prefix}${sourceKey}`);
+      const from = escapeUriPath(`/${source.client.options.bucket}/${source.prefix}${sourceKey}`);
       const headers = { ...this.writeHeaders, 'x-amz-copy-source': from };
       // These statuses mean that the source is too large, that these credentials cannot read it, or that copying is
       // unsupported.
       const expects = [400, 403, 501];
       const copied = await this.client.call({ ...target, method: 'PUT', headers, expects, isSlow: true }, signal);
       if (copied.status < 300)
-        return await this.confirm(key, original.sizeBytes, { etag: textOf(copied.text, 'ETag') }, signal);
+        return await this.confirm(
+          key,
+          original.sizeBytes,
+          { etag: textOf(rootOf(copied.text, 'CopyObjectResult'), 'ETag') },
+          signal,
+        );
     }
     return await this.put(key, source.get(sourceKey, null, signal), signal);
   }
@@ -135,7 +140,7 @@ export class S3Store implements ObjectStore {
     // A page may be empty and yet not the last.
     const markers = { 'continuation-token': 'NextContinuationToken' };
     for await (const xml of this.pages(what, '', query, 'ListBucketResult', markers, signal)) {
-      const objects = [...elements(xml, 'Contents')].map((entry) => ({
+      const objects = childrenOf(xml, 'Contents').map((entry) => ({
         key: textOf(entry, 'Key').slice(this.prefix.length),
         sizeBytes: Number(textOf(entry, 'Size')),
         modifiedMs: timeOf(textOf(entry, 'LastModified')),
@@ -159,7 +164,7 @@ export class S3Store implements ObjectStore {
     const markers = { 'key-marker': 'NextKeyMarker', 'upload-id-marker': 'NextUploadIdMarker' };
     // MinIO accepts only a complete key as the prefix, so list all uploads.
     for await (const xml of this.pages(what, '', { uploads: '' }, 'ListMultipartUploadsResult', markers, signal)) {
-      for (const entry of elements(xml, 'Upload')) {
+      for (const entry of childrenOf(xml, 'Upload')) {
         const [key, id] = [textOf(entry, 'Key'), textOf(entry, 'UploadId')];
         if (!key.startsWith(this.prefix + prefix)) continue;
         const partMs = await nullIfMissing(this.lastPartMs(what, key, id, signal));
@@ -228,7 +233,7 @@ export class S3Store implements ObjectStore {
     const markers = { 'part-number-marker': 'NextPartNumberMarker' };
     let lastMs = 0;
     for await (const xml of this.pages(what, key, { uploadId }, 'ListPartsResult', markers, signal)) {
-      for (const part of elements(xml, 'Part')) lastMs = Math.max(lastMs, timeOf(textOf(part, 'LastModified')));
+      for (const part of childrenOf(xml, 'Part')) lastMs = Math.max(lastMs, timeOf(textOf(part, 'LastModified')));
     }
     return lastMs;
   }
@@ -241,14 +246,14 @@ export class S3Store implements ObjectStore {
     rootName: string,
     markers: Readonly<Record<string, string>>,
     signal: StopSignal | undefined,
-  ): AsyncIterable<string> {
+  ): AsyncIterable<XmlElement> {
     for (let query = first; ; ) {
       const { text } = await this.client.call({ what, method: 'GET', key, query }, signal);
-      if (!text.includes(`</${rootName}>`))
-        throw new StoreError('damaged', `${what} failed: the response is not an S3 listing`);
-      yield text;
-      if (textOf(text, 'IsTruncated') !== 'true') return;
-      const next = Object.entries(markers).map(([parameter, element]) => [parameter, textOf(text, element)]);
+      const xml = rootOf(text, rootName);
+      if (xml === null) throw new StoreError('damaged', `${what} failed: the response is not an S3 listing`);
+      yield xml;
+      if (textOf(xml, 'IsTruncated') !== 'true') return;
+      const next = Object.entries(markers).map(([parameter, element]) => [parameter, textOf(xml, element)]);
       if (next.every(([parameter, value]) => (query[parameter] ?? '') === value)) {
         throw new StoreError('damaged', `${what} failed: the server returned the same page twice`);
       }

@@ -1,24 +1,27 @@
-// A minimal parser for S3's XML, whose elements have no attributes and are never nested within the same name.
-const named: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
+import { XMLParser } from 'fast-xml-parser';
 
-/** Yields the raw contents of each element with this name. */
-export function* elements(xml: string, name: string): Generator<string, undefined> {
-  for (let start = xml.indexOf(`<${name}>`); start >= 0; ) {
-    const end = xml.indexOf(`</${name}>`, start);
-    if (end < 0) return;
-    yield xml.slice(start + name.length + 2, end);
-    start = xml.indexOf(`<${name}>`, end);
+/** The children of an element, by name. A child without children of its own is its text. */
+export type XmlElement = Readonly<Record<string, unknown>>;
+
+// Keys must stay as they are, even if they look like numbers or end in a space. `htmlEntities` decodes `&#34;`.
+const parser = new XMLParser({ parseTagValue: false, trimValues: false, htmlEntities: true, ignoreDeclaration: true });
+
+/** The root element, or null unless the text is complete XML with this root. A proxy may respond with anything. */
+export function rootOf(text: string, name: string): XmlElement | null {
+  try {
+    const root = parser.parse(text.trimStart(), true)[name];
+    return typeof root === 'string' ? {} : (root ?? null);
+  } catch {
+    return null;
   }
 }
 
-/** The text of the first element of a name; empty if there is none. */
-export function textOf(xml: string, name: string): string {
-  const raw = elements(xml, name).next().value ?? '';
-  return raw.replace(/&(amp|lt|gt|quot|apos|#\d{1,6}|#x[\da-fA-F]{1,5});/g, (_, entity: string) => {
-    return named[entity] ?? String.fromCodePoint(Number(entity.replace('#', '0')));
-  });
+export function childrenOf(element: XmlElement, name: string): XmlElement[] {
+  return [element[name] ?? []].flat() as XmlElement[];
 }
 
-export function escapeText(text: string): string {
-  return text.replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+/** Empty if there is no such child. */
+export function textOf(element: XmlElement | null, name: string): string {
+  const text = element?.[name];
+  return typeof text === 'string' ? text : '';
 }

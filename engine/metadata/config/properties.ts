@@ -2,6 +2,7 @@
  * Java's .properties format: comments (`#`, `!`), `key=value`, `key: value` and `key value`, backslash line
  * continuations, and the escapes `\t \n \r \f \uXXXX`. Any other escaped character is a literal.
  */
+import { isUndecodable, notUtf8 } from '../../base/undecodable.ts';
 
 /** Limits for a properties file. A larger file is rejected before it is fully parsed. */
 export const propertiesLimits = { characters: 4 * 1024 * 1024, entries: 10_000 } as const;
@@ -18,52 +19,14 @@ export function parseProperties(text: string): Map<string, string> {
   const entries = new Map<string, string>();
   for (const line of logicalLines(text)) {
     const [key, value] = splitEntry(line);
+    if (isUndecodable(line))
+      throw new PropertiesError(`${isUndecodable(key) ? 'a key' : `the value of ${key}`} ${notUtf8}`);
     entries.delete(key);
     entries.set(key, value);
     if (entries.size > propertiesLimits.entries)
       throw new PropertiesError(`more than ${propertiesLimits.entries} entries`);
   }
   return entries;
-}
-
-/**
- * Java decodes properties as ISO-8859-1, but most files are now UTF-8, so valid UTF-8 is decoded as such. A leading
- * byte order mark is dropped. Throws PropertiesError for UTF-16.
- */
-export function decodeProperties(file: Uint8Array): string {
-  const [first, second, third] = file;
-  if ((first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)) {
-    throw new PropertiesError('the file is UTF-16: save it as UTF-8');
-  }
-  const bytes = first === 0xef && second === 0xbb && third === 0xbf ? file.subarray(3) : file;
-  let latin = '';
-  const isAscii = bytes.every((byte) => byte < 0x80);
-  const utf8 = isAscii ? null : decodeUtf8(bytes);
-  if (utf8 !== null) return utf8;
-  for (let at = 0; at < bytes.length; at += 8192) latin += String.fromCharCode(...bytes.subarray(at, at + 8192));
-  return latin;
-}
-
-/** Null where the bytes are not well-formed UTF-8. */
-function decodeUtf8(bytes: Uint8Array): string | null {
-  let text = '';
-  let at = 0;
-  while (at < bytes.length) {
-    const first = bytes[at];
-    const more = first < 0x80 ? 0 : first >= 0xc2 && first < 0xe0 ? 1 : (first & 0xf0) === 0xe0 ? 2 : 3;
-    if (more === 3 && (first & 0xf8) !== 0xf0) return null;
-    let point = more === 0 ? first : first & (0x3f >> more);
-    for (let i = 1; i <= more; i++) {
-      const next = at + i < bytes.length ? bytes[at + i] : 0;
-      if ((next & 0xc0) !== 0x80) return null;
-      point = (point << 6) | (next & 0x3f);
-    }
-    if (more === 2 && (point < 0x800 || (point >= 0xd800 && point < 0xe000))) return null;
-    if (more === 3 && (point < 0x10000 || point > 0x10ffff)) return null;
-    text += String.fromCodePoint(point);
-    at += more + 1;
-  }
-  return text;
 }
 
 /** Lines with their continuations joined, without comments, blank lines and leading blanks. */

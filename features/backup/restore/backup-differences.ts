@@ -1,5 +1,5 @@
 /** Differences caused by the choice of backups. */
-import { inParallel } from '#engine/base/in-parallel.ts';
+import pMap from 'p-map';
 import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import { abbreviateList } from '../../common/text/names-text.ts';
 import { timeText } from '../../common/text/time.ts';
@@ -16,9 +16,13 @@ const ofTopic = /^topic (\S+): /;
 export async function hasTransactions(topics: PlannedRecords['topics'], among: readonly ChosenTopic[]) {
   let found = false;
   const partitions = among.flatMap((topic) => topics.get(topic)!);
-  await inParallel(partitions, requestsAtOnce, async ({ records }) => {
-    if (!found && (await records.hasTransactions())) found = true;
-  });
+  await pMap(
+    partitions,
+    async ({ records }) => {
+      if (!found && (await records.hasTransactions())) found = true;
+    },
+    { concurrency: requestsAtOnce },
+  );
   return found;
 }
 

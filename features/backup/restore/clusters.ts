@@ -3,7 +3,7 @@
  * empty one.
  */
 
-import { inParallel } from '#engine/base/in-parallel.ts';
+import pMap from 'p-map';
 import { restoreEpochStep } from '#engine/base/restore.ts';
 import { CommandError } from '../../common/command-error.ts';
 import { requestsAtOnce } from '../../common/requests-at-once.ts';
@@ -39,7 +39,7 @@ export async function backupIdsOf(place: BackupDestination, clusterId: string | 
   const ids = await place.backupIds();
   if (clusterId === null) return ids;
   const clusters = new Map<string, string | null>();
-  await inParallel(ids, requestsAtOnce, async (id) => void clusters.set(id, await clusterOf(place, id)));
+  await pMap(ids, async (id) => void clusters.set(id, await clusterOf(place, id)), { concurrency: requestsAtOnce });
   if (![...clusters.values()].includes(clusterId)) {
     throw new CommandError(`No backup is from cluster ${clusterId}; \`millrace backup list\` shows what is available`);
   }

@@ -1,6 +1,6 @@
 /** Finds the segments that a restore cannot use, before it writes anything. */
 
-import { inParallel } from '#engine/base/in-parallel.ts';
+import pMap from 'p-map';
 import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import { checkSegment } from '../check-segment.ts';
 import type { BackupDestination } from '../format/destination.ts';
@@ -26,19 +26,27 @@ export async function findDamage(place: BackupDestination, sources: readonly Bac
   const used = sources.filter(({ history }) => history.segments.length > 0);
   const listings =
     used.length > maxSeparateListings ? [null] : used.map((each) => each.stored(each.history.segments[0]!));
-  await inParallel(listings, requestsAtOnce, async (partition) => {
-    for await (const { key, sizeBytes } of place.segments.list(partition)) sizes.set(key, sizeBytes);
-  });
+  await pMap(
+    listings,
+    async (partition) => {
+      for await (const { key, sizeBytes } of place.segments.list(partition)) sizes.set(key, sizeBytes);
+    },
+    { concurrency: requestsAtOnce },
+  );
   const damage: Damage = new Map();
   const all = used.flatMap((source) =>
     source.history.segments.map((entry) => ({ entry, stored: source.stored(entry) })),
   );
-  await inParallel(all, segmentsAtOnce, async ({ entry, stored }) => {
-    const keys = place.segments.keysOf(stored).filter((key) => checks.needsIndexes || !key.endsWith('.indexes'));
-    const listed = keys.map((key) => validationError(key, sizes.get(key), entry)).find((each) => each !== null);
-    const fault = listed ?? (checks.reads ? await checkSegment(place.segments, stored, entry, () => {}) : null);
-    if (fault !== null) damage.set(entry, fault);
-  });
+  await pMap(
+    all,
+    async ({ entry, stored }) => {
+      const keys = place.segments.keysOf(stored).filter((key) => checks.needsIndexes || !key.endsWith('.indexes'));
+      const listed = keys.map((key) => validationError(key, sizes.get(key), entry)).find((each) => each !== null);
+      const fault = listed ?? (checks.reads ? await checkSegment(place.segments, stored, entry, () => {}) : null);
+      if (fault !== null) damage.set(entry, fault);
+    },
+    { concurrency: segmentsAtOnce },
+  );
   return damage;
 }
 

@@ -12,7 +12,7 @@ import {
   wildcard,
 } from '#engine/security/acl-codes.ts';
 import type { DeclaredTopic, DesiredState, GivenSettings, SchemaVersion } from '../desired-state.ts';
-import { type Field, readText } from '../field.ts';
+import { type Field, readWholeValue } from '../field.ts';
 import { type Secret, secretOf } from '../secrets.ts';
 
 export function settingsOf(configs: Field): GivenSettings {
@@ -85,7 +85,7 @@ export function schemaOf(type: Field, file: Field, text?: Field): SchemaVersion 
     return { schemaType: type.oneOf(schemaTypes, 'AVRO'), schema: text.text(), references: [] };
   }
   const usual = extname(file.text()) === '.proto' ? 'PROTOBUF' : 'AVRO';
-  return { schemaType: type.oneOf(schemaTypes, usual), schema: readText(file.path()), references: [] };
+  return { schemaType: type.oneOf(schemaTypes, usual), schema: readWholeValue(file.path()), references: [] };
 }
 
 const levels = ['NONE', ...['BACKWARD', 'FORWARD', 'FULL'].flatMap((level) => [level, `${level}_TRANSITIVE`])];

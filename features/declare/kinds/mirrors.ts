@@ -1,4 +1,5 @@
 /** Mirrors. Pausing and cutovers are operations, so files neither declare nor undo them. */
+
 import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
 import type { ClientProperties, MirrorDefinition } from '#engine/base/mirror.ts';
@@ -24,6 +25,7 @@ import { type MirrorStatus, readMirrorStatus, skippedIn } from '../../mirror/adm
 import { checkKeptProperties, checkSameSource, connectSource, storedProperties } from '../../mirror/setup/source.ts';
 import { topicSelection } from '../../mirror/sync/selection.ts';
 import type { DeclaredMirror } from '../desired-state.ts';
+import { readText } from '../field.ts';
 import { mirrorFields } from '../formats/mirror.ts';
 import type { PlanContext, Sources, Step } from '../steps.ts';
 
@@ -59,10 +61,7 @@ export async function planMirrors(planning: PlanContext): Promise<Step[]> {
 async function propertiesOf(name: string, { sourceConfig }: DeclaredMirror): Promise<ClientProperties> {
   const origin = `source-config of mirror ${name}`;
   try {
-    return await storedProperties(
-      withProvidedValues(parseProperties(sourceConfig?.read({ allowsLatin1: true }) ?? '')),
-      origin,
-    );
+    return await storedProperties(withProvidedValues(parseProperties(sourceConfig?.read(readText) ?? '')), origin);
   } catch (error) {
     if (!(error instanceof PropertiesError || error instanceof ConfigError)) throw error;
     throw new CommandError(`${origin}: ${error.message}`);

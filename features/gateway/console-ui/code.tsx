@@ -1,8 +1,10 @@
+import { diffArrays } from 'diff';
 import { useMemo, useState } from 'preact/hooks';
 import { blockEnds, tokensOf } from './code-lines.ts';
-import { type DiffLine, diffLines } from './diff-lines.ts';
 
 const linesAtOnce = 1000;
+/** A diff takes time in the square of its changed lines. Beyond this many, the text is shown without one. */
+const maxEditLength = 2000;
 
 export function Highlighted({ text }: { readonly text: string }) {
   return (
@@ -26,8 +28,10 @@ export function Code({ text, before }: { readonly text: string; readonly before?
   const [max, setMax] = useState(linesAtOnce);
   const { lines, ends } = useMemo(() => {
     const now = text.trimEnd().split('\n');
-    const all: DiffLine[] =
-      before === undefined ? now.map((line) => ({ kind: 'same', line })) : diffLines(before.trimEnd().split('\n'), now);
+    const changes = before === undefined ? undefined : diffArrays(before.trimEnd().split('\n'), now, { maxEditLength });
+    const all = (changes ?? [{ value: now, added: false, removed: false }]).flatMap(({ value, added, removed }) =>
+      value.map((line) => ({ kind: added ? 'added' : removed ? 'removed' : 'same', line })),
+    );
     return { lines: all, ends: blockEnds(all.map(({ kind, line }) => (kind === 'removed' ? '' : line))) };
   }, [text, before]);
   const toggle = (index: number): void =>

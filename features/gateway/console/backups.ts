@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { inParallel } from '#engine/base/in-parallel.ts';
+import pMap from 'p-map';
 import { type ObjectStore, StoreError } from '#engine/base/object-store.ts';
 import { StoreSettingsError } from '#engine/buckets/store-settings.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -92,15 +92,19 @@ class BackupList {
     const known = new Map<string, object>();
     const unreadable: string[] = [];
     const encrypted = new Set<string>();
-    await inParallel(ids, manifestsAtOnce, async (id) => {
-      try {
-        known.set(id, this.known.get(id) ?? summaryOf(await destination.manifest(id)));
-      } catch (error) {
-        if (!(error instanceof CommandError)) throw error;
-        if (error instanceof EncryptedBackup) encrypted.add(id);
-        else unreadable.push(error.message);
-      }
-    });
+    await pMap(
+      ids,
+      async (id) => {
+        try {
+          known.set(id, this.known.get(id) ?? summaryOf(await destination.manifest(id)));
+        } catch (error) {
+          if (!(error instanceof CommandError)) throw error;
+          if (error instanceof EncryptedBackup) encrypted.add(id);
+          else unreadable.push(error.message);
+        }
+      },
+      { concurrency: manifestsAtOnce },
+    );
     this.known = known;
     return {
       count: all.length,

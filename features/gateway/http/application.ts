@@ -1,9 +1,9 @@
 import { Hono } from 'hono';
+import Negotiator from 'negotiator';
 import { normalizeAddress } from '#engine/base/host-address.ts';
 import { HttpError } from '../../common/http-error.ts';
-import { acceptedType } from './accept-header.ts';
 import { Caller } from './caller.ts';
-import { BodyDecoder } from './charset.ts';
+import { bodyDecoder } from './charset.ts';
 import { inAcceptedCoding } from './content-coding.ts';
 import { HeldBodies } from './held-bodies.ts';
 import { readJsonText, writeJson } from './json-text.ts';
@@ -142,7 +142,11 @@ function responseOf(response: unknown, contentType: string, acceptEncoding: stri
 /** Replaces the first of these content types with the one that the caller prefers. */
 function negotiateType(request: Request, { headers }: Response, types: readonly string[]): void {
   if (headers.get('content-type') !== types[0]) return;
-  headers.set('Content-Type', acceptedType(request.headers.get('accept'), types));
+  // Without the charset, no type would match a caller that names it.
+  const offered = types.map((type) => `${type};charset=utf-8`);
+  const preferred = new Negotiator({ headers: { accept: request.headers.get('accept') ?? '' } }).mediaType(offered);
+  // A caller that accepts none keeps the first, because all are JSON.
+  if (preferred !== undefined) headers.set('Content-Type', types[offered.indexOf(preferred)]);
   headers.append('Vary', 'Accept');
 }
 
@@ -280,8 +284,7 @@ async function readText({ request, bytes: body, hold }: BodySource, maxBytes: nu
       if (bytes > maxBytes) throw new HttpError(413, `the body is longer than ${maxBytes} bytes`);
       chunks.push(chunk);
     }
-    const decoder = new BodyDecoder(request.headers.get('content-type'));
-    return decoder.text(Buffer.concat(chunks)) + decoder.end();
+    return bodyDecoder(request)(Buffer.concat(chunks));
   } finally {
     hold(-bytes);
   }

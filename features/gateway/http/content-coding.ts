@@ -1,5 +1,5 @@
 import { gunzipSync } from 'node:zlib';
-import { weightsOf } from './accept-header.ts';
+import Negotiator from 'negotiator';
 import { Reply } from './route.ts';
 
 /** Files are stored gzipped, and are decompressed for callers that do not accept gzip, such as `curl` by default. */
@@ -10,12 +10,8 @@ export function inAcceptedCoding(reply: Reply, acceptEncoding: string | null): R
     ...headers,
     Vary: headers.Vary === undefined ? 'Accept-Encoding' : `${headers.Vary}, Accept-Encoding`,
   };
-  return acceptsGzip(acceptEncoding ?? '')
+  const negotiator = new Negotiator({ headers: { 'accept-encoding': acceptEncoding ?? '' } });
+  return negotiator.encoding(['gzip']) !== undefined
     ? new Reply(reply.status, reply.body, { ...varied, 'Content-Encoding': coding })
     : new Reply(reply.status, gunzipSync(reply.body), varied);
-}
-
-function acceptsGzip(header: string): boolean {
-  const weights = weightsOf(header);
-  return (weights.get('gzip') ?? weights.get('*') ?? 0) > 0;
 }

@@ -1,5 +1,5 @@
 import { HttpError } from '../../common/http-error.ts';
-import { BodyDecoder } from './charset.ts';
+import { bodyDecoder } from './charset.ts';
 import type { Hold } from './held-bodies.ts';
 import type { BodySource } from './route.ts';
 
@@ -11,10 +11,10 @@ export async function* jsonObjects(
   { request, bytes, hold }: BodySource,
   maxLength: number,
 ): AsyncGenerator<string, void, void> {
-  const decoder = new BodyDecoder(request.headers.get('content-type'));
+  const decode = bodyDecoder(request);
   const found = new ObjectFinder(maxLength, hold);
-  for await (const chunk of bytes) yield* found.add(decoder.text(chunk));
-  yield* found.add(decoder.end());
+  for await (const chunk of bytes) yield* found.add(decode(chunk, { stream: true }));
+  yield* found.add(decode());
   found.end();
 }
 

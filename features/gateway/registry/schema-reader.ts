@@ -1,8 +1,8 @@
+import { LRUCache } from 'lru-cache';
 import { refused } from '../../common/schemas/errors.ts';
 import type { SchemaType } from '../../common/schemas/types.ts';
 import { parseAvro } from './avro/format.ts';
 import { parseJsonSchema } from './json/format.ts';
-import { LruCache } from './lru-cache.ts';
 import { parseProtobuf } from './protobuf/format.ts';
 import { type Dependency, InvalidSchema, type ParsedSchema, type ParseSchema, tooDeep } from './schema-format.ts';
 
@@ -35,7 +35,7 @@ interface CachedSchema {
 
 /** Parses schemas, with an LRU cache. */
 export class SchemaReader {
-  readonly #cache = new LruCache<CachedSchema>(maxKeptLength);
+  readonly #cache = new LRUCache<string, CachedSchema>({ maxSize: maxKeptLength });
 
   /** `isNew` also enforces rules that stored schemas may violate. Throws HttpError for an invalid schema. */
   read(whole: ResolvedSchema, isNew: boolean): ParsedSchema {
@@ -43,7 +43,9 @@ export class SchemaReader {
     if (known !== undefined) return known;
     try {
       const parsed = formats[whole.schemaType](whole.schema, whole.dependencies, isNew);
-      this.#cache.set(whole.key, { parsed, isChecked: isNew }, lengthOf(whole));
+      // The cache takes no size of 0, and would not keep a schema that exceeds its own.
+      const size = Math.min(lengthOf(whole) + 1, maxKeptLength);
+      this.#cache.set(whole.key, { parsed, isChecked: isNew }, { size });
       return parsed;
     } catch (error) {
       if (error instanceof InvalidSchema) throw refused.invalidSchema(error.message);

@@ -1,10 +1,10 @@
+import { LRUCache } from 'lru-cache';
 import { HttpError } from '../../common/http-error.ts';
 import { refused } from '../../common/schemas/errors.ts';
 import { digestOf, guidOf, textDigestOf } from '../../common/schemas/guid.ts';
 import type { RegistryState } from '../../common/schemas/state.ts';
 import { referredSubject } from '../../common/schemas/subjects.ts';
 import type { SchemaContent, SchemaVersion } from '../../common/schemas/types.ts';
-import { LruCache } from './lru-cache.ts';
 import { type Dependency, InvalidSchema, type ParsedSchema, StepBudget, TooManySteps } from './schema-format.ts';
 import { type ResolvedSchema, SchemaReader } from './schema-reader.ts';
 import { execute, keyOf, parseCostOfTask, type SchemaRules, type SchemaTask } from './schema-tasks.ts';
@@ -44,7 +44,15 @@ export class Schemas {
   readonly #offload: OffloadTask;
   readonly #reader = new SchemaReader();
   /** Results of long tasks. */
-  readonly #results = new LruCache<readonly string[]>(maxResultsLength);
+  readonly #results = new LRUCache<string, readonly string[]>({
+    maxSize: maxResultsLength,
+    // The cache would refuse a larger result, and its request would then repeat the task forever.
+    sizeCalculation: (result, key) =>
+      Math.min(
+        result.reduce((sum, text) => sum + text.length, key.length),
+        maxResultsLength,
+      ),
+  });
   readonly #running = new Map<string, Promise<void>>();
   readonly #layouts = new WeakMap<SchemaVersion, Buffer>();
   readonly #descriptors = new WeakMap<SchemaVersion, Buffer>();
@@ -174,12 +182,7 @@ export class Schemas {
 
   async #finishFirst(key: string, task: SchemaTask): Promise<void> {
     try {
-      const result = await this.#offload(task);
-      this.#results.set(
-        key,
-        result,
-        result.reduce((sum, text) => sum + text.length, key.length),
-      );
+      this.#results.set(key, await this.#offload(task));
     } finally {
       this.#running.delete(key);
     }

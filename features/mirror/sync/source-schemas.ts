@@ -1,7 +1,7 @@
 /** The content of the source's registry, read with the requests that all registries of this kind support. */
 
+import pMap from 'p-map';
 import * as v from 'valibot';
-import { inParallel } from '#engine/base/in-parallel.ts';
 import * as shape from '#engine/base/json-shapes.ts';
 import { decodeRecord } from '../../common/schemas/stored-records.ts';
 import { defaultContext, normalizeSubject, splitSubject, subjectIn } from '../../common/schemas/subjects.ts';
@@ -41,17 +41,25 @@ export class SourceSchemas {
     for (const subject of this.known.keys()) if (!subjects.has(subject)) this.known.delete(subject);
     this.totalLength = 0;
     const content: RegistryContent = { versions: [], configs: new Map() };
-    await inParallel(subjects, requestsAtOnce, async (subject) => {
-      for (const version of await this.readSubject(registry, subject, findings)) content.versions.push(version);
-    });
+    await pMap(
+      subjects,
+      async (subject) => {
+        for (const version of await this.readSubject(registry, subject, findings)) content.versions.push(version);
+      },
+      { concurrency: requestsAtOnce },
+    );
     const contexts = [defaultContext, ...[...subjects].map((subject) => splitSubject(subject).context)];
     const scopes = new Set([...contexts.map((context) => subjectIn(context, '')), ...subjects]);
-    await inParallel(scopes, requestsAtOnce, async (scope) => {
-      const fields = await registry.get(scope === '' ? '/config' : `/config/${encodeURIComponent(scope)}`, anyObject);
-      const record = fields && decoded({ keytype: 'CONFIG', subject: scope }, fields);
-      if (typeof record === 'string') findings.block(`The settings of subject ${scope} are not copied: ${record}.`);
-      else content.configs.set(scope, record?.kind === 'config' ? record.value : null);
-    });
+    await pMap(
+      scopes,
+      async (scope) => {
+        const fields = await registry.get(scope === '' ? '/config' : `/config/${encodeURIComponent(scope)}`, anyObject);
+        const record = fields && decoded({ keytype: 'CONFIG', subject: scope }, fields);
+        if (typeof record === 'string') findings.block(`The settings of subject ${scope} are not copied: ${record}.`);
+        else content.configs.set(scope, record?.kind === 'config' ? record.value : null);
+      },
+      { concurrency: requestsAtOnce },
+    );
     // Other registries ignore the parameter.
     return { ...content, idRangeStart: (await registry.get('/config?idRange=true', withIdRange))?.idRangeStart };
   }

@@ -13,7 +13,7 @@ import { ProducerTable } from '#engine/log/producers/producer-table.ts';
 import { formatCompactionCheckpoint, parseCompactionCheckpoint } from '#engine/log/state/compaction-checkpoint.ts';
 import { brokerConfigWarnings, parseBrokerConfig, shardCount } from '#engine/metadata/config/broker-config.ts';
 import { brokerKeys } from '#engine/metadata/config/definitions.ts';
-import { decodeProperties, PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
+import { PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
 import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
 import { writeInt32 } from '#engine/protocol/records/big-endian.ts';
@@ -187,7 +187,7 @@ const serverConfig: FileKind = {
   },
   read: (bytes) =>
     orUndefined(PropertiesError, () => {
-      const properties = parseProperties(decodeProperties(bytes));
+      const properties = parseProperties(new TextDecoder().decode(bytes));
       return orUndefined(ConfigError, () => {
         const config = parseBrokerConfig(properties);
         brokerConfigWarnings(config);

@@ -15,8 +15,10 @@ import { batchLimits } from '#engine/base/limits.ts';
 import { staleNatives } from '#native/build.ts';
 import { compression, plainCompression } from '#native/compression.ts';
 import { walkLz4Frame } from '#native/lz4-frame.ts';
-import { addonEncoder, nativeDecoder, packageEncoder } from '#native/native-codecs.ts';
+import { addonEncoder, compressInPool, nativeDecoder, packageEncoder } from '#native/native-codecs.ts';
 import { xxhash32 } from '#native/xxhash32.ts';
+import { zstdDecompress } from '#native/zlib-codecs.ts';
+import { zstdContentSize } from '#native/zstd-frames.ts';
 import { skipWithoutPrebuilt } from '../../support/nodes/prebuilt.ts';
 import { skipForWant } from '../../support/nodes/skip.ts';
 import { bombs } from '../../support/samples/bombs.ts';
@@ -375,4 +377,18 @@ describe('reused contexts and buffers', { skip: skipWithoutPrebuilt }, () => {
       );
     });
   }
+});
+
+test('high levels of zstd never reach the package, whose zstd can corrupt data at them', async (t) => {
+  const ofPackage = t.mock.method(createRequire(import.meta.url)('@mongodb-js/zstd/bindings.js'), 'compress');
+  const bytes = Buffer.from(Array.from({ length: 20_000 }, (_, at) => at * at).join());
+  for (const level of [3, 10, 11, 19, 22]) {
+    const compressed = await compressInPool(compressionCodec.zstd, bytes, level)!;
+    assert.ok(bytes.equals(zstdDecompress(compressed, bytes.length)));
+    if (level > 10) assert.equal(zstdContentSize(compressed), bytes.length);
+  }
+  assert.deepEqual(
+    ofPackage.mock.calls.map((call: { arguments: unknown[] }) => call.arguments[1]),
+    [3, 10],
+  );
 });

@@ -14,7 +14,10 @@ test('addresses convert to the same bytes as in java.net.InetAddress', () => {
   assert.equal(bytes('2001:db8:0:1:2:3:4:5'), '20010db8000000010002000300040005');
   assert.equal(bytes('[0::00001%1]'), '00000000000000000000000000000001');
   assert.equal(bytes('::ffff:10.1.2.3'), '00000000000000000000ffff0a010203');
+  assert.equal(bytes('010.001.0.09'), '0a010009');
+  assert.equal(bytes('::10.1.2.3'), '0000000000000000000000000a010203');
   const none = [
+    '0x7f.0.0.1',
     '',
     '10.0.0.1%1',
     '[10.0.0.1]',

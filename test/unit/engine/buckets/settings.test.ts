@@ -93,7 +93,7 @@ test('credentials files may have CRLF and a BOM, and are reloaded periodically',
     '[default]\r\naws_access_key_id=no\r\n[ops]\r\naws_access_key_id = a\r\naws_secret_access_key = b=\r\n';
   writeFileSync(file, `\ufeff${profiles}`);
   const { credentials } = await optionsOf({}, { AWS_SHARED_CREDENTIALS_FILE: file, AWS_PROFILE: 'ops' });
-  assert.deepEqual(await credentials(), { accessKeyId: 'a', secretAccessKey: 'b=', sessionToken: undefined });
+  assert.deepEqual(await credentials(), { accessKeyId: 'a', secretAccessKey: 'b=' });
 
   let nowMs = 0;
   writeFileSync(file, '\ufeffaws.access.key.id=one\r\nrsm.config.storage.aws.secret.access.key=s\r\n');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addressBytes } from '#engine/base/host-address.ts';
+import { parseAddress } from '#engine/base/host-address.ts';
 import { isInNetwork, parseNetwork } from '#engine/security/network.ts';
 
 test('a network contains the addresses that share its prefix', () => {
@@ -14,8 +14,8 @@ test('a network contains the addresses that share its prefix', () => {
   for (const [text, inside, outside] of cases) {
     const network = parseNetwork(text);
     assert.ok(typeof network !== 'string', text);
-    for (const host of inside) assert.ok(isInNetwork(network, addressBytes(host)!), `${host} in ${text}`);
-    for (const host of outside) assert.ok(!isInNetwork(network, addressBytes(host)!), `${host} not in ${text}`);
+    for (const host of inside) assert.ok(isInNetwork(network, parseAddress(host)!), `${host} in ${text}`);
+    for (const host of outside) assert.ok(!isInNetwork(network, parseAddress(host)!), `${host} not in ${text}`);
   }
 });
 

@@ -59,7 +59,9 @@ test('values are kept verbatim, and anchors and defaults fill in missing topic s
 
 test('a file saved on Windows is parsed like any other', () => {
   const windows = `\ufeff${own.replaceAll('\n', '  \r\n')}\r\n\r\n`;
-  for (const bytes of [Buffer.from(windows), Buffer.from(windows, 'utf16le')]) assert.deepEqual(read(bytes), read(own));
+  for (const bytes of [Buffer.from(windows), Buffer.concat([Buffer.from(own), Buffer.from('\n# Zürich\n', 'latin1')])])
+    assert.deepEqual(read(bytes), read(own));
+  assert.throws(() => read(Buffer.from(windows, 'utf16le')), /a\.yaml:1: .*save the file as UTF-8/);
 });
 
 test('a rejection names the line and the cause, and shows no password', () => {
@@ -79,7 +81,7 @@ test('a rejection names the line and the cause, and shows no password', () => {
     ['topics: &a {b: *a}', /no anchor has that name/],
     [`a0: &a0 x\n${laughs.join('\n')}`, /makes the file larger than/],
     ['# nothing yet', /Nothing is declared/],
-    [Buffer.from('topics: {fl\xfcsse: }', 'latin1'), /Cannot read .*not valid/],
+    [Buffer.from('topics: {fl\xfcsse: }', 'latin1'), /:1: topics has a key that is not UTF-8/],
     ['['.repeat(20_000), /a\.yaml:1/],
   ];
   for (const [text, reason] of errors) assert.throws(() => read(text), { name: 'CommandError', message: reason });

@@ -18,8 +18,19 @@ test('exported offsets round-trip, even with commas and quotes in group names', 
 
 test('malformed lines are rejected', (t) => {
   const file = join(tempDirFor(t), 'offsets.csv');
-  for (const line of ['orders,1', 'orders,x,1', 'orders,1,-1', ',1,1', 'a,b,c,d,e']) {
+  for (const line of ['orders,1', 'orders,x,1', 'orders,1,-1', ',1,1', 'a,b,c,d,e', 'orders,1,', '"orders,1,1']) {
     writeFileSync(file, `${line}\n`);
     assert.throws(() => readOffsetsFile(file, ['one']), GroupCommandFailure, line);
   }
+});
+
+test('a file that a spreadsheet saved reads like a clean one, and another encoding is refused', (t) => {
+  const file = join(tempDirFor(t), 'offsets.csv');
+  const wanted = new Map([['one', [{ topic: 'orders', partition: 0, offset: 5 }]]]);
+  for (const text of ['orders,0,5,\n', 'one,orders,0,5,,\r\n,,,,,\r\n', '\ufeff"orders", "0", 5\r\r']) {
+    writeFileSync(file, text);
+    assert.deepEqual(readOffsetsFile(file, ['one']), wanted, text);
+  }
+  writeFileSync(file, 'größe,orders,0,5', 'latin1');
+  assert.throws(() => readOffsetsFile(file, ['größe']), /offsets\.csv is not UTF-8/);
 });

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { notUtf8 } from '#engine/base/undecodable.ts';
 import { brokerConfigWarnings, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import {
-  decodeProperties,
   PropertiesError,
   parseOverride,
   parseProperties,
@@ -31,19 +31,17 @@ test('a malformed escape and an oversized file are rejected', () => {
   assert.throws(() => parseProperties(many), PropertiesError);
 });
 
-test('files are decoded as UTF-8 if valid, and as ISO-8859-1 otherwise', () => {
-  fc.assert(
-    fc.property(fc.string({ unit: 'binary' }), (text) => {
-      assert.equal(decodeProperties(new TextEncoder().encode(text)), text.toWellFormed().replace(/^\ufeff/, ''));
-    }),
-  );
-  assert.equal(decodeProperties(Uint8Array.of(0x61, 0xe9, 0x62)), 'aéb');
-  for (const bad of [[0xc0, 0x80], [0xed, 0xa0, 0x80], [0xf5, 0x80, 0x80, 0x80], [0xc3], [0xe0, 0x80, 0x80]]) {
-    assert.equal(decodeProperties(Uint8Array.from(bad)), String.fromCharCode(...bad));
-  }
+test('a value that is not UTF-8 is refused without being quoted, and a comment that is not does no harm', () => {
+  const read = (text: string, encoding: BufferEncoding) =>
+    parseProperties(new TextDecoder().decode(Buffer.from(text, encoding)));
+  assert.deepEqual(read('# München\nnode.id=1', 'latin1'), new Map([['node.id', '1']]));
+  const message = `the value of password ${notUtf8}`;
+  assert.throws(() => read('password=münchen', 'latin1'), { name: 'PropertiesError', message });
+  for (const text of ['\ufeff# a comment\r\na=b', 'a=b'])
+    assert.throws(() => read(text, 'utf16le'), /not UTF-8.*UTF-16/);
 });
 
-test('a file parses the same regardless of BOM, line endings, whitespace, escapes and encoding', () => {
+test('a file parses the same regardless of BOM, line endings, whitespace and escapes', () => {
   const plain = 'log.dirs=/data/a,/data/b\nbroker.rack=münchen\n';
   const variants = {
     'byte order mark': `\ufeff${plain}`,
@@ -53,12 +51,9 @@ test('a file parses the same regardless of BOM, line endings, whitespace, escape
     escapes: 'log.dirs=/data/a,/data/b\nbroker.rack=m\\u00fcnchen\n',
   };
   for (const [how, text] of Object.entries(variants)) {
-    const read = parseProperties(decodeProperties(new TextEncoder().encode(text)));
+    const read = parseProperties(new TextDecoder().decode(new TextEncoder().encode(text)));
     assert.deepEqual(Object.fromEntries(read), { 'log.dirs': '/data/a,/data/b', 'broker.rack': 'münchen' }, how);
   }
-  const latin = Uint8Array.from(plain, (one) => one.charCodeAt(0));
-  assert.equal(parseProperties(decodeProperties(latin)).get('broker.rack'), 'münchen');
-  assert.throws(() => decodeProperties(Uint8Array.of(0xff, 0xfe, 0x61, 0)), /UTF-16/);
 });
 
 test('any text yields the same entries as java.util.Properties', async (t) => {
@@ -117,7 +112,7 @@ test('an override must have the form key=value', () => {
 for (const name of ['server', 'broker', 'controller']) {
   test(`config/${name}.properties is a valid configuration`, () => {
     const bytes = readFileSync(join(import.meta.dirname, `../../../../../config/${name}.properties`));
-    const config = parseBrokerConfig(parseProperties(decodeProperties(bytes)));
+    const config = parseBrokerConfig(parseProperties(new TextDecoder().decode(bytes)));
     assert.deepEqual(brokerConfigWarnings(config), []);
     assert.equal(config.isBroker, name !== 'controller');
     assert.equal(config.isController, name !== 'broker');

@@ -152,4 +152,6 @@ test('a body is read in the charset that its header names', async () => {
     const { text } = await statusOf(route, body, `application/vnd.kafka.json.v2+json; charset=${charset}`);
     assert.match(text, /Unrecognized field: größe/);
   }
+  const { status, text } = await statusOf(route, '{}', 'application/json; charset=utf-9');
+  assert.deepEqual([status, JSON.parse(text).message], [400, 'the charset utf-9 in Content-Type is unknown']);
 });

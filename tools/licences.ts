@@ -46,9 +46,12 @@ export function licenceTexts(modules: Iterable<string>): string {
     const directory = join(repositoryRoot, path);
     const [file] = globSync('{LICENSE,LICENCE,license}*', { cwd: directory }).sort();
     const text = file === undefined ? licencesInModules(directory, files) : readFileSync(join(directory, file), 'utf8');
-    const { name, version, license } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
+    const { name, version, license, author } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
     // Some AWS packages omit this licence's text. It names no copyright holder, and Millrace already ships it.
     if (text === '' && license === 'Apache-2.0') return `${name} ${version}\n\nApache License 2.0: see LICENSE.\n`;
+    // This licence's text is the same everywhere but for its holder, and other packages in the list have it.
+    if (text === '' && license === 'MIT' && typeof author === 'string')
+      return `${name} ${version}\n\nCopyright (c) ${author}, under the MIT License, whose text is in this file.\n`;
     if (text === '') throw new Error(`${path} has no licence file, so it can't be bundled`);
     const first = firstWith.get(text.trim());
     if (first !== undefined) return `${name} ${version}\n\nThe same licence text as for ${first} above.\n`;

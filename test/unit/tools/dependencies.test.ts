@@ -69,6 +69,13 @@ test('a package without a licence file uses the notices in its modules', () => {
   assert.match(text, /^Copyright 2008 Google Inc\./m);
 });
 
+test('an MIT package that has no notice at all is listed with its author', () => {
+  assert.match(
+    licenceTexts(['node_modules/@nodable/entities/src/index.js']),
+    /^Copyright \(c\) \w.*, under the MIT License/m,
+  );
+});
+
 test('known vulnerabilities fail the check, but a registry without advisories does not', () => {
   const shipped = { 'node_modules/hono': { version } };
   const auditOf = (name: string) =>

@@ -89,8 +89,8 @@ export class KnownBroker {
   }
 
   /**
-   * Sends a request in the highest version that both sides support. A private API travels in its carrier if the broker
-   * does not list its key. Throws NoResponse or KafkaError (UNSUPPORTED_VERSION).
+   * Sends a request in the highest version that both sides support. Apache Kafka has no private APIs, so it gets the
+   * carrier, and responds without the extension. Throws NoResponse or KafkaError (UNSUPPORTED_VERSION).
    */
   async call<Key extends ApiKey>(
     apiKey: Key,

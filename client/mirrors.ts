@@ -11,7 +11,7 @@ import { KafkaError, throwIfError } from './errors.ts';
 
 /** Other brokers ignore the tagged field of a private API. */
 function unsupported(node: number): KafkaError {
-  const reason = 'it is Apache Kafka, or a release of Millrace without mirroring';
+  const reason = "it is Apache Kafka, or a proxy hides Millrace's APIs";
   return new KafkaError(errorCode.UNSUPPORTED_VERSION, `broker ${node}`, reason);
 }
 

@@ -7,7 +7,7 @@ import { throwIfError } from './errors.ts';
 /** Accepting a loss rewrites a segment, and may wait for another repair. */
 const acceptTimeoutMs = 600_000;
 
-/** Returns null for Apache Kafka or a release without a scrubber. Throws KafkaError or NoResponse. */
+/** Returns null for Apache Kafka. Throws KafkaError or NoResponse. */
 export async function askScrubber(
   client: Client,
   node: number,

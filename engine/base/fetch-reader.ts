@@ -17,7 +17,7 @@ export interface FetchReader {
   readonly rack: number;
 }
 
-/** Special replica IDs. Apache Kafka treats `mirror` as a consumer, and release f2bcebd7 treats it as `comparer`. */
+/** Special replica IDs. Apache Kafka treats `mirror` as a consumer. */
 export const readerId = { consumer: -1, comparer: -2, mirror: -4 } as const;
 
 /** Consumers read only committed records. All other readers may read up to the log end offset. */

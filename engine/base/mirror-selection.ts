@@ -28,12 +28,12 @@ export function anyOf(texts: readonly string[]): Selection {
   return (name) => patterns.some((pattern) => pattern.matches(name));
 }
 
-export type TopicPatterns = Pick<MirrorDefinition, 'topicsInclude' | 'topicsExclude' | 'level'>;
+export type TopicPatterns = Pick<MirrorDefinition, 'topicsInclude' | 'topicsExclude'>;
 
-/** From level 2 on, only patterns or alternatives that begin with `__` select canary topics. Throws PatternError. */
-export function matchesTopics({ topicsInclude, topicsExclude, level }: TopicPatterns): Selection {
+/** Only patterns or alternatives that begin with `__` select canary topics. Throws PatternError. */
+export function matchesTopics({ topicsInclude, topicsExclude }: TopicPatterns): Selection {
   const [isIncluded, isExcluded] = [anyOf(topicsInclude), anyOf(topicsExclude)];
-  const isNamed = level === undefined ? isIncluded : anyOf(topicsInclude.filter((text) => /(^|[\^(|:])__/.test(text)));
+  const isNamed = anyOf(topicsInclude.filter((text) => /(^|[\^(|:])__/.test(text)));
   return (name) => (canaryTopic.test(name) ? isNamed : isIncluded)(name) && !isExcluded(name);
 }
 

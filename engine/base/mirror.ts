@@ -20,9 +20,7 @@ export const mirrorStateTopic = '__millrace_mirror_state';
 /** The metadata of a committed offset that was lowered because its records were truncated. */
 export const truncatedOffsetMetadata = 'millrace.mirror.truncated';
 
-/**
- * The level that this release supports. Level 1 has none of the optional fields of definitions, requests and reports.
- */
+/** The format of definitions. Commands and nodes of 0.9.0 use all of it only if definitions and brokers name it. */
 export const mirrorLevel = 2;
 
 /** Cluster-wide broker configs, each followed by the name of a mirror: its definition and its client properties. */
@@ -67,8 +65,8 @@ export interface MirrorDefinition {
   readonly refreshIntervalMs: number;
   /** Set for a failback, in which the mirror adopts existing topics whose promoted copies are on the source. */
   readonly isReverse: boolean;
-  /** The `mirrorLevel` of all nodes when the mirror was created. */
-  readonly level?: number | undefined;
+  /** A definition that release 0.4.0 stored has none. It is read with `mirrorLevel`, and its next change stores that. */
+  readonly level: number;
   /** Records from before this time are not needed, except in compacted topics. */
   readonly startTimeMs?: number | null | undefined;
   /** New topics that are not compacted use tiered storage, with this `local.retention.bytes`. */
@@ -114,7 +112,7 @@ export const mirrorDefinitionShape = shape.fields<MirrorDefinition>({
   replicationFactor: v.nullable(shape.whole(1, 32_767)),
   refreshIntervalMs: shape.whole(100, 3_600_000),
   isReverse: v.boolean(),
-  level: v.optional(shape.whole(2)),
+  level: v.optional(shape.whole(mirrorLevel), mirrorLevel),
   startTimeMs: v.optional(v.nullable(shape.whole(0))),
   localRetentionBytes: v.optional(v.nullable(shape.whole(1))),
   stoppedTopics: v.optional(v.array(v.string())),
@@ -144,7 +142,7 @@ export function isMirrorConfig(key: string): boolean {
   return key.startsWith(definitionPrefix) || key.startsWith(clientPrefix);
 }
 
-/** The mirrors in the cluster-wide broker configs, by name. Only an older controller stores an invalid definition. */
+/** The mirrors in the cluster-wide broker configs, by name. Only Apache Kafka's controller stores an invalid definition. */
 export function mirrorsIn(configs: ReadonlyMap<string, string>): Map<string, MirrorDefinition> {
   const mirrors = new Map<string, MirrorDefinition>();
   for (const [key, text] of configs) {

@@ -115,7 +115,7 @@ export function handlersOf<Services>(
     const lack = missingAuthorization(api);
     assert(lack === null, `API ${api.key} ${lack}`);
     const guard = new Guard(api.authorize === 'atController' ? unchecked : api.authorize.check, guarded);
-    const carried = privateApis
+    const ofCarrier = privateApis
       .filter(({ carrierKey }) => carrierKey === api.key)
       .map(
         ({ name, authorize, matches, handle, holdsRequest = false }): CarriedApi => ({
@@ -127,11 +127,13 @@ export function handlersOf<Services>(
           handle: (request, context, respond) => handle(request as never, context, services, respond),
         }),
       );
-    assert(carried.length === 0 || api.handler.isGuarded === true, `API ${api.key} cannot carry a private API`);
+    assert(ofCarrier.length === 0 || api.handler.isGuarded === true, `API ${api.key} cannot carry a private API`);
+    // A private API that changes data is served only under its own key, so that a proxy can forbid it by that key.
+    const ownRowOf = ({ name }: CarriedApi) => keyedPrivateApis.find((row) => row.name === name);
+    const carried = ofCarrier.filter((each) => ownRowOf(each) === undefined);
     handlers.set(api.key, api.handler(rowOf(api.key), { ...listener, guard, carried }));
-    // Under its own key a private API has the same check and handler, but the request can be nothing else.
-    for (const only of carried) {
-      const row = keyedPrivateApis.find(({ name }) => name === only.name);
+    for (const only of ofCarrier) {
+      const row = ownRowOf(only);
       if (row === undefined) continue;
       const context = { ...listener, guard: new Guard(unchecked, guarded), carried: [only] };
       handlers.set(row.key, decoded<unknown, unknown, Services>(rejectOtherRequest)(row, context));

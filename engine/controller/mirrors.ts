@@ -91,11 +91,6 @@ function definitionProblem(
 
 /** A topic is mirrored, then stopped, then writable. Only a writable one can be mirrored again. */
 function transitionProblem({ image }: DecisionContext, name: string, old: MirrorDefinition, next: MirrorDefinition) {
-  // Commands that support only mirror level 1 drop the fields that they do not know.
-  const lost = (['stoppedTopics', 'startTimeMs', 'localRetentionBytes'] as const).find(
-    (key) => old[key] && next[key] === undefined,
-  );
-  if (lost !== undefined) return `The mirror ${name} has ${lost}, so only a newer command can change it.`;
   const unfinished = [...new Set(old.stoppedTopics).difference(new Set(next.stoppedTopics))].find(
     (topic) => image.configs(configResourceType.topic, topic).get(mirrorNameKey) === name,
   );
@@ -134,13 +129,12 @@ function topicProblem({ image }: DecisionContext, topic: string, before: Configs
 
 /**
  * Rejects changes to configs that the mirror copies. The mirror would revert them, but they might destroy records
- * first. At mirror level 2, the mirror's coordinator marks its own requests by repeating the source topic's ID.
+ * first. The mirror's coordinator marks its own requests by repeating the source topic's ID.
  */
 function copiedConfigProblem({ image }: DecisionContext, before: Configs, after: Configs, keys: readonly string[]) {
   const name = before.get(mirrorNameKey);
   if (!name || keys.includes(sourceTopicIdKey)) return null;
   const mirror = mirrorsIn(image.configs(configResourceType.broker, '')).get(name);
-  if (mirror?.level === undefined) return null;
   const key = keys.find((each) => before.get(each) !== after.get(each) && controlsConfig(mirror, each));
   if (key === undefined) return null;
   return `The mirror ${name} copies ${key} from its source. Change it there, or add it to the mirror's --exclude-configs.`;

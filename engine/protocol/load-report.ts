@@ -55,15 +55,15 @@ export interface ShardLoad {
   readonly clients: readonly ClientTraffic[];
   /** Empty unless they were asked for. */
   readonly groups: readonly GroupTotals[];
-  /** Only partitions with pending records. Absent in release f2bcebd7. */
-  readonly delayed?: readonly DelayedRecords[];
+  /** Only partitions with pending records. */
+  readonly delayed: readonly DelayedRecords[];
 }
 
 export interface BrokerLoad {
   /** Null for a shard that died meanwhile. */
   readonly shards: readonly (ShardLoad | null)[];
-  /** Since the start of the node. Absent in release f2bcebd7. */
-  readonly handoffs?: number;
+  /** Since the start of the node. */
+  readonly handoffs: number;
 }
 
 const traffic = { bytesIn: shape.finite, bytesOut: shape.finite };
@@ -93,20 +93,18 @@ const shardLoadShape = shape.fields<ShardLoad>({
       seconds: v.nullable(shape.finite),
     }),
   ),
-  delayed: v.optional(
-    v.array(
-      shape.fields<DelayedRecords>({
-        topic: v.string(),
-        partition: shape.whole(0),
-        waiting: shape.finite,
-        deadLetters: shape.finite,
-        nextDueMs: v.nullable(shape.finite),
-      }),
-    ),
+  delayed: v.array(
+    shape.fields<DelayedRecords>({
+      topic: v.string(),
+      partition: shape.whole(0),
+      waiting: shape.finite,
+      deadLetters: shape.finite,
+      nextDueMs: v.nullable(shape.finite),
+    }),
   ),
 });
 
 export const brokerLoadShape = shape.fields<BrokerLoad>({
   shards: v.array(v.nullable(shardLoadShape)),
-  handoffs: v.optional(shape.finite),
+  handoffs: shape.finite,
 });

@@ -139,7 +139,7 @@ export interface MirrorDescriptions {
   readonly mirrors: readonly DescribedMirror[];
   /** Null if the mirror thread does not respond. */
   readonly reports: readonly MirrorReport[] | null;
-  /** The broker's `mirrorLevel`. */
+  /** The broker's `mirrorLevel`. Only commands of 0.9.0 read it. */
   readonly level?: number | undefined;
 }
 

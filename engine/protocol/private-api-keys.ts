@@ -31,10 +31,7 @@ export const privateApiKey = {
   AlterScrub: 20_004,
 } as const;
 
-/**
- * Each of those APIs has the messages of the Kafka API that carried it up to release 0.5.0, in one version. A client
- * sends the same request under the carrier's key to a broker that does not list the private key.
- */
+/** Each of those APIs has the messages of one version of a Kafka API, with an extension. */
 export const carriers = {
   [privateApiKey.RestoreBatches]: { key: apiKey.WriteTxnMarkers, version: 2 },
   [privateApiKey.HoldCommits]: { key: apiKey.ListTransactions, version: 2 },

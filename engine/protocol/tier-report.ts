@@ -70,10 +70,10 @@ export interface TierStatus {
   readonly isLoaded: boolean;
   readonly total: TierMetrics;
   readonly problems: readonly TierProblem[];
-  /** Tiered bytes of the partitions that the broker leads, for topics that have some. Absent in release f2bcebd7. */
-  readonly topics?: readonly TieredSize[];
-  /** What the properties file asks of `__remote_log_metadata`, which DescribeConfigs hides. Absent up to release 0.8.0. */
-  readonly topicProperties?: readonly TopicProperty[];
+  /** Tiered bytes of the partitions that the broker leads, for topics that have some. */
+  readonly topics: readonly TieredSize[];
+  /** What the properties file asks of `__remote_log_metadata`, which DescribeConfigs hides. */
+  readonly topicProperties: readonly TopicProperty[];
 }
 
 export interface TopicProperty {
@@ -90,14 +90,12 @@ export interface TieredSize {
 /** The response to DescribeTierStatus. It is `silent` if the remote thread does not respond. */
 export type TierStatusResponse = TierStatus | 'silent';
 
-const figuresShape = shape.fields<TierMetrics>({
-  ...(Object.fromEntries([...tierCounters, ...tierGauges].map((name) => [name, shape.finite])) as Record<
+const figuresShape = shape.fields<TierMetrics>(
+  Object.fromEntries([...tierCounters, ...tierGauges].map((name) => [name, shape.finite])) as Record<
     keyof TierMetrics,
     shape.Shape<number>
-  >),
-  // Release f2bcebd7 does not send it.
-  unlistedOffsets: v.nullish(shape.finite, 0),
-});
+  >,
+);
 
 const tierStatusShape = shape.fields<TierStatus>({
   address: v.string(),
@@ -113,8 +111,8 @@ const tierStatusShape = shape.fields<TierStatus>({
       sinceMs: shape.finite,
     }),
   ),
-  topics: v.optional(v.array(shape.fields<TieredSize>({ topic: v.string(), sizeBytes: shape.finite }))),
-  topicProperties: v.optional(v.array(shape.fields<TopicProperty>({ name: v.string(), value: shape.finite }))),
+  topics: v.array(shape.fields<TieredSize>({ topic: v.string(), sizeBytes: shape.finite })),
+  topicProperties: v.array(shape.fields<TopicProperty>({ name: v.string(), value: shape.finite })),
 });
 
 export const tierStatusResponseShape: shape.Shape<TierStatusResponse> = v.lazy((value) =>

@@ -48,6 +48,7 @@ const shardLoad = {
   partitions: [{ topic: 'orders', partition: 0, bytesIn: 10, bytesOut: 20 }],
   clients: [{ user: 'zoë', clientId: 'c', host: '::1', requests: 4, bytesIn: 10, bytesOut: 20 }],
   groups: [{ group: 'g', isShare: false, members: null, records: 3, seconds: null }],
+  delayed: [{ topic: 'orders', partition: 0, waiting: 2, deadLetters: 1, nextDueMs: null }],
 };
 const lostOffsets = { topic: 'a', partition: 1, firstOffset: 2, lastOffset: 3 };
 const tierStatus = {
@@ -75,6 +76,8 @@ const tierStatus = {
     unlistedOffsets: 17,
   },
   problems: [{ work: 'copy', reason: 'denied', message: 'AccessDenied', sinceMs: 1_700_000_000_000 }],
+  topics: [{ topic: 'orders', sizeBytes: 18 }],
+  topicProperties: [{ name: 'remote.log.metadata.topic.num.partitions', value: 5 }],
 };
 const progress = {
   startOffset: 1,
@@ -131,6 +134,7 @@ const definition = {
   replicationFactor: null,
   refreshIntervalMs: 10_000,
   isReverse: false,
+  level: 2,
 };
 const failure = { partition: 1, reason: 'diverged', message: 'no', endOffset: 9, recoveryOffset: 5 };
 const mirroredTopic = {
@@ -179,7 +183,7 @@ export const extensionSamples: readonly (readonly [title: string, name: string, 
   ['log-verdicts', 'OffsetForLeaderEpochResponse', 4, { logVerdicts: [1, 0, 2] }],
   ['describe-load', 'DescribeLogDirsRequest', 5, { topics: [], describeLoad: { includeGroups: false } }],
   ['describe-load-groups', 'DescribeLogDirsRequest', 2, { topics: [], describeLoad: { includeGroups: true } }],
-  ['load', 'DescribeLogDirsResponse', 5, { load: { shards: [shardLoad, null] } }],
+  ['load', 'DescribeLogDirsResponse', 5, { load: { shards: [shardLoad, null], handoffs: 3 } }],
   [
     'impaired-log-dirs',
     'BrokerHeartbeatRequest',

@@ -14,7 +14,7 @@ const lines = readFileSync(new URL('extensions.txt', import.meta.url), 'utf8')
 const golden = new Map(lines.map((line) => line.split(' ') as [string, string]));
 
 for (const [title, name, version, sample] of extensionSamples) {
-  test(`${title} has the bytes of the release that introduced it`, async () => {
+  test(`${title} keeps its bytes`, async () => {
     const codec = await codecNamed(name);
     const hex = golden.get(title)!;
     assert.equal(toHex(encodeToBytes(codec, sample, version)), hex);
@@ -53,12 +53,12 @@ test('JSON with the wrong shape is rejected with the path of the error', async (
   assert.throws(() => read(0x4d54, '"loud"'), /tierStatus must be an object/);
 });
 
-test('JSON may omit fields that release f2bcebd7 did not send, and may include fields from later releases', async () => {
+test('JSON may include fields from later releases', async () => {
   const codec = await codecNamed('DescribeLogDirsResponse');
   const text = JSON.stringify((sampleOf('tier-status') as { tierStatus: object }).tierStatus);
-  const other = text.replace('"unlistedOffsets":17', '"later":1');
+  const other = text.replace('{', '{"later":1,');
   const decoded = overTheWire(codec, withTag(0x4d54, Buffer.from(other)), 5);
-  assert.partialDeepStrictEqual(decoded, { tierStatus: { total: { segmentCount: 16, unlistedOffsets: 0 } } });
+  assert.partialDeepStrictEqual(decoded, sampleOf('tier-status'));
 });
 
 test('trailing bytes are accepted only in extensions that are declared extensible', async () => {

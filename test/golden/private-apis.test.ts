@@ -37,7 +37,7 @@ async function frameOf(name: keyof typeof golden, listsPrivateKeys: boolean): Pr
 }
 
 for (const name of Object.keys(golden) as (keyof typeof golden)[]) {
-  test(`${name} is sent under its own key if the broker lists that, and otherwise as release 0.5.0 sends it`, async () => {
+  test(`${name} is sent under its own key if the broker lists that, and in its carrier to Apache Kafka`, async () => {
     const [title, own, carried] = golden[name];
     const body = new RegExp(`^${title} (.+)$`, 'm').exec(bodies)![1];
     assert.equal(await frameOf(name, true), own + restOfHeader + body);

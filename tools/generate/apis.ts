@@ -90,7 +90,7 @@ function privateApisSection(): string[] {
   return [
     "## Millrace's private APIs",
     '',
-    "These requests are tagged fields of one of Kafka's APIs, the carrier. Those that change data are sent under their own",
+    "These requests are tagged fields of one of Kafka's APIs, the carrier. Those that change data are served only under their own",
     "keys, which ApiVersions lists only on request. A private API requires its own permissions instead of the carrier's,",
     'and request metrics count it under its own name.',
     '',

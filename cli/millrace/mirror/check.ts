@@ -2,7 +2,6 @@
 import type { Command } from 'commander';
 import { isError } from '#client/call-leaders.ts';
 import { KafkaError } from '#client/errors.ts';
-import { mirrorLevel } from '#engine/base/mirror.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { abbreviateList } from '#features/common/text/names-text.ts';
@@ -39,7 +38,7 @@ export async function check(command: Command, context: Context): Promise<void> {
   const { options, properties } = await newMirrorOf(command, context);
   await context.withClient(command, async (own, { format }) => {
     await using source = await connectSource(own, options.bootstrapServers, properties);
-    const isSelected = topicSelection({ ...options, level: mirrorLevel });
+    const isSelected = topicSelection(options);
     const topics = (await source.client.admin.allTopics()).filter(({ name }) => isSelected(name));
     const dryRun = { own, ownBrokers: await own.admin.nodes(), source, options, properties, topics };
     const findings: (CheckFinding & { subject: string })[] = [];

@@ -10,7 +10,7 @@ import type { Waivers } from '#engine/protocol/mirror-report.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
-import { changeMirror, requireCurrentLevel } from '#features/mirror/admin/definitions.ts';
+import { changeMirror } from '#features/mirror/admin/definitions.ts';
 import { type CutoverWaitOptions, type OpenedTopics, openTopics } from '#features/mirror/admin/open-topics.ts';
 import { checkCutoverAccess, limitedTo } from '#features/mirror/admin/promotion.ts';
 import { type MirrorStatus, readMirrorStatus } from '#features/mirror/admin/status.ts';
@@ -64,7 +64,6 @@ export class Cutover {
         : matchingTopics(name, patterns, [...this.readOnly, ...whole.locations.topics.here]);
     this.wasRunning = definition.state !== 'STOPPED';
     await checkCutoverAccess(client, status);
-    if (patterns !== undefined) await requireCurrentLevel(client, definition, '--topics');
     return status;
   }
 

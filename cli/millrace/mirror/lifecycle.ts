@@ -4,13 +4,7 @@ import { isTopicStopped, type MirrorDefinition } from '#engine/base/mirror.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
-import {
-  changeMirror,
-  removeMirror,
-  requireCurrentLevel,
-  requireNotStopped,
-  setMirrorState,
-} from '#features/mirror/admin/definitions.ts';
+import { changeMirror, removeMirror, requireNotStopped, setMirrorState } from '#features/mirror/admin/definitions.ts';
 import { startFailure } from '#features/mirror/admin/first-run.ts';
 import { remainingFenceText } from '#features/mirror/admin/problems.ts';
 import { readMirrorStatus } from '#features/mirror/admin/status.ts';
@@ -36,7 +30,6 @@ async function resumeTopics(command: Command, context: Context, patterns: readon
     requireNotStopped(name, definition);
     if (definition.state === 'PAUSED')
       throw new CommandError(`Mirror ${name} is paused; resume it without --topics first`);
-    await requireCurrentLevel(client, definition, '--topics');
     const known = [...(await client.admin.topics()), ...(definition.stoppedTopics ?? [])];
     const names = matchingTopics(name, patterns, known.filter(topicSelection(definition)));
     await report.confirm(

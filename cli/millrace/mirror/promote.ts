@@ -1,7 +1,7 @@
 /** `millrace mirror promote` */
 import type { Command } from 'commander';
 import type { Client } from '#client/client.ts';
-import { type MirrorDefinition, mirrorLevel } from '#engine/base/mirror.ts';
+import type { MirrorDefinition } from '#engine/base/mirror.ts';
 import { anyOf, hasOwnRetention, type Selection } from '#engine/base/mirror-selection.ts';
 import type { PromotionRequest, Waivers } from '#engine/protocol/mirror-report.ts';
 import { CommandError } from '#features/common/command-error.ts';
@@ -9,8 +9,6 @@ import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { printable } from '#features/common/text/printable.ts';
 import { exactDurationText } from '#features/common/text/units.ts';
-import { surveyBrokers } from '#features/mirror/admin/brokers.ts';
-import { requireCurrentLevel } from '#features/mirror/admin/definitions.ts';
 import { nextStep } from '#features/mirror/admin/next-step.ts';
 import { fencedProblems } from '#features/mirror/admin/problems.ts';
 import { fenceMovedTopics, type VerifiedPromotion, verifyPromotion } from '#features/mirror/admin/promotion.ts';
@@ -46,7 +44,7 @@ export async function promote(command: Command, context: Context): Promise<void>
   await context.withClient(command, async (client) => {
     const cutover = new Cutover(client, command, context, 'promote');
     const { name, report, patterns } = cutover;
-    const status = await begin(client, cutover, waived);
+    const status = await begin(cutover, waived);
     using signals = new CommandSignals();
     const request = { mirror: name, fencesProducers: fence === true, quietMs: quietPeriod, topics: patterns, waived };
     let verified = null as VerifiedPromotion | null;
@@ -81,11 +79,7 @@ export async function promote(command: Command, context: Context): Promise<void>
     if (skipped.length > 0) report.say('Skipped:');
     report.list(skipped);
     cutover.show(result);
-    // A coordinator of an earlier release fences only the topics that it still copies.
-    const { locations, fencedTopics } = status;
-    const mayBeOpen = locations.topics.here.some((topic) => cutover.includes(topic) && !fencedTopics.includes(topic));
-    if (fence && (groupCount === null || (locations.groups === null && mayBeOpen)))
-      await fenceMovedTopics(client, request, cutover.waiting(signals));
+    if (fence && groupCount === null) await fenceMovedTopics(client, request, cutover.waiting(signals));
     if (fence) report.say(fenceNote(name));
     if (groupCount === null) await requireNoActivity(client, request);
     const after = patterns === undefined ? null : await readMirrorStatus(client, name);
@@ -93,15 +87,13 @@ export async function promote(command: Command, context: Context): Promise<void>
   });
 }
 
-async function begin(client: Client, cutover: Cutover, waived: Waivers): Promise<MirrorStatus> {
+async function begin(cutover: Cutover, waived: Waivers): Promise<MirrorStatus> {
   const status = await cutover.begin();
-  const { name, definition, locations } = status;
-  if (Object.values(waived).flat().length > 0) await requireCurrentLevel(client, definition, 'a waiver');
-  const { node, error, level = 1 } = (await surveyBrokers(client))[0]!;
-  if (error === null && level < mirrorLevel)
-    cutover.report.note(`warning: broker ${node} runs an older release, which verifies only end offsets`);
-  else if (error === null && locations.groups === null && watchedTopics(status).length > 0)
-    cutover.report.note(`warning: broker ${node} does not report on the groups of topics that were cut over earlier`);
+  const { name, definition, locations, coordinator } = status;
+  if (locations.groups === null && watchedTopics(status).length > 0)
+    cutover.report.note(
+      `warning: broker ${coordinator} does not report on the groups of topics that were cut over earlier`,
+    );
   // Otherwise the coordinator checks the names, because it also knows what the source has added just now.
   if (!cutover.isStopped(definition) || locations.groups === null) return status;
   const topics = [...Object.values(locations.topics).flat(), ...(definition.waivedTopics ?? [])];

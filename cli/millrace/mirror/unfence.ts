@@ -7,7 +7,6 @@ import { CommandError } from '#features/common/command-error.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { printable } from '#features/common/text/printable.ts';
 import { definitionsIn, surveyBrokers } from '#features/mirror/admin/brokers.ts';
-import { requireCurrentLevel } from '#features/mirror/admin/definitions.ts';
 import { readMirrorStatus } from '#features/mirror/admin/status.ts';
 import { matchingTopics } from '#features/mirror/admin/stopping.ts';
 import { connectSource, readSourceProperties } from '#features/mirror/setup/source.ts';
@@ -41,9 +40,8 @@ export async function unfence(command: Command, context: Context): Promise<void>
 
 async function throughMirror(client: Client, name: string, { topics }: UnfenceFlags): Promise<readonly string[]> {
   const { definition, coordinator, locations, fencedTopics } = await readMirrorStatus(client, name);
-  await requireCurrentLevel(client, definition, 'unfence');
   if (topics !== undefined) {
-    // A coordinator of an earlier release reports no locations.
+    // A coordinator that has not read the mirror's state reports no locations.
     const selected = (await client.admin.topics()).filter(topicSelection(definition));
     matchingTopics(name, topics, [...Object.values(locations.topics).flat(), ...fencedTopics, ...selected]);
   }

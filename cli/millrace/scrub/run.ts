@@ -14,7 +14,7 @@ import type { CommonOptions, Context } from '../context.ts';
 
 const pollMs = 250;
 export const progressMs = 5000;
-const noScrubber = 'It runs Apache Kafka or a release without a scrubber.';
+const noScrubber = "It runs Apache Kafka, or a proxy hides Millrace's APIs.";
 
 export interface ScrubOptions extends Pick<CommonOptions, 'format'> {
   readonly topic?: readonly string[];

@@ -1,7 +1,7 @@
 /**
  * Millrace's private APIs. Each is carried in an extension of a Kafka request, its carrier. Only this table decides
  * which requests belong to a private API, and so get its permissions, its handler and its name in metrics. Those that
- * change data are also served under their own keys (`privateApiKey`).
+ * change data have their carrier's messages, but are served only under their own keys (`privateApiKey`).
  */
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { checkedBy, inHandler, needs } from '../../security/checks/authorization.ts';

@@ -21,7 +21,7 @@ export async function sendStep(client: Client, step: StepTarget & Partial<Restor
   const response = await client.call(privateApiKey.RestoreBatches, { restoreBatches }, { ...to, isRepeatable: true });
   if (response.restoreResult !== undefined) return response.restoreResult;
   const broker = to.node === undefined ? `The leader of ${partitionName(step)}` : `Broker ${to.node}`;
-  throw new CommandError(`${broker} cannot restore records: it is Apache Kafka, or an older release of Millrace`);
+  throw new CommandError(`${broker} cannot restore records: it is Apache Kafka, or a proxy hides Millrace's APIs`);
 }
 
 /** Throws CommandError unless all these brokers would accept a restore from this client. Nothing is written. */

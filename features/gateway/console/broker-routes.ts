@@ -102,8 +102,7 @@ function shards(client: Client): Promise<object[]> {
 async function delayedRecords(client: Client): Promise<object> {
   const reports = await fromEachBroker(client, async (node) => {
     const load = await readLoad(client, node, { timeoutMs });
-    const isReported = load?.shards.every((shard) => shard === null || shard.delayed !== undefined) ?? false;
-    return { delayed: isReported ? load!.shards.flatMap((shard) => shard?.delayed ?? []) : null };
+    return { delayed: load?.shards.flatMap((shard) => shard?.delayed ?? []) ?? null };
   });
   const visible = new Set((await client.admin.listTopics()).visible.map(({ name }) => name));
   const down = (await registeredBrokers(client)).brokers

@@ -49,7 +49,7 @@ export async function tieredSizes(client: Client): Promise<Map<string, number> |
     const statuses = await Promise.all((await client.admin.nodes()).map((node) => readTierStatus(client, node)));
     const sizes = new Map<string, number>();
     for (const status of statuses) {
-      if (status?.topics === undefined || !status.isLoaded) return null;
+      if (!status?.isLoaded) return null;
       for (const { topic, sizeBytes } of status.topics) sizes.set(topic, (sizes.get(topic) ?? 0) + sizeBytes);
     }
     return sizes;

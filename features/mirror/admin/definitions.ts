@@ -69,30 +69,7 @@ async function store(
 }
 
 export function initialDefinition(options: MirrorOptions, sourceClusterId: string): MirrorDefinition {
-  return { ...options, version: 1, state: 'MIRRORING', sourceClusterId };
-}
-
-/** Whether the controller and the brokers that respond support `mirrorLevel`. `sample` is any valid definition. */
-async function hasCurrentLevel(client: Client, sample: MirrorDefinition): Promise<boolean> {
-  const brokers = await surveyBrokers(client);
-  if (brokers.some(({ error, level = 1 }) => error === null && level < mirrorLevel)) return false;
-  // A controller of level 1 ignores the field, so it accepts this invalid value.
-  return (await store(client, randomUUID(), { ...sample, version: 1, level: 0 }, {}, true)) !== null;
-}
-
-/** Throws CommandError if any node would ignore `feature`. */
-export async function requireCurrentLevel(client: Client, sample: MirrorDefinition, feature: string): Promise<void> {
-  if (await hasCurrentLevel(client, sample)) return;
-  throw new CommandError(`Nothing was changed: ${feature} needs a newer release on all brokers and controllers`);
-}
-
-async function checkOptions(
-  client: Client,
-  sample: MirrorDefinition,
-  { startTimeMs, localRetentionBytes }: Partial<MirrorOptions>,
-) {
-  if (startTimeMs) await requireCurrentLevel(client, sample, '--start-time');
-  if (localRetentionBytes) await requireCurrentLevel(client, sample, '--local-retention');
+  return { ...options, version: 1, state: 'MIRRORING', sourceClusterId, level: mirrorLevel };
 }
 
 /** Throws CommandError unless this cluster would accept the new mirror. Nothing is stored. */
@@ -107,9 +84,8 @@ export async function checkNewMirror(client: Client, name: string, definition: M
   }
   // Only a controller with mirroring refuses a new mirror whose version is not 1.
   if ((await store(client, randomUUID(), { ...definition, version: 2 }, {}, true)) === null) {
-    throw new CommandError('The controller is Apache Kafka, or a release of Millrace without mirroring');
+    throw new CommandError('The controller is Apache Kafka, which does not support mirroring');
   }
-  await checkOptions(client, definition, definition);
   const reason = await store(client, name, definition, {}, true);
   if (reason !== null) throw new CommandError(`Mirror ${name} cannot be created: ${reason}`);
 }
@@ -118,10 +94,9 @@ export async function checkNewMirror(client: Client, name: string, definition: M
 export async function createMirror(
   client: Client,
   name: string,
-  first: MirrorDefinition,
+  definition: MirrorDefinition,
   properties: ClientProperties,
 ): Promise<StoredMirror> {
-  const definition = (await hasCurrentLevel(client, first)) ? { ...first, level: mirrorLevel } : first;
   const reason = await store(client, name, definition, properties);
   if (reason !== null) throw new CommandError(`Mirror ${name} was not created: ${reason}`);
   return { definition, unconfirmed: await untilApplied(client, name, definition.version) };
@@ -141,7 +116,6 @@ export async function changeMirror(
   for (;;) {
     const changes = await change(current);
     if (changes !== null) requireNotStopped(name, current);
-    await checkOptions(client, current, changes ?? {});
     const definition = changes === null ? current : { ...current, ...changes, version: current.version + 1 };
     const reason = changes === null ? null : await store(client, name, definition, properties);
     if (reason === null) return { definition, unconfirmed: await untilApplied(client, name, definition.version) };

@@ -128,8 +128,7 @@ export async function fenceMovedTopics(
   for (;;) {
     const { coordinator, definition, locations } = await readMirrorStatus(client, request.mirror);
     if (definition.state === 'PAUSED') throw failure('the mirror is paused');
-    if (locations.groups === null)
-      throw failure(`broker ${coordinator} runs an older release, or cannot read the mirror's state`);
+    if (locations.groups === null) throw failure(`broker ${coordinator} cannot read the mirror's state`);
     const { blockers, isFatal } = await preparePromotion(client, coordinator, { ...request, onlyFences: true });
     if (blockers.length === 0) return;
     if (isFatal || signal?.aborted || performance.now() > deadlineMs) throw failure(blockers.join(' '));

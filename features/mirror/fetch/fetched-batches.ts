@@ -9,8 +9,6 @@ export interface FetchedBatches {
   readonly baseOffset: number;
   /** Some offsets have no record, because the source has compacted them. */
   readonly hasGaps: boolean;
-  /** There were batches that the source has not committed yet. */
-  readonly hasUncommitted: boolean;
   readonly isCorrupt: boolean;
 }
 
@@ -20,11 +18,10 @@ const header = new StoredHeader();
 export function committedBatches(records: Uint8Array, fetchOffset: number, highWatermark: number): FetchedBatches {
   const walk = walkStored(records);
   let [from, to, firstOffset, nextOffset] = [0, 0, fetchOffset, fetchOffset];
-  let [hasGaps, hasUncommitted] = [false, false];
+  let hasGaps = false;
   while (walk.next()) {
     const lastOffset = storedLastOffset(records, walk.at);
-    hasUncommitted = lastOffset >= highWatermark;
-    if (hasUncommitted) break;
+    if (lastOffset >= highWatermark) break;
     const isFirst = from === to;
     to = walk.at + walk.sizeBytes;
     if (isFirst && lastOffset < fetchOffset) from = to;
@@ -42,7 +39,6 @@ export function committedBatches(records: Uint8Array, fetchOffset: number, highW
     nextOffset,
     baseOffset: firstOffset,
     hasGaps,
-    hasUncommitted,
     isCorrupt: walk.stopped === 'corrupt',
   };
 }

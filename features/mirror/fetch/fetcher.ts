@@ -17,8 +17,7 @@ import type { MirroredPartition } from './partition.ts';
 import { MirrorSession, type SessionMember } from './session.ts';
 
 /**
- * Apache Kafka and Millrace before 0.5.0 scan the whole session on each fetch, so sessions are kept small, and large
- * ones use a longer wait.
+ * Apache Kafka scans the whole session on each fetch, so sessions are kept small, and large ones use a longer wait.
  */
 const sessionSize = { large: 250, max: 500 };
 const fetchWaitMs = { usual: 500, long: 5000 };
@@ -28,8 +27,6 @@ const lastFetchWithIds = 14;
 const partitionMaxBytes = 3 * 1024 * 1024;
 /** Upper bounds on an append request's overhead. */
 const overheadBytes = { request: 512, partition: 64 };
-/** Release f2bcebd7 sends uncommitted records to mirrors, so the fetch is repeated after this pause. */
-const uncommittedPauseMs = 20;
 /** How often the broker is asked whether a stalled append has ended. */
 const stalledCheckMs = 20;
 
@@ -173,7 +170,7 @@ export class MirrorFetcher {
     if (!isSessionLost) throwIfError(response.errorCode, `a fetch from broker ${this.route.node} of the source`);
     this.session.onResponse(isSessionLost ? 0 : response.sessionId);
     await this.appending;
-    const { fetched, hasUncommitted } = this.handleResponse(response, sentMs);
+    const fetched = this.handleResponse(response, sentMs);
     const isComplete = hasAll && this.session.size === this.size && !isSessionLost;
     if (isComplete && response.throttleTimeMs === 0) this.quietUntilMs = sentMs;
     if (fetched.length > 0)
@@ -181,27 +178,17 @@ export class MirrorFetcher {
         splitIntoAppends(this.copyToStaging(fetched), appendBytes).map((some) => this.append(some)),
       );
     const bytes = sizeOf(fetched);
-    const pauseMs = Math.max(
-      response.throttleTimeMs,
-      this.owner.throttleMs(bytes),
-      hasUncommitted && bytes === 0 ? uncommittedPauseMs : 0,
-    );
+    const pauseMs = Math.max(response.throttleTimeMs, this.owner.throttleMs(bytes));
     if (pauseMs > 0) await pause(clock, pauseMs);
   }
 
-  private handleResponse(
-    response: FetchResponse,
-    sentMs: number,
-  ): { fetched: FetchedPartition[]; hasUncommitted: boolean } {
+  private handleResponse(response: FetchResponse, sentMs: number): FetchedPartition[] {
     const fetched = new Map<SessionMember, FetchedPartition>();
-    let hasUncommitted = false;
     for (const topic of response.responses) {
       for (const data of topic.partitions) {
         const member = this.session.memberOf(topic, data.partitionIndex);
         const found = member && this.handlePartition(member, data, sentMs);
-        if (!found) continue;
-        hasUncommitted ||= found.hasUncommitted;
-        if (found.batches.length === 0) continue;
+        if (!found || found.batches.length === 0) continue;
         fetched.set(member, { member, afterOffset: member.fetchOffset, ...found });
         member.fetchOffset = found.nextOffset;
         this.session.set(member);
@@ -212,7 +199,7 @@ export class MirrorFetcher {
       if (!fetched.has(member) && this.session.has(member))
         fetched.set(member, { member, afterOffset: fetchOffset, nextOffset: fetchOffset, batches: emptyBytes });
     }
-    return { fetched: [...fetched.values()], hasUncommitted };
+    return [...fetched.values()];
   }
 
   /** Null if the partition has stopped. */

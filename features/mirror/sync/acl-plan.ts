@@ -14,7 +14,7 @@ import {
 import { type AclContent, aclProblem } from '#engine/security/acl-filter.ts';
 import type { AclLocations } from './acl-locations.ts';
 import { isForAllResources, matchedBy, prefixOf } from './acl-names.ts';
-import { deniesWrites, fenceAcls } from './fence.ts';
+import { fenceAcls } from './fence.ts';
 import type { Findings } from './findings.ts';
 
 /** The topics or groups of a mirror. */
@@ -32,8 +32,6 @@ export interface AclScope {
   readonly topics: MirroredNames;
   /** Null if the mirror copies no groups. */
   readonly groups: MirroredNames | null;
-  /** Set for level 1 mirrors, which did not mark their fences. */
-  readonly mayHaveUnmarkedFences?: boolean;
   /** The mirror's user at the source. It needs no ACLs here, so those that are left out are not reported. */
   readonly ownPrincipal?: string | undefined;
   /** Without it, everything is at the source. */
@@ -85,7 +83,6 @@ function reachesOutside(acl: AclContent, scope: AclScope): boolean {
 /** Why the ACL is not created, or null. Brokers that are not super users must keep their own permissions. */
 function exclusionOf(acl: AclContent, scope: AclScope, hasClusterAcls: boolean): string | null {
   const { resourceType, permissionType, principal, operation } = acl;
-  if (scope.mayHaveUnmarkedFences && deniesWrites(acl)) return 'it may be the fence of a promotion';
   if (resourceType === aclResource.TransactionalId && reachesOutside(acl, scope))
     return "it would also apply to this cluster's own applications";
   if (resourceType === aclResource.Cluster && !hasClusterAcls) {

@@ -43,13 +43,7 @@ export async function syncAcls(
     const moved = [...context.locations.movedTopics()].sort();
     const names = { topics: moved, copiedTopics: topics.names, groups: context.locations.groups() };
     const locations = new AclLocations([...source, ...local], names);
-    const scope = {
-      topics,
-      groups,
-      locations,
-      mayHaveUnmarkedFences: context.definition.level === undefined,
-      ownPrincipal,
-    };
+    const scope = { topics, groups, locations, ownPrincipal };
     return { ...planner.plan(source, local, scope, found), locations };
   };
   // A consumer may have moved, and lost its ACLs at the source, since the groups task last ran.

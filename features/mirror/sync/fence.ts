@@ -41,7 +41,7 @@ function fenceOf(topic: string, principal = everyUser): AclContent {
 }
 
 /** Whether the ACL denies writes to one topic, as a fence does. */
-export function deniesWrites(acl: AclContent, principal = everyUser): boolean {
+function deniesWrites(acl: AclContent, principal = everyUser): boolean {
   return acl.resourceName !== wildcard && aclKey(acl) === aclKey(fenceOf(acl.resourceName, principal));
 }
 
@@ -133,9 +133,7 @@ export async function unfenceSource(
     const acls = ((await describeAcls(source)) ?? []).filter(
       ({ resourceName: topic }) => isWanted(topic) && (isSelected(topic) || fences.get(topic) !== undefined),
     );
-    // Brokers of level 1 did not mark their fences.
-    const unmarked = definition.level === undefined ? acls.filter((acl) => deniesWrites(acl)) : [];
-    const removed = [...new Set([...unmarked, ...fenceAcls(acls)])];
+    const removed = fenceAcls(acls);
     for (const some of inChunks(removed)) await deleteAcls(source, some);
     for (const topic of fences.keys()) if (isWanted(topic)) fences.delete(topic);
     const unfenced = [...new Set(removed.map(({ resourceName }) => resourceName))].sort();
@@ -154,7 +152,7 @@ export async function removeMarkedFences(source: Client, isWanted: Selection): P
 
 /**
  * A failback adopts topics fenced by an earlier promotion. They are now read-only, and must be writable after the next
- * promotion. An unmarked DENY may be the operator's or a level 1 fence, so it is kept only if the source has it too.
+ * promotion. An unmarked DENY may be a fence that was set by hand, so it is kept only if the source has it too.
  */
 export async function removeLocalFence(context: SyncContext, topics: ReadonlyMap<string, unknown>): Promise<void> {
   const { name: mirror, logger } = context.options;

@@ -196,7 +196,7 @@ class TopicRun {
       // The first fetch must already know whether the topic is compacted.
       const set = new Map([...this.copy(source).configs, ...mirrorConfigs(context, source)]);
       const local = locals.get(source.name) as TopicWithConfigs;
-      // Controllers of level 1 do not know this config, so it is set only if their fixed step would be too small.
+      // The controller needs the source's epoch only if its fixed step would be too small.
       if (source.maxLeaderEpoch - local.maxLeaderEpoch > mirrorEpochLead + epochTolerance)
         set.set(sourceEpochKey, String(source.maxLeaderEpoch));
       await this.alter(source.name, { set, remove: [] });

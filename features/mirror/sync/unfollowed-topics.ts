@@ -4,6 +4,7 @@ import { isError } from '#client/call-leaders.ts';
 import { deniedTopics } from '#client/listing.ts';
 import { deletionGraceMs, type MirrorDefinition, mirrorNameKey } from '#engine/base/mirror.ts';
 import { anyOf } from '#engine/base/mirror-selection.ts';
+import { isSystemTopic } from '#engine/metadata/image/states.ts';
 import { namesText } from '../../common/text/names-text.ts';
 import { recordsAfterCutover } from '../admin/cutover-offsets.ts';
 import type { ListedTopic } from './described-topics.ts';
@@ -53,7 +54,8 @@ export function reportUnselected(
           `delete it, or let \`millrace mirror failover ${options.name} --topics ${topic}\` make it writable.`,
       );
   }
-  const matches = topicSelection({ ...definition, level: undefined });
+  const isIncluded = anyOf(definition.topicsInclude);
+  const matches = (topic: string) => isIncluded(topic) && !isExcluded(topic) && !isSystemTopic(topic);
   const internal = listed.filter((topic) => topic.startsWith('__') && matches(topic) && !isSelected(topic));
   if (internal.length > 0)
     findings.skip(`Only a pattern that begins with __ selects these topics: ${namesText(internal)}.`);

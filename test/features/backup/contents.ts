@@ -16,6 +16,7 @@ import { alterCredentials } from '#client/scram-credentials.ts';
 import { setShareGroupOffsets } from '#client/share-groups.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { privateApiKey } from '#engine/protocol/private-api-keys.ts';
 import { aclOperation, aclPattern, aclPermission, aclResource } from '#engine/security/acl-codes.ts';
 import { scramMechanisms } from '#engine/security/sasl/mechanisms.ts';
 import { offsetAt } from '#features/backup/format/manifest.ts';
@@ -111,7 +112,7 @@ test('a backup needs ClusterAction for SCRAM keys and to pause commits, and the 
     users: null,
     includeKeys: true,
   });
-  const hold = await alice.call(apiKey.ListTransactions, { holdCommitsMs: 1000 });
+  const hold = await alice.call(privateApiKey.HoldCommits, { holdCommitsMs: 1000 });
   const refused = errorCode.CLUSTER_AUTHORIZATION_FAILED;
   assert.deepEqual([keys.errorCode, keys.results, hold.errorCode], [refused, [], refused]);
   await assert.rejects(new Backups(alice, null).create(), /SCRAM users: CLUSTER_AUTHORIZATION_FAILED/);

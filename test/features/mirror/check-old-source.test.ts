@@ -74,10 +74,7 @@ test('mirror create rejects a source older than Kafka 2.1, and a destination wit
     `mirror create new --from ${target.address} --topics .*`,
     1,
   );
-  assert.match(
-    printed,
-    /broker 1: UNSUPPORTED_VERSION: it is Apache Kafka, or a release of Millrace without mirroring/,
-  );
+  assert.match(printed, /broker 1: UNSUPPORTED_VERSION: it is Apache Kafka/);
 });
 
 for (const release of ['2.1', '3.9'] as const) {

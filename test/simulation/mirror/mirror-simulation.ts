@@ -62,6 +62,7 @@ const firstDefinition: MirrorDefinition = {
   replicationFactor: null,
   refreshIntervalMs: 500,
   isReverse: false,
+  level: 2,
 };
 
 export class MirrorSimulation {

@@ -32,6 +32,7 @@ const definition: MirrorDefinition = {
   replicationFactor: null,
   refreshIntervalMs: 1000,
   isReverse: false,
+  level: 2,
 };
 
 class Controller extends DecisionFixture {
@@ -140,7 +141,7 @@ test('only a running mirror can create a mirrored topic, which stays read-only u
   }
   for (const value of [null, '']) assert.match(controller.alterTopic({ [mirrorNameKey]: value }), /stays read-only/);
   assert.match(controller.alterTopic({ 'millrace.restore.source': 'x' }), /restored and mirrored at once/);
-  assert.equal(controller.alterTopic({ 'retention.ms': '5' }), 'ok');
+  assert.equal(controller.alterTopic({ 'min.insync.replicas': '2' }), 'ok');
 
   const grown = { topics: [{ name: 'orders', count: 3, assignments: null }], timeoutMs: 0, validateOnly: false };
   controller.run(createPartitions, 3, grown);
@@ -168,13 +169,13 @@ test('only a reverse mirror can adopt an existing topic, and adoption bumps the 
 
 test('mirroring of a stopped topic can resume only after the topic has been made writable', () => {
   const controller = new Controller();
-  controller.store({ level: 2 });
+  controller.store({});
   controller.createOrders({ [mirrorNameKey]: 'east' }, 200_000);
   assert.match(controller.alterTopic({ 'retention.ms': '5' }), /copies retention.ms from its source/);
   assert.equal(controller.alterTopic({ 'retention.ms': '5', [sourceTopicIdKey]: null }), 'ok');
   assert.equal(controller.alterTopic({ 'min.insync.replicas': '2' }), 'ok');
   assert.equal(controller.store({ version: 2, stoppedTopics: ['orders'] }), 'ok');
-  assert.match(controller.store({ version: 3 }), /only a newer command/);
+  assert.match(controller.store({ version: 3 }), /must be finished first/);
   const resumed = { version: 3, stoppedTopics: [], resumedTopics: ['orders'] };
   assert.match(controller.store(resumed), /must be finished first/);
   assert.equal(controller.alterTopic({ [mirrorNameKey]: null }), 'ok');

@@ -16,12 +16,22 @@ function shard(sinceMs: number, atMs: number, bytesIn: number): ShardLoad {
     { user: 'alice', clientId: 'a\nb', host: 'h', bytesIn: 3 * bytesIn, bytesOut: 0, requests: bytesIn / 1000 },
   ];
   const groups = [{ group: 'g', isShare: true, members: null, records: 999_600, seconds: atMs }];
-  return { sinceMs, atMs, busyMs: (atMs - sinceMs) / 2, requests: 0, connections: 2, partitions, clients, groups };
+  return {
+    sinceMs,
+    atMs,
+    busyMs: (atMs - sinceMs) / 2,
+    requests: 0,
+    connections: 2,
+    partitions,
+    clients,
+    groups,
+    delayed: [],
+  };
 }
 
 test('rates are computed per shard, so a restarted or dead shard does not distort them', () => {
-  const before = { shards: [shard(0, 1000, 500), shard(0, 1000, 9e9), shard(0, 1000, 9e9)] };
-  const rates = loadRates(before, { shards: [shard(0, 3000, 700), shard(2500, 3000, 5), null] });
+  const before = { handoffs: 0, shards: [shard(0, 1000, 500), shard(0, 1000, 9e9), shard(0, 1000, 9e9)] };
+  const rates = loadRates(before, { handoffs: 0, shards: [shard(0, 3000, 700), shard(2500, 3000, 5), null] });
   assert.deepEqual(
     rates.partitions.map(({ partition, bytesIn }) => [partition, bytesIn]),
     [
@@ -34,7 +44,7 @@ test('rates are computed per shard, so a restarted or dead shard does not distor
 });
 
 test('top fits its tables to the screen, sums the brokers, and marks unresponsive brokers', () => {
-  const rates = loadRates({ shards: [] }, { shards: [shard(0, 1000, 1e6)] });
+  const rates = loadRates({ handoffs: 0, shards: [] }, { handoffs: 0, shards: [shard(0, 1000, 1e6)] });
   const readings = [rates, rates, 'no response'].map((each, at) => ({ node: at + 1, address: `h:${at}`, rates: each }));
   const overview = { time: '2026-01-02T03:04:05.000Z', clusterId: 'c', ...overviewOf(readings) };
   const lines = (height: number) => screenOf(overview, 1, height).map(({ text }) => text);

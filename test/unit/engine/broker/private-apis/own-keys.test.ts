@@ -11,7 +11,7 @@ import { FakeBroker } from '../../../../support/worlds/fake-broker-services.ts';
 
 type Name = keyof typeof privateApiKey;
 
-/** The operations on the cluster that allowed each API in release 0.5.0. */
+/** The operations on the cluster that allow each API. */
 const allowedBy: Readonly<Record<Name, readonly AclOperation[]>> = {
   RestoreBatches: ['Alter', 'ClusterAction'],
   HoldCommits: ['ClusterAction'],
@@ -30,13 +30,21 @@ for (const name of Object.keys(privateApiKey) as Name[]) {
   const key = privateApiKey[name];
   const { key: carrierKey, version } = carriers[key];
 
-  test(`${name} has the same permissions and responses under its own key as in its carrier`, async () => {
+  test(`${name} needs its permission on the cluster`, async () => {
     for (const granted of ['Describe', 'AlterConfigs', 'Alter', 'ClusterAction'] as const) {
       const broker = brokerAllowing(granted);
       const response = await broker.call(key, version, privateRequests[name]);
-      assert.deepEqual(response, await broker.call(carrierKey, version, privateRequests[name]), granted);
       const isDenied = JSON.stringify(response).includes(`"errorCode":${errorCode.CLUSTER_AUTHORIZATION_FAILED}`);
       assert.equal(isDenied, !allowedBy[name].includes(granted), granted);
+    }
+  });
+
+  test(`the carrier of ${name} ignores its extension, as Apache Kafka does`, async () => {
+    const { restoreBatches, holdCommitsMs, alterMirroredLogs, preparePromotion, alterScrub, ...plain } =
+      privateRequests[name] as Record<string, unknown>;
+    for (const granted of ['Describe', 'Alter', 'ClusterAction'] as const) {
+      const call = (request: object) => brokerAllowing(granted).call(carrierKey, version, request);
+      assert.deepEqual(await call(privateRequests[name]), await call(plain), granted);
     }
   });
 

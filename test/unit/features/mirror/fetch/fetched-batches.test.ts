@@ -15,9 +15,9 @@ test('only whole batches between the fetch offset and the high watermark are tak
   const records = Buffer.concat([0, 2, 4, 6].map(batch));
   const { batches, ...rest } = committedBatches(records, 2, 6);
   assert.deepEqual(batches, Buffer.concat([2, 4].map(batch)));
-  assert.deepEqual(rest, { nextOffset: 6, baseOffset: 2, hasGaps: false, hasUncommitted: true, isCorrupt: false });
+  assert.deepEqual(rest, { nextOffset: 6, baseOffset: 2, hasGaps: false, isCorrupt: false });
   const partial = committedBatches(records.subarray(0, -1), 0, 8);
-  assert.partialDeepStrictEqual(partial, { nextOffset: 6, hasUncommitted: false, isCorrupt: false });
+  assert.partialDeepStrictEqual(partial, { nextOffset: 6, isCorrupt: false });
 });
 
 test('missing offsets before or between batches are reported as gaps', async () => {

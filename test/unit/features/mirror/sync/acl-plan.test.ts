@@ -104,7 +104,6 @@ test("an operator's DENY is copied, a fence is not, and other skipped ACLs are l
   ];
   assert.deepEqual(planned(source, scope).create, [acl(own)]);
   assert.match(planned(source, scope).skipped, /^The ACL ALLOW Create for User:a on Cluster [^\n]*$/);
-  assert.match(planned([own], { ...scope, mayHaveUnmarkedFences: true }).skipped, /may be the fence/);
 });
 
 test("the ACLs of the mirror's own user are not listed, and those of another user share a line", () => {

@@ -143,12 +143,11 @@ test('findings are limited to 100 messages, with fatal findings first', () => {
   assert.deepEqual([findings.blockers[0], findings.blockers[99]], ['Fatal.', 'There are 402 more.']);
 });
 
-test('canary topics need a pattern that begins with __, unless an earlier release created the mirror', () => {
-  const selected = (topicsInclude: string[], level?: number) =>
-    ['a', '__canary', '__own', mirrorStateTopic].filter(topicSelection({ topicsInclude, topicsExclude: [], level }));
-  assert.deepEqual(selected(['.*'], 2), ['a', '__own']);
-  assert.deepEqual(selected(['.*', '__c.*', '__m.*'], 2), ['a', '__canary', '__own']);
-  assert.deepEqual(selected(['.*']), ['a', '__canary', '__own']);
+test('canary topics need a pattern that begins with __', () => {
+  const selected = (topicsInclude: string[]) =>
+    ['a', '__canary', '__own', mirrorStateTopic].filter(topicSelection({ topicsInclude, topicsExclude: [] }));
+  assert.deepEqual(selected(['.*']), ['a', '__own']);
+  assert.deepEqual(selected(['.*', '__c.*', '__m.*']), ['a', '__canary', '__own']);
 });
 
 test('the timestamp limits and the segment time are copied from a source of any release', () => {

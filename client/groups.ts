@@ -102,8 +102,8 @@ async function describeClassicGroup(
 }
 
 /**
- * The last rebalances of a group, oldest first; null if the coordinator keeps none, because it is Apache Kafka or an
- * older Millrace. Throws KafkaError.
+ * The last rebalances of a group, oldest first; null if the coordinator keeps none, because it is Apache Kafka.
+ * Throws KafkaError.
  */
 export async function rebalancesOf(client: Client, group: string): Promise<readonly PastRebalance[] | null> {
   const request = { groups: [group], includeRebalances: true as const };

@@ -35,7 +35,7 @@ export interface ShardRates {
   readonly connections: number;
 }
 
-/** Reads a broker's counters. Returns null for Apache Kafka or an older Millrace. Throws KafkaError or NoResponse. */
+/** Reads a broker's counters. Returns null for Apache Kafka. Throws KafkaError or NoResponse. */
 export async function readLoad(
   client: Client,
   node: number,

@@ -170,20 +170,9 @@ spec:
                   - /bin/sh
                   - -c
                   - for _ in `seq 20`; do [ -e "/mnt/maintenance/$KAFKA_NODE_ID" ] || nc -z 127.0.0.1 9644 && break; sleep 1; done
-          # An update ends with the first pod. While that is one of 0.8.0, the next pod will not pause, so this one does.
-          startupProbe:
-            exec:
-              command:
-                - /bin/sh
-                - -c
-                - |
-                  if timeout 3 wget -qO- -Y off "http://millrace-0.$DOMAIN:9644/healthz" | grep -qv '"safeShutdown"'; then sleep 30; fi
-            periodSeconds: 1
-            timeoutSeconds: 90
-            failureThreshold: 60
           # There is no liveness probe: a node that cannot continue ends itself, and a restart does not bring a quorum back.
           readinessProbe:
-            # With `ready`, a node that has started also waits for its replicas. Images up to 0.7.0 ignore the query.
+            # With `ready`, a node that has started also waits for its replicas.
             httpGet: {path: "/healthz?ready", port: metrics}
             periodSeconds: 5
             timeoutSeconds: 3

@@ -1,7 +1,7 @@
 /**
  * The files that identify a node's log directories: meta.properties in each, and the first snapshot in a controller's
  * metadata directory. Clusters formatted at a metadata.version before 4.4 also get a bootstrap.checkpoint in each
- * directory, for older releases to read. The files match those of Apache Kafka's storage tool.
+ * directory, for older versions of Apache Kafka. The files match those of Apache Kafka's storage tool.
  */
 
 import type { DirectoryId, NodeId, Uuid } from '../base/brands.ts';

@@ -87,7 +87,7 @@ function lossFields({ loss }: ElectionState): object | undefined {
   };
 }
 
-/** Apache Kafka and older releases ignore the additional fields. */
+/** Apache Kafka ignores the additional fields. */
 function withChecksum(fields: object): Uint8Array {
   return utf8(JSON.stringify({ ...fields, checksum: textHash(JSON.stringify(fields)) }));
 }

@@ -105,7 +105,7 @@ function insertEndOfEpoch(
   if (sample !== undefined && sample.before.offset > (search.next?.before.offset ?? -1)) search.insert(sample);
 }
 
-/** A leader of 0.7.0 or older sends nothing if it deletes a segment while reading it. The sample is then fetched again. */
+/** A leader that sends none of the records that it has committed shows no fork. The sample is then fetched again. */
 function omitsCommittedRecords(sample: ComparedSample, { snapshot, diverging, batches, highWatermark }: FetchResponse) {
   return snapshot === null && diverging === null && batches.length === 0 && highWatermark > sample.before.offset;
 }

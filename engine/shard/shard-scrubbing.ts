@@ -92,7 +92,7 @@ export class ShardScrubbing {
         new Promise((resolve) => {
           if (node === start.nodeId) requests.ask(scrubberShard, { ...fetchStray, kind: 'readStray' }, resolve);
           else if (calls === undefined) resolve(undefined);
-          // Apache Kafka and earlier releases ignore the extension.
+          // Apache Kafka ignores the extension.
           else
             calls.call(node, strayCodecs, { fetchStray }, (response) =>
               resolve(response === null ? undefined : (response.strayBatches ?? noStrayLog)),

@@ -17,10 +17,7 @@ import { enableKey } from './letters.ts';
 import { hasCode } from './topics.ts';
 import { defaultTopicOf, ensureDeadLetterTopic, type QueueSetup } from './worker-topic.ts';
 
-/**
- * A default dead-letter topic must never stall a partition. Older Millrace brokers would allow that, and reject
- * `bestEffortKey`.
- */
+/** A default dead-letter topic must never stall a partition, which on Millrace needs `bestEffortKey`. */
 export async function setUpDeadLetters(setup: QueueSetup, own: GroupOverrides, isMillrace: boolean): Promise<boolean> {
   const { client, group, warnOnce } = setup;
   const resource = { type: resourceType.group, name: group };

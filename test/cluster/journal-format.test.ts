@@ -1,19 +1,15 @@
-/** Other brokers refuse a directory with a journal, and open it again after a clean shutdown (docs/decisions/0068). */
+/** Apache Kafka refuses a directory with a journal, and opens it again after a clean shutdown (docs/decisions/0068). */
 import assert from 'node:assert/strict';
-import { mkdirSync, symlinkSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { recordKey } from '#engine/protocol/record-keys.ts';
 import { takeImage } from '../crash/operators/images.ts';
-import { earlierRelease } from '../features/mirror/apache/mixed.ts';
 import { requireApacheKafka, runTool } from '../support/apache/apache-kafka.ts';
 import { createTopic, NodeClient } from '../support/clients/calls.ts';
 import { NumberedTopic } from '../support/clients/numbered-topic.ts';
 import { ClusterNode, clusterId, freeNodePorts, type NodeOptions, type Place } from '../support/nodes/cluster.ts';
-import { containerRoot } from '../support/nodes/container-root.ts';
 import { durable, isWithoutJournal, journalsIn, losePower, metaPropertiesOf } from '../support/nodes/journals.ts';
 import { readMetadataRecords } from '../support/nodes/metadata-records.ts';
-import { propertiesText } from '../support/nodes/millrace.ts';
 import { runCommand } from '../support/nodes/run-command.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
@@ -95,19 +91,6 @@ async function failedStart(node: ClusterNode): Promise<string> {
   return error.message;
 }
 
-/** Runs the entry point of the release's container image. */
-async function failedContainer(released: string, node: ClusterNode, variables: Record<string, string>) {
-  const root = containerRoot({ '/mnt/shared/config/server.properties': propertiesText(node.properties) });
-  const home = join(root.MILLRACE_CONTAINER_ROOT, 'opt/kafka');
-  mkdirSync(dirname(home));
-  symlinkSync(join(released, '../..'), home);
-  const { code, stdout, stderr } = await runCommand(join(home, 'docker/scripts/run'), [], {
-    env: { ...root, ...variables, PATH: `${dirname(process.execPath)}:${process.env.PATH}` },
-  });
-  assert.ok(code > 0, stdout + stderr);
-  return stdout + stderr;
-}
-
 async function formatWithApache({ file }: ClusterNode): Promise<string> {
   const flags = ['format', '--ignore-formatted', '-t', clusterId, '-c', file];
   const { stdout, stderr } = await runTool('kafka.tools.StorageTool', flags);
@@ -124,18 +107,13 @@ async function startWithoutSecond(t: TestContext, node: ClusterNode): Promise<st
   return output;
 }
 
-test('a journal keeps release 48777d56 and Apache Kafka out until a clean shutdown removes it', async (t) => {
-  const released = earlierRelease(t, '48777d56');
-  if (released === null || !requireApacheKafka(t)) return;
+test('a journal keeps Apache Kafka out until a clean shutdown removes it', async (t) => {
+  if (!requireApacheKafka(t)) return;
   const [place, ...absent] = await freeNodePorts(3);
   const site = new Site(t, place);
-  const [ours, earlier, apache] = [site.node(), site.node({ program: released }), site.node({ of: 'apache' })];
-  const brokers = Object.entries({ 'release 48777d56': earlier, 'Apache Kafka': apache });
+  const [ours, apache] = [site.node(), site.node({ of: 'apache' })];
   const assertAllRefuse = async (index: number, startApache: () => Promise<string>) => {
     const attempts = {
-      'release 48777d56': () => failedStart(earlier),
-      'its container': () => failedContainer(released, earlier, {}),
-      'its container with a cluster ID': () => failedContainer(released, earlier, { CLUSTER_ID: clusterId }),
       'Apache Kafka': startApache,
       'its format --ignore-formatted': () => formatWithApache(apache),
     };
@@ -161,9 +139,9 @@ test('a journal keeps release 48777d56 and Apache Kafka out until a clean shutdo
     await until(() => site.directories.every(isWithoutJournal), 'the journal is removed');
     assert.doesNotMatch(lonely.output(), /"serving on /);
     await lonely.kill();
-    await earlier.start();
+    await apache.start();
     await site.assertComplete();
-    await earlier.stop();
+    await apache.stop();
   });
 
   await ours.start();
@@ -174,11 +152,9 @@ test('a journal keeps release 48777d56 and Apache Kafka out until a clean shutdo
   for (const topic of site.topics) await topic.writeUntilJournaled(site.bootstrap, site.directories);
   await ours.stop();
   assert.ok(site.directories.every(isWithoutJournal));
-  for (const [name, node] of brokers) {
-    await t.test(`after one start and a clean shutdown, ${name} has every record`, async () => {
-      await node.start();
-      await site.assertComplete();
-      await node.stop();
-    });
-  }
+  await t.test('after one start and a clean shutdown, Apache Kafka has every record', async () => {
+    await apache.start();
+    await site.assertComplete();
+    await apache.stop();
+  });
 });

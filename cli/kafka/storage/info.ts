@@ -5,8 +5,7 @@ import type { MetaProperties } from '#engine/quorum/meta-properties.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { logDirectoryPaths, metaPropertiesOf, openDirectory } from '#features/common/storage/log-directories.ts';
 
-const journalNote =
-  'has a journal. Apache Kafka and releases before 0.7.0 refuse it until this release has been shut down cleanly on it.';
+const journalNote = 'has a journal. Apache Kafka refuses it until Millrace has been shut down cleanly on it.';
 
 export interface StorageInfo {
   readonly lines: readonly string[];

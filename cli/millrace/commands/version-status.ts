@@ -22,7 +22,7 @@ export async function describeVersion(client: Client, node: number): Promise<Bro
     const { build } = response;
     if (build !== undefined) return { node, version: build.version, commit: build.commit || null, reason: null };
     const isDenied = response.errorCode === errorCode.CLUSTER_AUTHORIZATION_FAILED;
-    return unknown(isDenied ? 'it needs Describe on the cluster' : 'Apache Kafka, or Millrace before 0.5.0');
+    return unknown(isDenied ? 'it needs Describe on the cluster' : 'Apache Kafka');
   } catch (error) {
     if (!(error instanceof KafkaError || error instanceof NoResponse)) throw error;
     return unknown(error.message);

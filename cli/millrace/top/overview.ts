@@ -60,7 +60,7 @@ export class ClusterMonitor {
   private async ratesOf(node: number): Promise<LoadRates | string> {
     try {
       const load = await readLoad(this.client, node, { withGroups: true, timeoutMs });
-      if (load === null) return 'does not report load: it is Apache Kafka or an older Millrace';
+      if (load === null) return 'does not report load: it is Apache Kafka';
       const rates = loadRates(this.last.get(node) ?? load, load);
       this.last.set(node, load);
       return rates;

@@ -212,7 +212,7 @@ function forEachReplica(
 
 const none: ReadonlySet<number> = new Set();
 
-/** The certificates of controllers have their own field, or earlier releases would attribute them to this broker. */
+/** The certificates of controllers have their own field, because every broker reports the same ones. */
 function conditionFields(monitoring: MonitoringServices | undefined) {
   if (monitoring === undefined) return {};
   const [condition, pinnedLoad] = [monitoring.condition(), monitoring.pinnedLoad()];

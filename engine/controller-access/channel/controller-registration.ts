@@ -63,7 +63,7 @@ export class ControllerRegistration {
     const { incarnationId, properties = [] } = this.#options;
     this.#hasImage = true;
     this.#epoch = epoch;
-    // Earlier releases and Apache Kafka drop the properties from registrations and snapshots, so each leader gets them.
+    // Apache Kafka drops the properties from registrations and snapshots, so each leader gets them.
     const lacksProperties = properties.length > 0 && this.#registeredEpoch !== epoch;
     if (own?.incarnationId === incarnationId && this.#registeredReport === this.#report && !lacksProperties) {
       this.#timer?.cancel();

@@ -21,7 +21,7 @@ export interface CheckpointedOffset {
 
 /**
  * The last line may hold a checksum of the others, in place of an offset. No topic can have this name, so Apache Kafka
- * and older releases ignore the line, and drop it when they rewrite the file.
+ * ignores the line, and drops it when it rewrites the file.
  */
 const checksumTopic = '#checksum';
 const emptyChecksum = textHash('');

@@ -151,7 +151,7 @@ export class SourceCheck {
   }
 }
 
-/** Apache Kafka and older releases may deny or throttle the request for ever, and are then trusted. */
+/** Apache Kafka may deny or throttle the request for ever, and is then trusted. */
 function mustRetry(peers: PeerLogs, node: NodeId, { errorCode: code }: PeerRecords): boolean {
   return retriableErrors.has(code) && !peers.isThrottling(node);
 }

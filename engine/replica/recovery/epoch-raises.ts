@@ -5,7 +5,7 @@ import type { Partition } from '../partition.ts';
 
 type Raise =
   | { readonly state: 'requested'; readonly partitionEpoch: number }
-  /** The controller runs Apache Kafka or an older release. */
+  /** The controller runs Apache Kafka. */
   | { readonly state: 'unsupported'; readonly leaderEpoch: number };
 
 /**

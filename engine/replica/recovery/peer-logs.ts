@@ -58,7 +58,7 @@ interface OffsetLookup extends Lookup {
 export interface PeerOffset {
   readonly code: number;
   readonly offset: number;
-  /** Undefined after an error, and from Apache Kafka and older releases. */
+  /** Undefined after an error, and from Apache Kafka. */
   readonly uncleanEpochs?: UncleanEpochs | undefined;
 }
 
@@ -102,7 +102,7 @@ export class PeerLogs {
     return this.peerOf(node).respondedMs;
   }
 
-  /** Apache Kafka and older releases apply consumer quotas to these fetches, which can withhold a batch for ever. */
+  /** Apache Kafka applies consumer quotas to these fetches, which can withhold a batch for ever. */
   isThrottling(node: NodeId): boolean {
     return this.clock.monotonicMs() < this.peerOf(node).throttledUntilMs;
   }

@@ -42,7 +42,7 @@ export async function adoptUncleanEpochs(
   if (!follower.isCurrent || retriableErrors.has(code)) return false;
   // An assumed unclean epoch is permanent and spreads to the other replicas, so a passing failure must not cause one.
   if (peerFailures.has(code) && mayRetry()) return false;
-  // Apache Kafka and older releases do not tell, so any of their epochs may be unclean. Empty logs stay without files.
+  // Apache Kafka does not tell, so any of its epochs may be unclean. Empty logs stay without files.
   const assumed = offset === 0 && follower.endOffset === 0 ? noUncleanEpochs : { unclean: leaderEpoch };
   await raiseUncleanEpochs(partition, leaderEpoch, uncleanEpochs ?? assumed);
   follower.knowsUncleanEpochs = uncleanEpochs !== undefined;

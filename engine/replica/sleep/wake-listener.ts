@@ -52,7 +52,7 @@ const version = 4;
  * - Wake-ups are received and joins are sent only in the `listening` state.
  */
 export class WakeListener {
-  /** unserved: the broker sends no wake-ups, because it is Apache Kafka or an older Millrace. */
+  /** unserved: the broker sends no wake-ups, because it is Apache Kafka. */
   state: 'asking' | 'listening' | 'unserved' = 'asking';
   /** Since when no request has succeeded; Infinity while they do. */
   failingSinceMs = Number.POSITIVE_INFINITY;
@@ -113,7 +113,7 @@ export class WakeListener {
     });
   }
 
-  /** Sends the summaries of closed replicas. `judged` gets a `LogVerdict` for each, or none from an older release. */
+  /** Sends the summaries of closed replicas. `judged` gets a `LogVerdict` for each. */
   compare(logs: readonly ClosedLog[], judged: (verdicts: readonly number[]) => void): void {
     assert(this.state === 'listening', 'sleep: only a listening follower may send summaries');
     const compareLogs = { brokerEpoch: this.options.brokerEpoch(), logs };

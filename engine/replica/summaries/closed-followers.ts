@@ -173,7 +173,7 @@ export class ClosedFollowers {
     });
   }
 
-  /** An older release gives no verdicts. */
+  /** Without a verdict, the log is opened. */
   private judged(row: PartitionRow, verdict: number | undefined): void {
     const { summaries, runtime } = this.options.replicas.metadata;
     if (verdict === logVerdict.same) {

@@ -9,7 +9,7 @@ import { requireKubernetes, startKubernetes } from './cluster.ts';
 import { buildImages, currentImage, releasedImage } from './images.ts';
 import { Release, timeout } from './release.ts';
 
-const latestRelease = 'bef9a4cc';
+const latestRelease = '16b8613ba';
 const minReadySeconds = 30;
 const values = { image: currentImage, separateMachines: true, minReadySeconds };
 const withRetention = (hours: number) => ({ ...values, properties: { 'log.retention.hours': hours } });

@@ -70,7 +70,7 @@ describe('the Kubernetes manifests', () => {
     );
   });
 
-  test("update a cluster from 0.7.0's, whose pods stop cleanly, and restart at new addresses with their records", async (t) => {
+  test("update a cluster from the last release's, whose pods stop cleanly, and restart at new addresses with their records", async (t) => {
     if (!requireImage(t)) return;
     const pods = new Pods(t, sharedImage(), [...releasedObjects, idMap]);
     const indexes = Array.from({ length: set.spec.replicas }, (_, index) => index);

@@ -87,8 +87,8 @@ export const namespace = 'streams';
 export const objectsIn = (text: string): KubernetesObject[] =>
   parseAllDocuments(text).flatMap((each) => each.toJS() ?? []);
 
-/** The manifest of 0.7.0. */
-export const releasedObjects = objectsIn(readSource('test/golden/kubernetes/1c8325e0.yaml'));
+/** The manifest of the last release. */
+export const releasedObjects = objectsIn(readSource('test/golden/kubernetes/16b8613ba.yaml'));
 
 export function ofKind<T extends KubernetesObject>(objects: readonly KubernetesObject[], kind: string): T[] {
   return objects.filter((each) => each.kind === kind) as T[];

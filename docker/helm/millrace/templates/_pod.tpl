@@ -44,19 +44,13 @@ topologySpreadConstraints:
   {{- end }}
 {{- end }}
 
-{{/* `helm upgrade --reuse-values` omits the defaults of values that 0.8.0 did not have, so these templates repeat them. */}}
-{{- define "millrace.gracePeriodSeconds" -}}
-{{ .Values.terminationGracePeriodSeconds | default 300 | int }}
-{{- end }}
-
 {{- define "millrace.podSecurityContext" -}}
-{{- $ids := dict "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 }}
-{{- $given := ternary .Values.podSecurityContext $ids (hasKey .Values "podSecurityContext") }}
+{{- $ids := list "runAsUser" "runAsGroup" "fsGroup" }}
 {{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
 {{- /* OpenShift assigns the IDs from the range of the namespace, and refuses a pod with others. */}}
 {{- $isOpenShift := .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
-{{- range $key, $value := $given }}
-  {{- $isAssigned := and $isOpenShift (hasKey $ids $key) (eq (toJson $value) "1000") }}
+{{- range $key, $value := .Values.podSecurityContext }}
+  {{- $isAssigned := and $isOpenShift (has $key $ids) (eq (toJson $value) "1000") }}
   {{- $context = ternary (omit $context $key) (set $context $key $value) (or $isAssigned (kindIs "invalid" $value)) }}
 {{- end }}
 {{- toYaml $context }}

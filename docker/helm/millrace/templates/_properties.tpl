@@ -75,7 +75,7 @@ KAFKA_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
 {{- $hosts := "%[1]s,%[1]s.$(NAMESPACE),%[1]s.$(NAMESPACE).svc,%[1]s.$(NAMESPACE).svc.cluster.local" }}
 {{- $_ := set $all "millrace.http.allowed.hosts" (printf $hosts (include "millrace.name" .)) }}
 {{- /* The ordinary shutdown follows the wait, and gets a minute of the grace period, or half of a short one. */}}
-{{- $grace := include "millrace.gracePeriodSeconds" . }}
+{{- $grace := int .Values.terminationGracePeriodSeconds }}
 {{- $_ := set $all "millrace.safe.shutdown.timeout.ms" (max (mul (sub $grace 60) 1000) (mul $grace 500)) }}
 {{- /* Kubernetes applies minReadySeconds only to updates, and before 1.34 not at all. */}}
 {{- $_ := set $all "millrace.safe.shutdown.pause.ms" (mul .Values.minReadySeconds 1000) }}

@@ -66,7 +66,7 @@ spec:
       # A service named kafka would add variables that look like configuration keys.
       enableServiceLinks: false
       # At SIGTERM a node waits until the cluster can do without it, hands its leaderships over, and flushes its logs.
-      terminationGracePeriodSeconds: {{ include "millrace.gracePeriodSeconds" $ }}
+      terminationGracePeriodSeconds: {{ int $.Values.terminationGracePeriodSeconds }}
       {{- with include "millrace.serviceAccount" $ }}
       serviceAccountName: {{ quote . }}
       {{- end }}
@@ -190,22 +190,9 @@ spec:
                   - /bin/sh
                   - -c
                   - for _ in `seq 20`; do [ -e "/mnt/maintenance/$KAFKA_NODE_ID" ] || nc -z 127.0.0.1 9644 && break; sleep 1; done
-          {{- with int $.Values.minReadySeconds }}
-          # An update ends with the first pod. While that is one of 0.8.0, the next pod will not pause, so this one does.
-          startupProbe:
-            exec:
-              command:
-                - /bin/sh
-                - -c
-                - |
-                  if timeout 3 wget -qO- -Y off "http://{{ $name }}-{{ ternary 0 1000 $isBroker }}.$DOMAIN:9644/healthz" | grep -qv '"safeShutdown"'; then sleep {{ . }}; fi
-            periodSeconds: 1
-            timeoutSeconds: {{ add . 60 }}
-            failureThreshold: 60
-          {{- end }}
           # There is no liveness probe: a node that cannot continue ends itself, and a restart does not bring a quorum back.
           readinessProbe:
-            # With `ready`, a node that has started also waits for its replicas. Images up to 0.7.0 ignore the query.
+            # With `ready`, a node that has started also waits for its replicas.
             httpGet: {path: "/healthz?ready", port: metrics}
             periodSeconds: 5
             timeoutSeconds: 3

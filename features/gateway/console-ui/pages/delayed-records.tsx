@@ -66,7 +66,7 @@ function DelayedPartitions({ partitions, hiddenPartitions, unsupportedBrokers, u
           empty={isComplete ? 'No record is waiting.' : 'No waiting records are known.'}
         />
         <OmittedNotice
-          reason="Only Millrace has delayed records. These brokers run Apache Kafka or an older release, and report none"
+          reason="Only Millrace has delayed records. These brokers run Apache Kafka, and report none"
           names={unsupportedBrokers.map(String)}
         />
         <OmittedNotice reason="These brokers are not responding" names={unavailableBrokers.map(String)} />

@@ -61,7 +61,7 @@ export interface CertificateHealth {
     readonly brokers: readonly number[];
   }[];
   readonly count: number;
-  /** Apache Kafka and earlier releases do not report their certificates. */
+  /** Apache Kafka does not report its certificates. */
   readonly unsupportedBrokers: readonly number[];
 }
 

@@ -10,7 +10,6 @@ import { repositoryRoot } from '#tools/source-files.ts';
 import { installerOver } from '../../../support/nodes/kubernetes-api.ts';
 import {
   type KubernetesObject,
-  namespace,
   objectsIn,
   ofKind,
   only,
@@ -131,17 +130,15 @@ test('cert-manager renews the certificate before the alert about its expiry fire
   assert.ok(Number(/^(\d+)h/.exec(renewBefore)![1]) > (expiryWarningDays + 7) * 24, renewBefore);
 });
 
-test('the values that 0.8.0 had give the same resources, as with helm upgrade --reuse-values', (t) => {
+test('values without a grace period or the IDs of the pods are refused, as --reuse-values may give them', (t) => {
   if (!requireHelm(t)) return;
   const chart = copyOfChart(tempDirFor(t));
-  const read = (name: string) => parse(readFileSync(join(chart, name), 'utf8'));
-  const [{ required }, all] = [read('values.schema.json'), read('values.yaml')];
-  const released = 'image imagePullSecrets clusterId brokers controllers properties env minReadySeconds tls sasl';
-  assert.deepEqual(required, [...released.split(' '), 'external', 'monitoring']);
-  const values = Object.fromEntries(required.map((key: string) => [key, all[key]]));
-  writeFileSync(join(chart, 'values.yaml'), JSON.stringify(values));
-  const command = ['template', 'millrace', `--namespace=${namespace}`, '--kube-version=1.28.0'];
-  assert.deepEqual(objectsIn(helm(command, { clusterId }, chart)), renderChart({ clusterId }));
+  const file = join(chart, 'values.yaml');
+  const all = parse(readFileSync(file, 'utf8'));
+  for (const key of ['terminationGracePeriodSeconds', 'podSecurityContext']) {
+    writeFileSync(file, JSON.stringify({ ...all, [key]: undefined }));
+    assert.throws(() => helm(['template', 'millrace', '--kube-version=1.28.0'], { clusterId }, chart), new RegExp(key));
+  }
 });
 
 test("as a dependency, the chart has a condition, and leaves the release's name to its parent", (t) => {

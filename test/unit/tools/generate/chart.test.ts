@@ -43,31 +43,16 @@ function propertiesOf(objects: readonly KubernetesObject[], ordinal: number): Re
   return parseProperties(containerProperties({ environment: JSON.parse(String(stdout)), warn: assert.fail }, ''));
 }
 
-test('the manifest changes nothing that must stay when it is applied over that of 0.7.0', () => {
+test('the manifest changes nothing that must stay when it is applied over that of the last release', () => {
   const objects = objectsIn(readSource(manifestFile));
   for (const released of releasedObjects) {
     const current = only(objects, released.kind, released.metadata.name);
-    const withoutPods = ({ spec }: KubernetesObject) => ({
-      ...spec,
-      template: undefined,
-      // Kubernetes has filled in the kind of the released claim template.
-      volumeClaimTemplates: (spec as Partial<StatefulSet['spec']>).volumeClaimTemplates?.map((claim) => ({
-        apiVersion: 'v1',
-        kind: 'PersistentVolumeClaim',
-        ...claim,
-      })),
-    });
+    const withoutPods = ({ spec }: KubernetesObject) => ({ ...spec, template: undefined });
     assert.deepEqual(withoutPods(current), withoutPods(released));
   }
   assert.deepEqual(ofKind(objects, 'ConfigMap'), []);
-  for (const ordinal of [0, 3]) {
-    const expected = new Map(propertiesOf([...releasedObjects, idMap], ordinal))
-      .set('millrace.machine', `machine-${ordinal}`)
-      .set('millrace.safe.shutdown.timeout.ms', '240000')
-      .set('millrace.safe.shutdown.pause.ms', '30000');
-    assert.deepEqual(propertiesOf([...objects, idMap], ordinal), expected);
-  }
-  // An image of 0.7.0 serves only this path, with any query.
+  for (const ordinal of [0, 3])
+    assert.deepEqual(propertiesOf([...objects, idMap], ordinal), propertiesOf([...releasedObjects, idMap], ordinal));
   const [{ readinessProbe }] = only<StatefulSet>(objects, 'StatefulSet').spec.template.spec.containers;
   assert.equal(readinessProbe.httpGet.path, '/healthz?ready');
 });

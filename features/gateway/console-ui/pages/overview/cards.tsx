@@ -151,7 +151,7 @@ export function Certificates({ certificates, atMs }: Pick<HealthReport, 'certifi
     ]),
     note:
       unsupportedBrokers.length > 0
-        ? `Unknown on ${pluralize(unsupportedBrokers.length, 'broker')}, because only Millrace's newer releases report them.`
+        ? `Unknown on ${pluralize(unsupportedBrokers.length, 'broker')}, because Apache Kafka does not report them.`
         : all === 0
           ? 'No running broker uses a certificate.'
           : all > earliest.length

@@ -52,7 +52,7 @@ test('a controller without any certificate registers a bounded number of warning
   assert.deepEqual(sent, [undefined, registered(1), registered(16), undefined]);
 });
 
-test('a controller registers its properties with each leader, because earlier releases drop them', () => {
+test('a controller registers its properties with each leader, because Apache Kafka drops them', () => {
   const identity = { incarnationId: 'AAAAAAAAAAAAAAAAAAAAAQ' as Uuid, endpoints: [], features: [] };
   const registeredWith = (properties: { name: string; value: string }[]) => {
     const sent: unknown[] = [];

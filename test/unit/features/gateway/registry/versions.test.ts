@@ -112,7 +112,7 @@ test('a lookup by ID with a subject also returns the version', async () => {
   assert.ok(!('subject' in ((await ask('GET', '/schemas/ids/1')) as object)));
 });
 
-test('unknown fields are ignored, as in earlier releases and in Confluent’s registry', async () => {
+test('unknown fields are ignored, as in Confluent’s registry', async () => {
   for (const path of ['/subjects/s/versions', '/subjects/s', '/compatibility/subjects/s/versions'])
     assert.equal(await codeOf('POST', path, { schema, comment: 'mine' }), undefined, path);
 });

@@ -121,7 +121,7 @@ export function readText(path: string): string {
   try {
     const bytes = readAtMost(path, maxFileBytes + 1);
     if (bytes.length > maxFileBytes) throw new Error(`it has more than ${maxFileBytes / 1024 / 1024} MB`);
-    return new TextDecoder().decode(bytes).replaceAll('\r\n', '\n');
+    return new TextDecoder().decode(bytes).replace(/\r\n?/g, '\n');
   } catch (error) {
     throw new CommandError(`Cannot read ${path}: ${(error as Error).message}`);
   }

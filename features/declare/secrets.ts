@@ -20,8 +20,10 @@ export function secretOf(field: Field): Secret {
 export function secretInFile(path: string): Secret {
   return {
     read: (readFile = readWholeValue) => {
-      // The trailing newline that editors add is not part of the secret.
-      const text = readFile(path).replace(/\n$/, '');
+      const whole = readFile(path);
+      // The newline and the blank lines that editors leave at the end are not part of the secret, but a space may be.
+      const end = whole.indexOf('\n', whole.trimEnd().length);
+      const text = end < 0 ? whole : whole.slice(0, end);
       if (text === '') throw new CommandError(`${path} is empty, and should hold a secret`);
       return text;
     },

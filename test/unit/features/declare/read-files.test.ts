@@ -6,6 +6,7 @@ import { aclOperation, aclPattern, aclResource } from '#engine/security/acl-code
 import { CommandError } from '#features/common/command-error.ts';
 import type { DesiredState } from '#features/declare/desired-state.ts';
 import { readFiles } from '#features/declare/read-files.ts';
+import { secretInFile } from '#features/declare/secrets.ts';
 import { makeTempDir } from '../../../support/nodes/temp-dir.ts';
 import fc from '../../../support/samples/fast-check.ts';
 
@@ -62,6 +63,17 @@ test('a file saved on Windows is parsed like any other', () => {
   for (const bytes of [Buffer.from(windows), Buffer.concat([Buffer.from(own), Buffer.from('\n# Zürich\n', 'latin1')])])
     assert.deepEqual(read(bytes), read(own));
   assert.throws(() => read(Buffer.from(windows, 'utf16le')), /a\.yaml:1: .*save the file as UTF-8/);
+});
+
+test('lines may end in CR, and a secret ends before its trailing blank lines', () => {
+  assert.deepEqual(read(own.replaceAll('\n', '\r')), read(own));
+  const path = join(home, 'secret');
+  for (const end of ['', '\n', '\r', '\r\n\r\n', '\n  \n']) {
+    writeFileSync(path, `\ufeffa\ngröße ${end}`);
+    assert.equal(secretInFile(path).read(), 'a\ngröße ');
+  }
+  writeFileSync(path, 'größe', 'latin1');
+  assert.throws(() => secretInFile(path).read(), /secret is not UTF-8/);
 });
 
 test('a rejection names the line and the cause, and shows no password', () => {

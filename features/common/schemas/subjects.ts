@@ -6,7 +6,7 @@ export const defaultContext = '.';
 /** Has no subjects. Its settings apply to all contexts. */
 const globalContext = '.__GLOBAL';
 
-export const globalScope = `:${globalContext}:`;
+const globalScope = `:${globalContext}:`;
 
 /** A leading wildcard that matches all contexts. */
 const anyContext = ':*:';

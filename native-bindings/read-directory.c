@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "addon.h"
@@ -203,8 +204,30 @@ static napi_value stat_files(napi_env env, napi_callback_info info) {
   return promise;
 }
 
+/*
+ * uniqueMountId(path): returns STATX_MNT_ID_UNIQUE, or -1 before Linux 6.8 and after an error. Older headers lack the flag
+ * and the field, so the result is read by position.
+ */
+static napi_value unique_mount_id(napi_env env, napi_callback_info info) {
+  const uint32_t wanted = 0x4000;
+  struct {
+    uint32_t mask;
+    char before[140];
+    uint64_t mount_id;
+    char after[104];
+  } found = {0};
+  napi_value given;
+  size_t count = 1;
+  char *path = napi_get_cb_info(env, info, &count, &given, NULL, NULL) == napi_ok ? take_text(env, given) : NULL;
+  if (path == NULL) return refuse(env, "a path is needed");
+  bool is_known = syscall(SYS_statx, AT_FDCWD, path, 0, wanted, &found) == 0 && (found.mask & wanted) != 0;
+  free(path);
+  return number(env, is_known ? (int64_t)found.mount_id : -1);
+}
+
 NAPI_MODULE_INIT() {
   bool is_exported = export_function(env, exports, "readDirectory", read_directory, NULL) &&
-                     export_function(env, exports, "statFiles", stat_files, NULL);
+                     export_function(env, exports, "statFiles", stat_files, NULL) &&
+                     export_function(env, exports, "uniqueMountId", unique_mount_id, NULL);
   return is_exported ? exports : NULL;
 }

@@ -1,7 +1,7 @@
 import type { ReadEntry } from '#engine/base/disk.ts';
 import { loadPrebuilt } from './load-native.ts';
 
-/** The functions of read-directory.c, each one task of libuv's pool. */
+/** The functions of read-directory.c. Each one that returns a promise is one task of libuv's pool. */
 interface DirectoryReader {
   /**
    * The entries of a directory, with the contents of files of up to `longestBytes`, until about `maxBytes` are
@@ -13,6 +13,8 @@ interface DirectoryReader {
    * whole milliseconds. Both are -1 for a missing file, and NaN after any other error.
    */
   statFiles(paths: Uint8Array): Promise<ArrayBuffer | number>;
+  /** An ID that no other mount gets until the next boot; -1 if the kernel has none. */
+  uniqueMountId(path: string): number;
 }
 
 /** Null if there is no binary for this platform: see build.ts. */

@@ -1,14 +1,15 @@
 /**
- * Killing a process loses no completed writes, because the kernel still flushes them. Only a system crash can. Each log
- * directory therefore has a marker with the running broker's epoch and the boot ID. A broker that finds a marker from
- * the current boot registers as after a clean shutdown (KIP-966): it may lead immediately, and none of its partitions
- * changes. Its logs are still recovered.
+ * Killing a process loses no completed writes, because the kernel still flushes them. A system crash can, and so can a
+ * volume that fails and is mounted again. Each log directory therefore has a marker with the running broker's epoch, the
+ * boot ID and the identity of the mount. A broker that finds a marker from the current boot and mount registers as after
+ * a clean shutdown (KIP-966): it may lead immediately, and none of its partitions changes. Its logs are still recovered.
  */
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DiskError } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
 import { promised } from '../base/promised.ts';
+import { mountIdentityOf } from '../io/disk/mount-identity.ts';
 import { isUnusableFile } from '../log/common/log-error.ts';
 import { metaPropertiesFileName } from '../quorum/meta-properties.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';
@@ -35,7 +36,7 @@ export async function markRunning({ disk, path }: NodeDirectory, brokerEpoch: nu
   );
 }
 
-/** The previous process's broker epoch if it was killed since the last boot, otherwise -1. Throws DiskError. */
+/** The previous process's broker epoch if it was killed and its writes are intact, otherwise -1. Throws DiskError. */
 export async function epochOfKilledProcess({ disk, path }: NodeDirectory): Promise<number> {
   const place = fingerprintOf(path);
   if (place === undefined) return -1;
@@ -75,13 +76,15 @@ function markerOf(text: string): Marker | undefined {
 }
 
 /**
- * Combines the boot ID with the file identity of meta.properties, which differs in a copied or restored directory.
- * Undefined if the system does not provide them.
+ * Combines the boot ID and the mount with the file identity of meta.properties, which differs in a copied or restored
+ * directory. Undefined if the system does not provide them.
  */
 function fingerprintOf(path: string): string | undefined {
   try {
     const { dev, ino, birthtimeMs } = statSync(join(path, metaPropertiesFileName));
-    return [readFileSync(bootIdPath, 'latin1').trim(), dev, ino, Math.trunc(birthtimeMs)].join('/');
+    const mount = mountIdentityOf(path);
+    if (mount === undefined) return undefined;
+    return [readFileSync(bootIdPath, 'latin1').trim(), mount, dev, ino, Math.trunc(birthtimeMs)].join('/');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== undefined) return undefined;
     throw error;

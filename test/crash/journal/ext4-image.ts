@@ -61,6 +61,19 @@ export class Ext4Image {
     await run('mount', '-o', 'loop', this.file, this.mountPoint);
   }
 
+  /** Unmounts the file system, which must no longer be in use, and mounts it from the same device. */
+  async mountAgain(): Promise<void> {
+    const device = (await runCommand('findmnt', ['-n', '-o', 'SOURCE', this.mountPoint])).stdout.trim();
+    // An open descriptor keeps the loop device attached.
+    const fd = openSync(device, 'r');
+    try {
+      await run('umount', this.mountPoint);
+      await run('mount', device, this.mountPoint);
+    } finally {
+      closeSync(fd);
+    }
+  }
+
   /** Zeroes a text on the disk, but not in the page cache. A failed fsync leaves that state. */
   loseOnDisk(text: string): void {
     const bytes = readFileSync(this.file);

@@ -1,14 +1,14 @@
 import { EntryTable } from './entry-table.ts';
 import { pageEntries } from './index-pages.ts';
 
-const entryBytes = 8;
+export const offsetIndexEntryBytes = 8;
 
 /**
  * A segment's `.index`. Each entry has the offset relative to the base offset (int32) and the position of a batch
  * (int32). An entry's offset is the last one of the batch at its position; entries are sorted by both.
  */
 export class OffsetIndex {
-  readonly table = new EntryTable(entryBytes);
+  readonly table = new EntryTable(offsetIndexEntryBytes);
   readonly #baseOffset: number;
 
   constructor(baseOffset: number) {
@@ -22,7 +22,7 @@ export class OffsetIndex {
   }
 
   isFull(maxBytes: number): boolean {
-    return this.table.count >= Math.floor(maxBytes / entryBytes);
+    return this.table.count >= Math.floor(maxBytes / offsetIndexEntryBytes);
   }
 
   offsetAt(index: number): number {

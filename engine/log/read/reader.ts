@@ -264,7 +264,8 @@ export class LogReader {
       let next = state.segments.indexOf(segment) + 1;
       while (next < state.segments.length && state.segments[next].sizeBytes === 0) next++;
       if (next === 0 || next >= state.segments.length) return done(null, nothing);
-      if (state.segments[next].baseOffset > offset)
+      // After a gap the next segment begins later, and if the segments overlap, it begins earlier.
+      if (state.segments[next].baseOffset !== offset)
         return this.#search(search, segmentIndexFor(state.segments, offset));
       segment = state.segments[next];
       positionBytes = 0;

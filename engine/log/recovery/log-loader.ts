@@ -38,6 +38,7 @@ import { scanBatches } from '../segments/batch-scanner.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import { loadCompactionCheckpoint } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
+import { setAsideMergedSegments } from './merged-segments.ts';
 import { findMissingSegments } from './missing-segments.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
 import {
@@ -110,6 +111,7 @@ export class LogLoader {
         (next) => finishSwaps(state.files, this.#files.lateSwaps.map(withoutSwap), next),
         (next) => this.#listAfterSwaps(next),
         (next) => this.#findSegments(next),
+        (next) => this.#setAsideMerged(next),
         (next) => this.#loadEpochs(next),
         (next) => this.#findLogEnd(next),
         (next) => this.#findMissingSegments(next),
@@ -131,14 +133,21 @@ export class LogLoader {
     return Math.min(this.#recoveredFrom, this.#state.offsets.logEndOffset);
   }
 
+  /** A crash explains segments that are missing or have come back only beyond this offset. */
+  get #durableOffset(): number {
+    const { cleanShutdown, recoveryPoint, highWatermark } = this.#options;
+    return cleanShutdown ? Number.POSITIVE_INFINITY : Math.max(recoveryPoint, highWatermark);
+  }
+
   /** Any file that loading has removed or rebuilt leaves something to flush. */
   #noteIfAsClosed(done: Finished): void {
     const state = this.#state;
-    const { leftovers, swaps, lateSwaps, orphans, snapshots } = this.#files;
+    const { leftovers, swaps, lateSwaps, orphans, snapshots, segments } = this.#files;
     const isTidy = [leftovers, swaps, lateSwaps, orphans].every(({ length }) => length === 0);
     const isWhole = this.#recoveredFrom === Number.POSITIVE_INFINITY && !this.#epochsAreLost;
-    const hasSameSnapshots = state.snapshots.offsets.length === snapshots.length;
-    if (this.#options.cleanShutdown && isTidy && isWhole && hasSameSnapshots) state.foundAsClosed();
+    const hasSameFiles =
+      state.snapshots.offsets.length === snapshots.length && state.segments.length >= segments.length;
+    if (this.#options.cleanShutdown && isTidy && isWhole && hasSameFiles) state.foundAsClosed();
     done(null);
   }
 
@@ -242,6 +251,15 @@ export class LogLoader {
     );
   }
 
+  /** The check reads the end of every segment, so it is spared logs that were not compacted, or were open before. */
+  #setAsideMerged(done: Finished): void {
+    const state = this.#state;
+    const mayBeMerged =
+      state.config.cleanupCompact || state.offsets.cleanedOffset > 0 || this.#files.names.has(compactionFileName);
+    if (mayBeMerged && this.#options.wasOpen !== true) setAsideMergedSegments(state, this.#durableOffset, done);
+    else done(null);
+  }
+
   #loadEpochs(done: Finished): void {
     const state = this.#state;
     state.files.read(leaderEpochFileName, logLimits.epochFileBytes, done, (bytes) => {
@@ -303,10 +321,10 @@ export class LogLoader {
 
   #findMissingSegments(done: Finished): void {
     const state = this.#state;
-    const { cleanShutdown, recoveryPoint, highWatermark, hasNoGaps, replicaCount = 0 } = this.#options;
+    const { cleanShutdown, hasNoGaps, replicaCount = 0 } = this.#options;
     const { names, segments } = this.#files;
     const orphans = this.#files.orphans.filter((offset) => !segments.includes(offset));
-    const durableOffset = cleanShutdown ? Number.POSITIVE_INFINITY : Math.max(recoveryPoint, highWatermark);
+    const durableOffset = this.#durableOffset;
     const isStartInDoubt = this.#epochsAreLost && replicaCount > 1;
     // Nothing repairs such a log in place.
     if (hasNoGaps === true) eachInOrder(orphans, (offset, next) => removeIndexes(state.files, offset, next), done);

@@ -7,13 +7,13 @@ import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchSizeBytes, magicV2 } from '../../protocol/records/batch-view.ts';
 import { type Finished, isBadSector, type LogDone } from '../common/log-error.ts';
 import { fileSuffix } from '../files/file-names.ts';
+import { offsetIndexEntryBytes } from '../indexes/offset-index.ts';
 import { type ScanDone, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import { maxOffsetDelta, type Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import type { SegmentSuffix } from './stray-log.ts';
 
 const magicPosition = 16;
-const indexEntryBytes = 8;
 /** Records may contain anything, so the search gives up after this many headers whose checksum fails. */
 const maxFalseHeaders = 64;
 
@@ -69,19 +69,22 @@ function plausibleHeaderIn(bytes: Uint8Array, segment: Pick<Segment, 'baseOffset
 
 /** Whether the last entry of the segment's offset index file lies at or beyond `endBytes`. */
 export function isIndexedBeyond(state: LogState, segment: Segment, endBytes: number, done: LogDone<boolean>): void {
-  const { disk } = state;
-  const path = segment.path(fileSuffix.offsetIndex);
+  readLastEntry(state, segment.path(fileSuffix.offsetIndex), offsetIndexEntryBytes, (error, entry) => {
+    // Apache Kafka preallocates its active index with zeros.
+    const positionBytes = entry?.getInt32(4) ?? 0;
+    done(error, positionBytes > 0 && positionBytes >= endBytes);
+  });
+}
+
+/** Reports null for an index that is missing, empty or unreadable, and so shows nothing. */
+export function readLastEntry({ disk }: LogState, path: string, entryBytes: number, done: LogDone<DataView | null>) {
   disk.size(path, (error, sizeBytes) => {
-    if (error !== null || sizeBytes < indexEntryBytes) return done(error, false);
+    if (error !== null || sizeBytes < entryBytes) return done(error, null);
     const file = disk.file(path);
-    const entry = new Uint8Array(indexEntryBytes);
-    const lastAt = sizeBytes - (sizeBytes % indexEntryBytes) - indexEntryBytes;
-    return disk.read(file, lastAt, entry, false, (readError) => {
-      // Apache Kafka preallocates its active index with zeros, and an unreadable index shows nothing.
-      const positionBytes = new DataView(entry.buffer).getInt32(4);
-      const isBeyond = readError === null && positionBytes > 0 && positionBytes >= endBytes;
-      disk.close(file, (closeError) => done(closeError, isBeyond));
-    });
+    const entry = new Uint8Array(entryBytes);
+    return disk.read(file, sizeBytes - (sizeBytes % entryBytes) - entryBytes, entry, false, (readError) =>
+      disk.close(file, (closeError) => done(closeError, readError === null ? new DataView(entry.buffer) : null)),
+    );
   });
 }
 

@@ -27,6 +27,8 @@ export const strayMessages = {
     'records that the leader lacks are kept in a stray log as a precaution; they were never committed, unless the files of the other replicas were damaged while their brokers were down',
   powerFailure:
     'a system crash has left a hole before intact batches, which are kept in a stray log until the replica is in sync',
+  merged:
+    'segments that compaction has merged into another one are back, as after a copy without --delete; they are moved to a stray log, which you can delete',
   oldCopy: 'the segments of a replica are kept in a stray log until its new copy is in sync',
 } as const;
 
@@ -107,7 +109,7 @@ export class StrayLog {
     const [id, reason] = [this.id ?? randomDirectoryId(environment.random), this.reason()];
     const stray = strayDirectoryName(topic, partition, id);
     this.directory = stray;
-    const level = reason === 'mayBeCommitted' ? 'warn' : 'info';
+    const level = reason === 'mayBeCommitted' || reason === 'merged' ? 'warn' : 'info';
     environment.logger[level]({ directory: disk.root, log, stray }, strayMessages[reason]);
     const waiting = [...this.state.recoveredStrays.value, { id, isOfLastCrash: true }];
     const metadata = formatPartitionMetadata({ version: 0, topicId: files.topicId, hasNoGaps: false });

@@ -3,7 +3,7 @@
 import type { EpochStart } from '../epochs/epoch-checkpoint.ts';
 import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import type { ProducerKey } from '../producers/producer-key.ts';
-import type { CorruptRange } from '../segments/corrupt-ranges.ts';
+import type { CorruptRange, OffsetSpan } from '../segments/corrupt-ranges.ts';
 
 export interface ScrubbedSegment {
   /** The log directory, and the partition's directory in it. */
@@ -58,6 +58,8 @@ export interface SegmentFindings {
   readonly corrupt: readonly CorruptRange[];
   /** The largest gaps that nothing here explains or shows to be damage. They have no bytes. */
   readonly gaps: readonly CorruptRange[];
+  /** The offsets of intact batches in the last corrupt range that reach into the next segment; null if there are none. */
+  readonly overlap: OffsetSpan | null;
   /** The position and offset of the offset index's last entry; null if it has none. */
   readonly lastIndexed: { readonly positionBytes: number; readonly offset: number } | null;
   readonly disputed: readonly DisputedHeader[];

@@ -116,6 +116,8 @@ class SegmentScan {
   /** Set if the offset index places the end of the last accepted batch at a different `nextOffset`. */
   private shifted: { readonly header: DisputedHeader; readonly nextOffset: number } | null = null;
   private extendedBytes = -1;
+  /** How many offsets the intact batches after the last accepted one have, and where they end. */
+  private readonly surplus = { offsetCount: 0, endOffset: 0 };
   private epochAt = -1;
   private wrongEpochCount = 0;
   private hasLegacyBatches = false;
@@ -168,6 +170,7 @@ class SegmentScan {
     return {
       corrupt: this.corrupt.every((range) => this.isHarmless(range)) ? [] : this.corrupt,
       gaps: isWhole && this.disputed.length === 0 ? this.gaps.toSorted((a, b) => a.firstOffset - b.firstOffset) : [],
+      overlap: this.overlap(),
       lastIndexed: this.indexes.lastEntry,
       disputed: this.disputed.filter(({ baseOffset }) => isWhole && baseOffset >= logStartOffset),
       hasCorruptIndex: isWhole && !this.hasLegacyBatches && (this.indexes.isCorrupt || aborted !== null),
@@ -175,6 +178,14 @@ class SegmentScan {
       hasTransactions: this.hasTransactions,
       transactions: (isWhole && this.transactions?.history) || null,
     };
+  }
+
+  /** A batch with a corrupt base offset also lies beyond the segment, but it would fit into the offsets that are left. */
+  private overlap(): SegmentFindings['overlap'] {
+    const { offsetCount, endOffset } = this.surplus;
+    const { nextOffset } = this.segment;
+    const overlaps = endOffset > nextOffset && this.nextOffset + offsetCount > nextOffset;
+    return overlaps ? { firstOffset: nextOffset, nextOffset: endOffset } : null;
   }
 
   /** A read from the log start offset passes the headers before it, so deleted records can still make it fail. */
@@ -216,8 +227,14 @@ class SegmentScan {
 
   /** Accepts a batch with a correct CRC, unless its offsets are wrong. */
   private checkBatch(position: number, sizeBytes: number): void {
-    if (!this.hasOffsetsOfSegment(position)) return;
+    const isOfSegment = this.hasOffsetsOfSegment(position);
     const { bytes, at, isOld } = this.header;
+    if (!isOfSegment) {
+      if (!view.batchOffsetsAreSafe(bytes, at)) return;
+      this.surplus.offsetCount += view.batchLastOffsetDelta(bytes, at) + 1;
+      this.surplus.endOffset = Math.max(this.surplus.endOffset, view.batchNextOffset(bytes, at));
+      return;
+    }
     const baseOffset = view.batchBaseOffset(bytes, at);
     if (baseOffset < this.nextOffset && !this.attributeOverlapToPrevious(baseOffset)) return;
     // A corrupt range must have held at least one offset.
@@ -226,6 +243,8 @@ class SegmentScan {
     this.resolveShift(baseOffset);
     if (position > this.endBytes) this.addRange(position, baseOffset);
     else if (baseOffset > this.segment.cleanedOffset && !isOld) this.addGap(baseOffset);
+    this.surplus.offsetCount = 0;
+    this.surplus.endOffset = 0;
     this.lastBytes = position;
     this.lastExpectedOffset = this.nextOffset;
     this.lastGap = baseOffset - this.nextOffset;

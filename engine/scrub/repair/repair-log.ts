@@ -81,7 +81,9 @@ async function repairSegment(
     const described = log.describe(segment);
     const found = await examine(options, described, transactions);
     if (!log.isCurrent(segment) || !partition.isOnline || partition.log.directory !== described.directory) continue;
-    if (mayQuarantine) log.quarantine(segment, found.corrupt);
+    // Batches that merely overlap the next segment are intact, and may be the only copy, so readers still get them.
+    const unreadable = found.corrupt.filter((range) => found.overlap === null || range.firstOffset < range.nextOffset);
+    if (mayQuarantine) log.quarantine(segment, unreadable);
     if (isHealthy(found)) {
       if (transactions !== null) await log.confirmAborts(segment);
       return found.transactions;
@@ -116,7 +118,7 @@ async function repairSegment(
       if (mayQuarantine)
         log.quarantine(
           segment,
-          found.corrupt.filter(({ firstOffset }) => !repaired.has(firstOffset)),
+          unreadable.filter(({ firstOffset }) => !repaired.has(firstOffset)),
         );
       continue;
     }

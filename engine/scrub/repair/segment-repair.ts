@@ -26,6 +26,8 @@ import { type CopySources, ReplicaCopies } from './replica-copies.ts';
 import { keepsOutcomes } from './transaction-outcomes.ts';
 
 const rebuildingText = 'the replica is replicated again from a verified one';
+const overlapText =
+  'two segments overlap, as after a copy without --delete; stop the broker and remove the file that the original lacks, or let `millrace scrub accept-loss` discard the end of the earlier segment';
 /** A position in an index is an int32. */
 const maxSegmentBytes = 0x7fff_ffff;
 /** The size of a batch with a transaction marker. */
@@ -239,6 +241,10 @@ export class SegmentRepair {
         );
       }
     }
+    const { overlap } = this.found;
+    // A retry verifies the segment of a range's first offset, so the range must begin in this one.
+    if (overlap !== null && !this.isLossAccepted(overlap))
+      return this.report({ ...overlap, firstOffset: overlap.firstOffset - 1 }, 'pending', overlapText);
     const obstacle = await this.prepareRewrite(copies.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0));
     if (obstacle !== null) return (await yieldLeadership()) ? rebuilding() : reportAll('pending', obstacle);
     if (this.hasChanged) return;
@@ -252,6 +258,7 @@ export class SegmentRepair {
     );
     for (const copy of copies) {
       const discarded = [...copy.missing, ...copy.discarded];
+      if (overlap !== null && copy === copies.at(-1)) discarded.push(overlap);
       for (const range of discarded) this.report(range, 'discarded', 'an operator has accepted the loss');
       if (discarded.length === 0) this.report(copy.range, 'repaired', this.copiedText);
     }

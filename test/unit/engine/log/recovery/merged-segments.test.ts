@@ -1,0 +1,97 @@
+/** A log is copied in two passes without deleting anything, and compaction merges its segments in between. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { completed } from '#engine/base/promised.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { batchBaseOffset } from '#engine/protocol/records/batch-view.ts';
+import { writeInt64 } from '#engine/protocol/records/big-endian.ts';
+import { splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { checksum } from '#native/checksum.ts';
+import { cleanTestLog, jobsOver } from '../../../../support/worlds/cleaning-jobs.ts';
+import { logFixture, openTestLog, readFrom, type TestLogOptions } from '../../../../support/worlds/log-fixture.ts';
+import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
+
+type Files = Record<string, Uint8Array>;
+
+const config = { cleanupCompact: true, cleanupDelete: false, segmentMs: 5 };
+const recordCount = 9;
+const segmentPath = (baseOffset: number) => `topic-0/${String(baseOffset).padStart(20, '0')}.log`;
+const copyOf = (disk: SimulatedDisk): Files => structuredClone({ ...disk.contents() });
+
+/** Each record has a segment of its own. The first pass has four of them. */
+async function copiedInTwoPasses(keyOf: (offset: number) => string, indexIntervalBytes = 4096) {
+  const [disk, fixture] = [new SimulatedDisk(), logFixture()];
+  const log = await openTestLog(disk, fixture, { config: { ...config, indexIntervalBytes } });
+  let firstPass: Files = {};
+  for (let baseOffset = 0; baseOffset < recordCount; baseOffset++) {
+    const batch = new BatchBuilder({ baseOffset, partitionLeaderEpoch: 0 })
+      .append(1000 + 10 * baseOffset, Buffer.from(keyOf(baseOffset)), Buffer.from('value'))
+      .build(checksum);
+    log.stage(batch, 0, batch.length);
+    await completed((done) => log.submit(done));
+    if (baseOffset === 3) firstPass = copyOf(disk);
+  }
+  await cleanTestLog(log, jobsOver(disk), fixture.clock.wallMs());
+  assert.equal(log.segmentCount, 2);
+  const offsets = await offsetsFrom(log, 0);
+  await completed((done) => log.close(done));
+  return { files: { ...firstPass, ...copyOf(disk) }, offsets };
+}
+
+async function offsetsFrom(log: PartitionLog, firstOffset: number): Promise<number[]> {
+  const offsets: number[] = [];
+  for (let offset = firstOffset; offset < log.logEndOffset; ) {
+    const read = await readFrom(log, offset);
+    assert.ok(read !== 'out-of-range' && read.nextOffset > offset);
+    offsets.push(...splitBatches(read.bytes).map((batch) => batchBaseOffset(batch, 0)));
+    offset = read.nextOffset;
+  }
+  return offsets;
+}
+
+async function open(files: Files, options: TestLogOptions = {}) {
+  const disk = new SimulatedDisk({ files });
+  const log = await openTestLog(disk, logFixture(), { config, highWatermark: recordCount, ...options });
+  const strays = Object.keys(disk.contents()).filter((path) => path.includes('-stray/') && path.endsWith('.log'));
+  return { log, strayOffsets: strays.map((path) => Number(path.slice(-24, -4))).sort() };
+}
+
+const keys = { 'every record': String, 'only its last record': () => 'key' };
+
+for (const [kept, keyOf] of Object.entries(keys)) {
+  test(`segments that were merged into one with ${kept} are set aside, also after a crash`, async () => {
+    for (const indexIntervalBytes of [0, 4096]) {
+      const { files, offsets } = await copiedInTwoPasses(keyOf, indexIntervalBytes);
+      for (const cleanShutdown of [true, false]) {
+        const { log, strayOffsets } = await open(structuredClone(files), { cleanShutdown });
+        assert.deepEqual(strayOffsets, [1, 2, 3]);
+        for (let from = 0; from < recordCount; from++) {
+          const expected = offsets.filter((offset) => offset >= from);
+          assert.deepEqual(await offsetsFrom(log, from), expected);
+        }
+      }
+    }
+  });
+}
+
+test('a reader that has passed overlapping segments continues after them', async () => {
+  const { files, offsets } = await copiedInTwoPasses(String);
+  const { log, strayOffsets } = await open(files, { wasOpen: true });
+  assert.deepEqual([await offsetsFrom(log, 0), strayOffsets], [offsets, []]);
+});
+
+test('a corrupt base offset sets no segment aside', async () => {
+  const { files } = await copiedInTwoPasses(String);
+  // The segment at offset 1 then seems to end where the last one begins.
+  files[segmentPath(0)] = splitBatches(files[segmentPath(0)])[0];
+  writeInt64(files[segmentPath(1)], 0, recordCount - 2);
+  const { log, strayOffsets } = await open(files);
+  assert.deepEqual([log.segmentCount, strayOffsets], [5, []]);
+});
+
+test('an overlap beyond the durable records is left to recovery, because a crash may have undone a truncation', async () => {
+  const { files } = await copiedInTwoPasses(String);
+  const { log, strayOffsets } = await open(files, { cleanShutdown: false, highWatermark: 1 });
+  assert.deepEqual([log.segmentCount, strayOffsets], [1, []]);
+});

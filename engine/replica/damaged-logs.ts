@@ -14,7 +14,7 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId, PartitionRow } from '../base/brands.ts';
 import { type Disk, DiskError } from '../base/disk.ts';
-import type { LogSummary } from '../base/log-summary.ts';
+import { type LogSummary, oldestTime } from '../base/log-summary.ts';
 import { type Finished, isBadSector, LogError } from '../log/common/log-error.ts';
 import { strayDirectoryName } from '../log/files/file-names.ts';
 import type { PartitionLog } from '../log/partition-log.ts';
@@ -149,7 +149,8 @@ export class DamagedLogs {
         ? Math.min(committedOffset, runtime.recoveryPoint(row))
         : committedOffset;
     // Segments that have vanished while the node was down are repaired in place, so only this process's size counts.
-    const loss = describeLoss(log, flushedOffset, wasClosedCleanly && !isFirstOpen ? runtime.sizeBytes(row) : 0);
+    const mustHaveSize = wasClosedCleanly && !isFirstOpen && !mayLackOldestSegments(log, summary);
+    const loss = describeLoss(log, flushedOffset, mustHaveSize ? runtime.sizeBytes(row) : 0);
     // No other replica can disagree with a sole one, into whose place an operator may have put another copy.
     const missing = loss ?? (partitions.replicaCount(row) > 1 ? difference : null);
     const mayCompare = isFirstOpen && partitions.replicaCount(row) > 1 && host.uncleanRecovery !== undefined;
@@ -254,6 +255,14 @@ export class DamagedLogs {
       return host.writeCheckpoints('all', done);
     });
   }
+}
+
+/**
+ * Operators delete or empty the oldest segments to free a disk, often on every replica, which would leave none to lead.
+ * A repair copies those records or raises the log start offset, and the ones below that offset are no loss.
+ */
+function mayLackOldestSegments(log: PartitionLog, summary: LogSummary | null): boolean {
+  return log.precedesStoredRecords(log.logStartOffset) || summary?.oldestMs === oldestTime.belowStart;
 }
 
 function describeLoss(log: PartitionLog, endOffset: number, sizeBytes: number): string | null {

@@ -41,7 +41,7 @@ function remove(cluster: ReplicaCluster, path: string): Promise<void> {
   return completed((done) => (path === directory ? disk.removeDirectory(path, done) : disk.remove(path, done)));
 }
 
-const removals = { 'its directory': -1, 'its first segment': 0, 'a segment in the middle': 2, 'its last segment': 5 };
+const removals = { 'its directory': -1, 'a segment in the middle': 2, 'its last segment': 5 };
 
 for (const [what, at] of Object.entries(removals)) {
   test(`a sleeping leader that lost ${what} rejects appends, and recovers from the next leader`, async () => {

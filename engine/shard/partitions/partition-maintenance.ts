@@ -37,8 +37,8 @@ export class PartitionMaintenance {
   private nextFlushCheckMs = 0;
   private flushCheckCount = 0;
   private nextIdleCheckMs: number;
-  /** Retention is visiting the closed logs. The next round waits until it has finished. */
   private readonly future = new FutureTimestamps();
+  /** Retention is visiting the closed logs. The next round waits until it has finished. */
   private isWalking = false;
   /** The configuration changed: the times planned for the next checks no longer hold. */
   private isPlanStale = false;
@@ -292,13 +292,13 @@ export class PartitionMaintenance {
   private *runRetention(): Generator<void> {
     const { runtime } = this.replicas.metadata;
     const wallMs = this.clock.wallMs();
-    const looksAtAll = this.isPlanStale;
+    const { isPlanStale } = this;
     this.isPlanStale = false;
-    const rows = yield* this.ownRows(
-      (row) =>
-        this.replicas.isLive(row) ||
-        ((looksAtAll || runtime.nextRetentionMs(row) <= wallMs) && this.mayBeDue(row, wallMs)),
-    );
+    const rows = yield* this.ownRows((row) => {
+      // A log that is not due yet stays closed and plans no new time, so its old one would hide it from later rounds.
+      if (isPlanStale) runtime.setNextRetentionMs(row, 0);
+      return this.replicas.isLive(row) || (runtime.nextRetentionMs(row) <= wallMs && this.mayBeDue(row, wallMs));
+    });
     const oneDone = countdown(this.replicas.directories.length, () => {
       this.isWalking = false;
       this.future.report(this.logger, this.clock.monotonicMs());

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
+import { shardDelta } from '../../../../support/nodes/configure-shard.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
 
@@ -92,4 +93,26 @@ test('segments below the log start offset may be deleted from a closed log', asy
   assert.equal(segmentsOn(cluster, 1).length, recordCount);
   await cleanOldest(cluster, 1, 'deleted with their indexes');
   await assertWritable(cluster);
+});
+
+test('a shorter retention that is not due yet applies to a closed log when it is, and does not open it before', async () => {
+  for (const formerMs of ['604800000', '-1']) {
+    const cluster = await written(1, {
+      'log.retention.ms': formerMs,
+      'log.retention.check.interval.ms': '1000',
+      'millrace.partition.idle.ms': '3000',
+    });
+    await closeLogs(cluster);
+    const segments = segmentsOn(cluster, 1);
+    const brokerConfigs = { cluster: [['log.retention.ms', '20000'] as [string, string]], broker: [] };
+    for (const shard of cluster.nodes.get(1)!.shards)
+      shard.apply(shardDelta({ brokerConfigs, cluster: cluster.view() }));
+    for (let ms = 0; ms < 8000; ms += 10) {
+      await cluster.run(10, 10);
+      assert.ok(isClosed(cluster));
+    }
+    assert.deepEqual(segmentsOn(cluster, 1), segments);
+    await cluster.run(8000, 10);
+    assert.ok(!segmentsOn(cluster, 1).includes(segments[0]), `after a retention of ${formerMs}`);
+  }
 });

@@ -263,3 +263,18 @@ test('a follower stops before a batch with a flipped bit in its offset or its re
   assert.deepEqual(await append(batchesAt(5, 9, 10)), ['ok', 11], 'compaction leaves gaps');
   assert.deepEqual(await append(batchesAt(20)), ['ok', 21]);
 });
+
+test('the first uncommitted batch may have been overwritten in the socket, and the last committed one cannot', async () => {
+  for (const [highWatermark, endOffset] of [
+    [5, 5],
+    [6, 7],
+  ]) {
+    const { cluster, partition } = await durableFollower();
+    cluster.kill(1);
+    const batch = testBatch({ baseOffset: 6, partitionLeaderEpoch: partition.leaderEpoch });
+    const next = testBatch({ baseOffset: 9, partitionLeaderEpoch: partition.leaderEpoch });
+    const records = { ...leaderRecords(Buffer.concat([batch, next])), highWatermark, mayBeOverwritten: true };
+    await cluster.finish(new Promise((done) => following(partition, false).append(records, done)));
+    assert.equal(partition.log.logEndOffset, endOffset);
+  }
+});

@@ -93,7 +93,7 @@ test('a first batch beyond the budget is read only for the first partition, and 
 });
 
 test('uncommitted records are sent with sendfile only to a follower that would notice their truncation', async (t) => {
-  const { log, read } = await leader();
+  const { partition, log, read } = await leader();
   let releasedCount = 0;
   let isShared = false;
   const pin: PartitionLog['pin'] = ({ lengthBytes }, _minOne, done) =>
@@ -114,6 +114,8 @@ test('uncommitted records are sent with sendfile only to a follower that would n
   assert.deepEqual([sent({ sender: 'otherThread' }), releasedCount], ['3 copied', 1]);
   isShared = true;
   assert.equal(sent({ sender: 'otherThread' }), '3 from the file');
+  t.mock.getter(partition, 'mirror', () => ({ name: 'east', isStopped: false }));
+  assert.equal(sent({ reader: detecting, offset: 1, lastEpoch: 1 }), '3 copied', 'a mirror truncates within its epoch');
 });
 
 test('a read_committed consumer gets no records without their aborted transactions', async () => {

@@ -93,3 +93,12 @@ test('the partitions of a healthy topic are not read one by one', (t) => {
   assert.ok(read.mock.callCount() < 10);
   assert.match(world.ask(world.node(4)).reason, /in 2,000 partitions \(t-0, t-1, t-2 and 1,997 more\)/);
 });
+
+test('a new controller does not let all nodes stop before a starting broker can have fetched from it', () => {
+  const world = new StopWorld([...voters(2), ...brokers(3)]);
+  world.end(world.node(3));
+  world.advance(20_000);
+  assert.ok(world.start(world.node(3)));
+  world.failOver(world.node(2));
+  assert.notEqual(world.ask(world.node(2)).reason, 'all remaining nodes were asked to stop');
+});

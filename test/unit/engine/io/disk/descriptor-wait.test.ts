@@ -3,10 +3,15 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { DiskError } from '#engine/base/disk.ts';
 import { diskLimits } from '#engine/base/io-limits.ts';
+import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
+import { DescriptorWait } from '#engine/io/disk/descriptor-wait.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
+import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 import { realDisk } from '../../../../support/worlds/real-disk.ts';
+import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 const skip = process.platform !== 'linux';
 
@@ -42,4 +47,14 @@ test('files that are written, flushed and closed all at once stay within the bud
   await Promise.all(files.map((file) => calls.write(file, 0, Uint8Array.of(1))));
   await Promise.all(files.map((file) => calls.sync(file).then(() => calls.close(file))));
   assert.ok(counts.max > maxOpen && counts.max <= maxOpen + 2 * diskLimits.operationsInFlight, `${counts.max}`);
+});
+
+test('every waiting operation gets its turn, even if the earlier ones end without a descriptor', () => {
+  const clock = new SteppedClock();
+  const descriptors = new DescriptorCache(1);
+  const wait = new DescriptorWait({ root: '/data', clock, logger: new MemoryLogger(), descriptors, health: undefined });
+  const retried: number[] = [];
+  for (const index of [0, 1, 2]) wait.add(new DiskError('EMFILE', 'open', 'file'), () => retried.push(index));
+  for (let count = 0; count < 3; count++) clock.advance(diskLimits.descriptorRetryMs);
+  assert.deepEqual(retried, [0, 1, 2]);
 });

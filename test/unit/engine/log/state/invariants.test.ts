@@ -274,3 +274,11 @@ test('a truncation inside a batch leaves no cleaned offset beyond the end of the
   await completed((done) => cleaned.truncateTo(4, done));
   assert.deepEqual([cleaned.logEndOffset, cleaned.cleanedOffset], [2, 2]);
 });
+
+test('a flush that completes after a later one does not lower the flushed offset', () => {
+  const offsets = newOffsets();
+  offsets.recover(10);
+  offsets.flush(8);
+  offsets.flush(3);
+  assert.equal(offsets.flushedOffset, 8);
+});

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { neverCompacted } from '#engine/base/compaction-state.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { SourceCheck } from '#engine/replica/compaction/source-check.ts';
+import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 
 /** Whether a follower of a compacted topic may fetch after its leader has responded to the probe with this code. */
 function outcomeOf(code: number, { isThrottling = false, isCurrent = true } = {}) {
@@ -26,4 +27,21 @@ test('a leader that denies or throttles the probe is trusted, because it may do 
 
 test('the response of a former leader does not let a follower fetch', async () => {
   assert.equal(await outcomeOf(errorCode.NONE, { isCurrent: false }), 'gone');
+});
+
+test("the markers that one source has say nothing about another's, even in the same generation", async () => {
+  const producers = { openTransactions: [{ producerId: 7, firstOffset: 5 }], entryOf: () => undefined };
+  const offsets = { logStartOffset: 0, logEndOffset: 10 };
+  const log = { ...offsets, producers, hasOpenTransaction: true, forCopies: () => ({ state: neverCompacted }) };
+  const asked: number[] = [];
+  const read = async (node: number) => {
+    asked.push(node);
+    return node === 1 ? { errorCode: 0, bytes: testBatch({ baseOffset: 5, producerId: 7n }) } : undefined;
+  };
+  const check = new SourceCheck({ partition: { log, host: { uncleanRecovery: { peers: { read } } } } } as never);
+  const source = { ...neverCompacted, generation: 3, compactedOffset: 20, compactedEpoch: 0, purgedMarkerOffset: 20 };
+  const outcomes = [];
+  for (const node of [1, 1, 2]) outcomes.push(await check.admit(node, source, false));
+  assert.deepEqual(outcomes, ['ok', 'ok', 'later']);
+  assert.deepEqual(asked, [1, 2]);
 });

@@ -2,11 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
+import { markCleanShutdown } from '#engine/coordinator/log-directories.ts';
 import { inheritSummaries } from '#engine/coordinator/log-summaries.ts';
+import { cleanShutdownFileName } from '#engine/log/files/checkpoints.ts';
 import { encodeSummaryEntry, slotBytes, summaryFileName } from '#engine/log/files/summary-file.ts';
 import { noFutureLog } from '#engine/metadata/columns/partition-runtime.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
+import { directoryWord } from '#engine/replica/log-directory.ts';
 import { identityOf } from '#engine/replica/partition-identity.ts';
 import { ShardSummaries } from '#engine/replica/summaries/shard-summaries.ts';
 import { checksum } from '#native/checksum.ts';
@@ -103,4 +106,16 @@ test('a log with two slots in the file has no summary left once it was opened', 
   assert.deepEqual(node.usable(), summary);
   await node.open();
   assert.equal((await started({ file: node.file() })).usable(), null);
+});
+
+test('a power failure that keeps the clean shutdown marker also keeps the last changes of the summaries', async () => {
+  const disk = new SimulatedDisk({ files: { [summaryFileName]: new Uint8Array(slotBytes) } });
+  const logsWord = new SharedArrayBuffer(8);
+  new Int32Array(logsWord)[directoryWord.summarySlots] = 1;
+  const changed = new Uint8Array(slotBytes).fill(1);
+  await completed((done) => disk.write(disk.file(summaryFileName), 0, [changed], done));
+  await markCleanShutdown({ disk, logsWord } as never, 5);
+  const left = disk.crash({ survives: () => false }).contents();
+  assert.ok(cleanShutdownFileName in left);
+  assert.deepEqual(left[summaryFileName], changed);
 });

@@ -1,5 +1,6 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
 import type { Clock, Timer } from '../base/clock.ts';
+import { Fifo } from '../base/fifo.ts';
 import { TopicPartitionMap } from '../base/topic-partition-map.ts';
 import { errorCode } from '../protocol/errors.ts';
 import {
@@ -29,14 +30,21 @@ export interface IsrChangesOptions {
 interface PendingIsrChange {
   readonly current: () => IsrChange | null;
   readonly done: (asked: IsrChange, result: AlterPartitionResult) => void;
-  readonly isExpansion: boolean;
+}
+
+interface AskedIsrChange {
+  readonly pending: PendingIsrChange;
+  readonly change: IsrChange;
+  /** Where it waits again if it must be retried. */
+  readonly queue: Fifo<PendingIsrChange>;
 }
 
 const alterPartitionVersion = 3;
 const retryMs = 50;
 /**
- * How long after a request the next one waits, if it only expands ISRs and is not full. Each costs every node a commit of the metadata log, which would otherwise take
- * most of the CPU time while thousands of replicas catch up one after the other.
+ * How long after a request the next one waits, if it only expands ISRs and is not full. Each costs every node a commit of
+ * the metadata log, which would otherwise take most of the CPU time while thousands of replicas catch up one after the
+ * other.
  */
 const intervalMs = 100;
 /**
@@ -61,11 +69,11 @@ const finalCodes: ReadonlySet<number> = new Set([
 /** Batches this thread's ISR changes into AlterPartition requests, with one in flight at a time. */
 export class IsrChanges {
   private readonly options: IsrChangesOptions;
-  private pendingChanges: PendingIsrChange[] = [];
+  /** Writes may wait for any change but an expansion, so these are sent at once. */
+  private readonly urgent = new Fifo<PendingIsrChange>();
+  private readonly expansions = new Fifo<PendingIsrChange>();
   private isBusy = false;
-  private timer: Timer | undefined = undefined;
-  private dueMs = Number.POSITIVE_INFINITY;
-  private isUrgent = false;
+  private scheduled: { readonly timer: Timer; readonly dueMs: number } | undefined = undefined;
   private sentMs = Number.NEGATIVE_INFINITY;
   private retryAtMs = Number.NEGATIVE_INFINITY;
 
@@ -73,40 +81,34 @@ export class IsrChanges {
     this.options = options;
   }
 
-  /** Writes may wait for any change but an expansion, so the others are sent at once. */
   ask(current: PendingIsrChange['current'], done: PendingIsrChange['done'], isExpansion = false): void {
-    this.pendingChanges.push({ current, done, isExpansion });
-    this.isUrgent ||= !isExpansion;
+    (isExpansion ? this.expansions : this.urgent).push({ current, done });
     this.schedule();
   }
 
   /** The request is deferred, because the event that caused this change may cause more. */
   private schedule(): void {
-    if (this.isBusy) return;
+    const { urgent, expansions, scheduled } = this;
+    if (this.isBusy || urgent.length + expansions.length === 0) return;
     const { clock } = this.options;
     const nowMs = clock.monotonicMs();
-    const mayWait = !this.isUrgent && this.pendingChanges.length < maxConcurrent;
+    const mayWait = urgent.length === 0 && expansions.length < maxConcurrent;
     const dueMs = Math.max(nowMs, this.retryAtMs, mayWait ? this.sentMs + intervalMs : nowMs);
-    if (dueMs >= this.dueMs) return;
-    this.dueMs = dueMs;
-    this.timer?.cancel();
-    this.timer = clock.schedule(dueMs - nowMs, () => {
-      this.dueMs = Number.POSITIVE_INFINITY;
-      this.timer = undefined;
-      this.send();
-    });
+    if (scheduled !== undefined && scheduled.dueMs <= dueMs) return;
+    scheduled?.timer.cancel();
+    this.scheduled = { dueMs, timer: clock.schedule(dueMs - nowMs, () => this.send()) };
   }
 
   private send(): void {
-    const asked: { readonly wish: PendingIsrChange; readonly change: IsrChange }[] = [];
-    let next = 0;
-    for (; next < this.pendingChanges.length && asked.length < maxConcurrent; next++) {
-      const pendingChange = this.pendingChanges[next]!;
-      const change = pendingChange.current();
-      if (change !== null) asked.push({ wish: pendingChange, change });
+    this.scheduled = undefined;
+    const asked: AskedIsrChange[] = [];
+    for (const queue of [this.urgent, this.expansions]) {
+      while (queue.length > 0 && asked.length < maxConcurrent) {
+        const pending = queue.shift()!;
+        const change = pending.current();
+        if (change !== null) asked.push({ pending, change, queue });
+      }
     }
-    this.pendingChanges = this.pendingChanges.slice(next);
-    this.isUrgent = this.pendingChanges.some(({ isExpansion }) => !isExpansion);
     if (asked.length === 0) return;
     this.isBusy = true;
     this.sentMs = this.options.clock.monotonicMs();
@@ -120,17 +122,16 @@ export class IsrChanges {
           ? null
           : nullIfMalformed(() => decodeAlterPartitionResponse(new Reader(result), alterPartitionVersion));
       const results = response === null || response.errorCode !== 0 ? undefined : resultsOf(response);
-      for (const { wish: pendingChange, change } of asked) {
+      for (const { pending, change, queue } of asked) {
         const result = results?.get(change.topicId, change.partition);
         if (result !== undefined && finalCodes.has(result.errorCode)) {
-          pendingChange.done(change, result);
+          pending.done(change, result);
         } else {
           this.retryAtMs = this.options.clock.monotonicMs() + retryMs;
-          this.isUrgent ||= !pendingChange.isExpansion;
-          this.pendingChanges.push(pendingChange);
+          queue.push(pending);
         }
       }
-      if (this.pendingChanges.length > 0) this.schedule();
+      this.schedule();
     });
   }
 

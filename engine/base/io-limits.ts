@@ -33,8 +33,8 @@ export const diskLimits = {
     /** The most that a batch may have to write for others, however many flushes it saves. */
     maxDirtyBytes: 256 * mib,
   },
-  /** When `stat` calls share a task: see SharedStats. */
-  sharedStats: { tasksAtOnce: 4, maxBatch: 128 },
+  /** How many `stat` calls may share a task: see SharedStats. */
+  statsPerTask: 128,
   /** Files up to this size are read together with their directory, until this many bytes are collected. */
   preloadedFileBytes: 32 * 1024,
   preloadedBytes: 128 * 1024,

@@ -35,8 +35,8 @@ interface Share {
  * directory that stalls must not hold more threads than were planned for it.
  */
 export class OperationQueue {
-  readonly maxInFlight: number;
-  readonly maxQueued: number;
+  readonly #maxInFlight: number;
+  readonly #maxQueued: number;
   readonly #lanes: readonly Fifo<QueuedOperation>[] = Object.values(lane).map(() => new Fifo<QueuedOperation>());
   /** The lanes that share a limit: all but writes, those with slow operations, and those of background work. */
   readonly #shares: readonly Share[];
@@ -46,8 +46,8 @@ export class OperationQueue {
 
   constructor(maxInFlight: number, maxQueued: number, watch = new OperationWatch()) {
     this.#watch = watch;
-    this.maxInFlight = maxInFlight;
-    this.maxQueued = maxQueued;
+    this.#maxInFlight = maxInFlight;
+    this.#maxQueued = maxQueued;
     const reserved = Math.floor(maxInFlight * diskLimits.reservedSlots);
     const background = [lane.backgroundSync, lane.removal];
     this.#shares = [
@@ -73,11 +73,11 @@ export class OperationQueue {
 
   /** Returns false, without accepting the operation, if the queue is full. */
   submit(which: OperationLane, run: QueuedOperation): boolean {
-    if (this.#inFlight < this.maxInFlight && this.queued === 0 && this.#hasCapacity(which)) {
+    if (this.#inFlight < this.#maxInFlight && this.queued === 0 && this.#hasCapacity(which)) {
       this.#start(which, run);
       return true;
     }
-    if (this.queued >= this.maxQueued) return false;
+    if (this.queued >= this.#maxQueued) return false;
     this.#lanes[which].push(run);
     this.#pump();
     return true;
@@ -105,7 +105,7 @@ export class OperationQueue {
   }
 
   #pump(): void {
-    while (this.#inFlight < this.maxInFlight) {
+    while (this.#inFlight < this.#maxInFlight) {
       const which = this.#choose();
       if (which === null) return;
       this.#start(which, this.#lanes[which].shift()!);

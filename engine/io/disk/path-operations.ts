@@ -3,7 +3,7 @@ import type { DiskError, Done } from '../../base/disk.ts';
 import { runBatch, SyncFailure } from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
 import { checked, modifiedMs, size, statFiles } from './name-operations.ts';
-import { lane, type OperationLane, type OperationQueue } from './operation-queue.ts';
+import { lane, type OperationLane } from './operation-queue.ts';
 import type { PooledOperations } from './pooled-operations.ts';
 import { type FlushingOperation, SharedFlushes } from './shared-flushes.ts';
 import { SharedStats, type StatField } from './shared-stats.ts';
@@ -15,7 +15,6 @@ const noValues: Float64Array = new Float64Array(0);
 export interface PathParts {
   readonly root: string;
   readonly operations: PooledOperations;
-  readonly queue: OperationQueue;
   /** Absent if operations fail for lack of space. */
   readonly spaceWait: SpaceWait | undefined;
   dirtyBytes(): number;
@@ -34,9 +33,11 @@ export class PathOperations {
     const batch = (steps: readonly BatchStep[], done: Done<boolean>) =>
       this.run(lane.name, 'flush', '.', false, done, (root) => runBatch!(root, steps));
     this.#shared = runBatch && new SharedFlushes({ dirtyBytes: parts.dirtyBytes, runBatch: batch });
-    const statAll = (paths: readonly string[], done: Done<Float64Array>) =>
-      this.run(lane.read, 'stat', '.', noValues, done, () => statFiles!(paths.map((path) => this.absolute(path))));
-    this.#stats = statFiles && new SharedStats({ queue: parts.queue, runAlone: this.#statAlone, runBatch: statAll });
+    const statAll = (takePaths: () => readonly string[], done: Done<Float64Array>) =>
+      this.run(lane.read, 'stat', '.', noValues, done, () =>
+        statFiles!(takePaths().map((path) => this.absolute(path))),
+      );
+    this.#stats = statFiles && new SharedStats({ runAlone: this.#statAlone, runBatch: statAll });
   }
 
   stat(field: StatField, path: string, done: Done<number>): void {

@@ -122,7 +122,6 @@ export class RealDisk implements Disk, DescriptorOwner {
     this.#operations = new PooledOperations(state, this.#queue, opener, descriptors, wait);
     this.#paths = new PathOperations({
       root,
-      queue: this.#queue,
       operations: this.#operations,
       spaceWait: this.#spaceWait,
       dirtyBytes: options.dirtyBytes ?? dirtyBytesOf(root),

@@ -10,6 +10,7 @@ import { systemClock } from '#engine/io/clock.ts';
 import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
 import { durableOperations } from '#engine/io/disk/durable-operations.ts';
+import { statFiles } from '#engine/io/disk/name-operations.ts';
 import type { RealFile } from '#engine/io/disk/real-file.ts';
 import { SpeedPolicy } from '#engine/io/disk/speed-policy.ts';
 import { isCached } from '#native/descriptors.ts';
@@ -320,7 +321,9 @@ describe('failures', { skip: !isLinux }, () => {
 
   it('operations beyond the queue limit are rejected, and none is lost', async (t) => {
     const calls = new DiskCalls(realDisk(tempDirFor(t), { operationsInFlight: 3, operationsQueued: 3 }));
-    const outcomes = await Promise.allSettled(Array.from({ length: 10 }, () => calls.size('absent')));
+    // Three lookups start at once, and those that wait share their operations.
+    const acceptedCount = 3 + 3 * (statFiles === null ? 1 : diskLimits.statsPerTask);
+    const outcomes = await Promise.allSettled(Array.from({ length: acceptedCount + 4 }, () => calls.size('absent')));
     const refused = outcomes.filter((outcome) => outcome.status === 'rejected');
     assert.equal(refused.length, 4);
     assert.ok(refused.every((outcome) => code('EOTHER')(outcome.reason)));

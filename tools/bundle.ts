@@ -23,6 +23,7 @@ const entries = [
   'bin/run.ts',
   'workers/shard.ts',
   'workers/metrics.ts',
+  'workers/thread-start.ts',
   ...globSync('workers/jobs/*.ts', { cwd: repositoryRoot, exclude: sharingJobs }),
 ];
 

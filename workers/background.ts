@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module';
 import { MessageChannel } from 'node:worker_threads';
 import type { Piscina } from 'piscina';
 import { batchLimits } from '#engine/base/limits.ts';
@@ -27,16 +26,11 @@ import { NodeTotal } from '#engine/threads/node-total.ts';
 import { compression } from '#native/compression.ts';
 import { BatchGroups } from './batch-groups.ts';
 import { type BatchTask, type PackedOutcomes, packTasks, unpackOutcomes } from './batch-job.ts';
-import { idleMs, JobScheduler } from './job-scheduler.ts';
+import { jobFile, type PoolOptions, poolOf } from './job-pool.ts';
+import { JobScheduler } from './job-scheduler.ts';
 import type { AssignPartitionsTask } from './jobs/assign-partitions.ts';
 import type { CleaningCommand, CleanLogTask } from './jobs/clean-log.ts';
 import type { PatternResult, PatternTask } from './patterns.ts';
-import { threadModuleUrl } from './thread-module-url.ts';
-
-const require = createRequire(import.meta.url);
-
-/** Loaded lazily, because most shards never need it. */
-const loadPiscina = (): typeof Piscina => (require('piscina') as typeof import('piscina')).Piscina;
 
 /** The shared state with which a shard computes its share of the node's background threads. */
 export interface NodeThreads {
@@ -120,8 +114,8 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
   }
 
   tryPatterns(task: PatternTask): Promise<PatternResult> {
-    this.patterns ??= poolOf(1, { filename: threadModuleUrl('./jobs/try-patterns.ts', import.meta.url).href });
-    return this.patterns.run(task) as Promise<PatternResult>;
+    this.patterns ??= poolOf(1);
+    return this.patterns.run(task, { filename: jobFile('./jobs/try-patterns.ts') }) as Promise<PatternResult>;
   }
 
   assignPartitions(assignor: string, task: AssignmentTask): Promise<ReadonlyMap<string, AssignedPartitions>> {
@@ -149,12 +143,9 @@ export class BackgroundPool implements BatchJobs, CleaningJobs {
       ours.close();
       done(report);
     };
-    this.cleaners ??= poolOf(cleanerLimits.maxThreads, {
-      filename: threadModuleUrl('./jobs/clean-log.ts', import.meta.url).href,
-      idleTimeout: cleanerLimits.threadIdleMs,
-    });
+    this.cleaners ??= poolOf(cleanerLimits.maxThreads, { idleTimeout: cleanerLimits.threadIdleMs });
     const task: CleanLogTask = { root, state, request, port, logLevel: this.logLevel };
-    this.cleaners.run(task, { transferList: [port] }).then(
+    this.cleaners.run(task, { filename: jobFile('./jobs/clean-log.ts'), transferList: [port] }).then(
       (report) => ended(report as CleaningReport),
       (error: unknown) => {
         this.logger.error({ err: error, log: request.directory }, 'log cleaning was interrupted');
@@ -177,8 +168,6 @@ function recompressionCost({ batch, config }: BatchTask, recordBytes: number): n
   return compression.costOf(config.targetCodec!, recordBytes, config.targetLevel);
 }
 
-type PoolOptions = ConstructorParameters<typeof Piscina>[0];
-
 /**
  * A shard's share of the node's threads. Each thread has its own Piscina, because a single pool would start all of them
  * for a short burst.
@@ -196,7 +185,7 @@ class SharedPool {
   }
 
   run(job: string, taskOf: () => object, isSmall = false): Promise<unknown> {
-    this.filenames[job] ??= threadModuleUrl(job, import.meta.url).href;
+    this.filenames[job] ??= jobFile(job);
     return this.queue.run(isSmall, async (thread) => {
       // The other batches of the same request can still join the job.
       const task = await Promise.resolve().then(taskOf);
@@ -231,8 +220,3 @@ const tooLarge: CompletedBatch = {
   errorCode: errorCode.INVALID_RECORD,
   errorMessage: "validating the batch's records against their schemas needs too much memory",
 };
-
-/** Threads start when they are needed, and end when they are idle. */
-function poolOf(maxThreads: number, options: PoolOptions = {}): Piscina {
-  return new (loadPiscina())({ minThreads: 0, maxThreads, idleTimeout: idleMs, atomics: 'async', ...options });
-}

@@ -1,7 +1,7 @@
+import './thread-start.ts';
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '#engine/base/assert.ts';
 import { schemasTopic } from '#engine/base/feature-topics.ts';
-import { collectAfterGrowth } from '#engine/io/collect-when-idle.ts';
 import { jsonLogs } from '#engine/io/json-log.ts';
 import type { GatewayTask } from '#engine/threads/gateway-task.ts';
 import type { HttpReport } from '#engine/threads/http-report.ts';
@@ -45,7 +45,6 @@ try {
     port.close();
   });
   report({ kind: 'listening', ports: gateway.ports });
-  collectAfterGrowth();
 } catch (error) {
   report({ kind: 'refused', message: (error as Error).message });
   port.close();

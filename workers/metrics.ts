@@ -1,9 +1,10 @@
+import './thread-start.ts';
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { assert } from '#engine/base/assert.ts';
 import { limits } from '#engine/base/limits.ts';
 import type { ChannelLink } from '#engine/io/channel-link.ts';
 import { sharedMs, systemClock } from '#engine/io/clock.ts';
-import { collectAfterGrowth, collectWhenIdle } from '#engine/io/collect-when-idle.ts';
+import { collectWhenIdle } from '#engine/io/collect-when-idle.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
 import { SpaceMonitor } from '#engine/io/disk/space-monitor.ts';
 import { type HttpResponse, type HttpServer, serveHttp } from '#engine/io/net/http-server.ts';
@@ -97,7 +98,6 @@ class MetricsThread {
     // An export error terminates the thread, which is then restarted.
     if (task.otlp !== null) void this.export(task.otlp);
     collectWhenIdle();
-    collectAfterGrowth();
   }
 
   /** After a failure, the shard's last reports stay in use until they are stale. */

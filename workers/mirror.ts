@@ -1,10 +1,10 @@
 /** The mirror thread: it copies records and metadata from other clusters (docs/decisions/0054). */
 
+import './thread-start.ts';
 import { parentPort, workerData } from 'node:worker_threads';
 import { brokerConnection } from '#client/broker-connection.ts';
 import { assert } from '#engine/base/assert.ts';
 import { systemClock } from '#engine/io/clock.ts';
-import { collectAfterGrowth } from '#engine/io/collect-when-idle.ts';
 import { createLogger } from '#engine/io/logger.ts';
 import { nodeMaterials } from '#engine/io/tls/material-link.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
@@ -54,7 +54,6 @@ try {
   const toMetrics = threadLink(task, 'metrics', 'mirror');
   setInterval(() => toMetrics.notify(mirrorsReported, mirrors.reports()), reportEveryMs);
   report({ kind: 'ready' });
-  collectAfterGrowth();
 } catch (error) {
   report({ kind: 'refused', message: (error as Error).message });
 }

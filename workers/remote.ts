@@ -1,6 +1,7 @@
 /**
  * The thread for tiered storage: it uploads segments to the store, deletes them there, and reads them for the shards.
  */
+import './thread-start.ts';
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
 import { MetadataTopicClient } from '#client/metadata-topic-client.ts';
@@ -11,7 +12,6 @@ import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
 import { renewalLog } from '#engine/buckets/s3/credentials.ts';
 import { bufferCollector } from '#engine/io/buffer-collector.ts';
 import { systemClock } from '#engine/io/clock.ts';
-import { collectAfterGrowth } from '#engine/io/collect-when-idle.ts';
 import { createLogger } from '#engine/io/logger.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
@@ -58,7 +58,6 @@ try {
     process.exit(0);
   });
   report({ kind: 'ready' });
-  collectAfterGrowth();
 } catch (error) {
   report({ kind: 'refused', message: (error as Error).message });
 }

@@ -1,3 +1,4 @@
+import './thread-start.ts';
 import type { Socket } from 'node:net';
 import { setImmediate } from 'node:timers';
 import { threadId } from 'node:worker_threads';
@@ -13,7 +14,7 @@ import type { LeavingConnection } from '#engine/connections/moved-connection.ts'
 import { buildCommit } from '#engine/io/build-commit.ts';
 import type { ChannelLink } from '#engine/io/channel-link.ts';
 import { sharedMs, systemClock } from '#engine/io/clock.ts';
-import { collectAfterGrowth, collectWhenIdle } from '#engine/io/collect-when-idle.ts';
+import { collectWhenIdle } from '#engine/io/collect-when-idle.ts';
 import { digests } from '#engine/io/digests.ts';
 import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
@@ -176,7 +177,6 @@ class ShardThread {
     task.port.on('message', (command: ShardCommand) => this.handleCommand(command));
     this.report({ kind: 'ready', threadId });
     collectWhenIdle();
-    collectAfterGrowth();
   }
 
   private openLinks(): void {

@@ -1,6 +1,8 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
+/** The most that a thread's heap may grow before its first major collection. */
+export const maxInitialHeapMb = 64;
 const checkIntervalMs = 500;
 /** The thread is idle if it worked for less than this fraction of the time between two checks. */
 const idleShare = 0.05;
@@ -9,7 +11,7 @@ const maxChecks = 60;
 const growthCheckMs = 10_000;
 const maxGrowth = 1.25;
 /** V8 collects a larger heap by itself, in steps. Doing it at once would stall the thread. */
-const maxCollectedBytes = 64 * 1024 * 1024;
+const maxCollectedBytes = maxInitialHeapMb * 2 ** 20;
 
 type Collect = (options: { type: 'major' | 'minor'; execution: 'sync'; flavor?: 'last-resort' }) => void;
 

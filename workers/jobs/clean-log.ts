@@ -2,7 +2,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { loggerOf } from '#engine/base/logger.ts';
 import { cleanerLimits } from '#engine/base/partition-limits.ts';
 import { systemClock } from '#engine/io/clock.ts';
-import { collectAfterGrowth, collector } from '#engine/io/collect-when-idle.ts';
+import { collector } from '#engine/io/collect-when-idle.ts';
 import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
 import { RealDisk } from '#engine/io/disk/real-disk.ts';
@@ -32,9 +32,6 @@ export interface CleanLogTask {
 /** Messages from the log's owner. */
 export type CleaningCommand =
   { readonly kind: 'stop' } | { readonly kind: 'verdict'; readonly verdict: ReplaceVerdict };
-
-// The thread stays while logs need cleaning, and each job leaves some garbage.
-collectAfterGrowth();
 
 /** Background job: cleans a compacted log, and opens the files itself. */
 export default async function cleanLogJob(task: CleanLogTask): Promise<CleaningReport> {

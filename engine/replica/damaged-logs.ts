@@ -140,10 +140,11 @@ export class DamagedLogs {
     const { metadata, nodeId, host } = this.options;
     const { partitions, runtime } = metadata;
     const { row } = partition.identity;
+    const replicaCount = partitions.replicaCount(row);
     const committedOffset = runtime.highWatermark(row);
     // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power failure may
     // have lost those beyond the recovery point.
-    const isSoleAndDurable = partitions.replicaCount(row) === 1 && log.durability === 'durable';
+    const isSoleAndDurable = replicaCount === 1 && log.durability === 'durable';
     const flushedOffset =
       isFirstOpen && !wasClosedCleanly && !isSoleAndDurable && summary === null
         ? Math.min(committedOffset, runtime.recoveryPoint(row))
@@ -152,8 +153,8 @@ export class DamagedLogs {
     const mustHaveSize = wasClosedCleanly && !isFirstOpen && !mayLackOldestSegments(log, summary);
     const loss = describeLoss(log, flushedOffset, mustHaveSize ? runtime.sizeBytes(row) : 0);
     // No other replica can disagree with a sole one, into whose place an operator may have put another copy.
-    const missing = loss ?? (partitions.replicaCount(row) > 1 ? difference : null);
-    const mayCompare = isFirstOpen && partitions.replicaCount(row) > 1 && host.uncleanRecovery !== undefined;
+    const missing = loss ?? (replicaCount > 1 ? difference : null);
+    const mayCompare = isFirstOpen && replicaCount > 1 && host.uncleanRecovery !== undefined;
     if (missing === null)
       return mayCompare && summary === null ? this.checkUnflushed(partition, log, directory, done) : done(null);
     this.foundBytes.set(partition, log.sizeBytes);
@@ -164,7 +165,7 @@ export class DamagedLogs {
       host.logger.error(fields, 'a log has lost records that no other replica has, and continues without them');
       const lost = { firstOffset: log.logEndOffset, nextOffset: committedOffset };
       if (lost.firstOffset < lost.nextOffset) host.abandoned(partition.identity, lost, 'no replica has them');
-      if (partitions.replicaCount(row) === 1) return log.confirmEnd(done);
+      if (replicaCount === 1) return log.confirmEnd(done);
       // Another replica may still return with them. The next election may be the first one that this log leads in.
       const epochs = { ...log.uncleanEpochs, unclean: partitions.leaderEpoch(row) + 1 };
       return log.setUncleanEpochs(epochs, (error) => (error === null ? log.confirmEnd(done) : done(error)));

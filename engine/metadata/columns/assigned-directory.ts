@@ -10,8 +10,7 @@ export function assignedDirectory(
   row: PartitionRow,
   node: NodeId,
 ): DirectoryId | undefined {
-  const index = partitions.replicaIndex(row, node);
-  return index < 0 ? undefined : partitions.directory(row, index);
+  return partitions.directoryOf(row, node);
 }
 
 /** The index of the assigned directory in `ids`, or -1. */
@@ -61,6 +60,7 @@ export function isDirectoryGone(
 
 /** Whether every replica on another node has been reported as lost; true if there is none. */
 export function areOtherReplicasLost(partitions: PartitionTable, row: PartitionRow, node: NodeId): boolean {
-  const directories = partitions.directories(row);
-  return partitions.replicas(row).every((id, index) => id === node || directories[index] === directoryId.lost);
+  const refs = partitions.assignmentRefs(row);
+  const directories = partitions.directoriesAt(refs.directories);
+  return partitions.listAt(refs.replicas).every((id, index) => id === node || directories[index] === directoryId.lost);
 }

@@ -26,6 +26,8 @@ export class PartitionTable {
   protected readonly heads: Int32Array;
   protected readonly bytes: SharedBytes;
   private readonly rowSnapshot = new Int32Array(rowWords);
+  /** Callers of `assignmentRefs` may still be using the result of `wordsOf`. */
+  private readonly assignmentSnapshot = new Int32Array(rowWords);
 
   constructor(table: TableDescription, heads: SharedArrayBuffer, bytes: SharedBytes) {
     this.table = new SharedTable(table);
@@ -108,11 +110,6 @@ export class PartitionTable {
     return this.listContains(this.table.readInt32(row, partitionColumn.replicas), node);
   }
 
-  /** The node's position among the replicas, or -1. */
-  replicaIndex(row: PartitionRow, node: NodeId): number {
-    return this.bytes.indexOfInt32(this.table.readInt32(row, partitionColumn.replicas), node);
-  }
-
   replicas(row: PartitionRow): NodeId[] {
     return this.listAt(this.table.readInt32(row, partitionColumn.replicas));
   }
@@ -147,18 +144,22 @@ export class PartitionTable {
     return this.directoriesAt(this.table.readInt32(row, partitionColumn.directories));
   }
 
-  /** The directory of the replica at `index` of the replicas; undefined if the row does not name it. */
-  directory(row: PartitionRow, index: number): DirectoryId | undefined {
-    const ref = this.table.readInt32(row, partitionColumn.directories);
-    return 16 * index < this.bytes.lengthOf(ref) ? this.bytes.decodeAt(ref, 16 * index, uuidFromBytes) : undefined;
+  /** The directory of the node's replica; undefined if the row does not name it. */
+  directoryOf(row: PartitionRow, node: NodeId): DirectoryId | undefined {
+    const { replicas, directories } = this.assignmentRefs(row);
+    const at = 16 * this.bytes.indexOfInt32(replicas, node);
+    return at >= 0 && at < this.bytes.lengthOf(directories)
+      ? this.bytes.decodeAt(directories, at, uuidFromBytes)
+      : undefined;
   }
 
-  /** Rows with the same two refs have the same replicas in the same directories. */
+  /**
+   * Rows with the same two refs have the same replicas in the same directories. Both come from one state of the row, or a
+   * reassignment could pair a replica with another's directory.
+   */
   assignmentRefs(row: PartitionRow): { readonly replicas: number; readonly directories: number } {
-    return {
-      replicas: this.table.readInt32(row, partitionColumn.replicas),
-      directories: this.table.readInt32(row, partitionColumn.directories),
-    };
+    const words = this.read(row, this.assignmentSnapshot);
+    return { replicas: words[partitionColumn.replicas], directories: words[partitionColumn.directories] };
   }
 
   directoriesAt(ref: number): DirectoryId[] {

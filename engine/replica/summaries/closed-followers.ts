@@ -98,10 +98,14 @@ export class ClosedFollowers {
   }
 
   private mustAsk(row: PartitionRow): boolean {
+    return this.listenerToAsk(row) !== undefined;
+  }
+
+  private listenerToAsk(row: PartitionRow): WakeListener | undefined {
     const { replicas, listenerFor } = this.options;
     const { summaries, runtime } = replicas.metadata;
     const isUnconfirmed = summaries.has(row, summaryFlag.unconfirmed) || runtime.endDoubt(row) !== endDoubt.none;
-    return (isUnconfirmed || this.isOutOfSync(row)) && listenerFor(row) !== undefined;
+    return isUnconfirmed || this.isOutOfSync(row) ? listenerFor(row) : undefined;
   }
 
   /** A fenced or stopping broker joins no ISR. */
@@ -123,19 +127,17 @@ export class ClosedFollowers {
   }
 
   private *askAll(): Generator<void> {
-    const { replicas, host, listenerFor, open } = this.options;
+    const { replicas, host, open } = this.options;
     while (this.mayAsk) {
       const requests = new Map<WakeListener, Map<PartitionRow, LogSummary>>();
       for (const row of this.asking.begin(sleepLimits.joinsPerRequest, host.clock.monotonicMs())) {
-        const isWanted = replicas.serves(row) && this.mustAsk(row);
-        const summary = isWanted ? this.summaryToSend(row) : null;
-        if (summary === null) {
+        // Another thread may remove the leader at any moment, so it is looked up only once.
+        const listener = replicas.serves(row) ? this.listenerToAsk(row) : undefined;
+        const summary = listener === undefined ? null : this.summaryToSend(row);
+        if (listener === undefined || summary === null) {
           this.asking.remove(row);
-          if (isWanted) open(row);
-          continue;
-        }
-        const listener = listenerFor(row)!;
-        if (listener.state === 'listening')
+          if (listener !== undefined) open(row);
+        } else if (listener.state === 'listening')
           requests.set(listener, (requests.get(listener) ?? new Map()).set(row, summary));
       }
       for (const [listener, summaries] of requests) this.ask(listener, summaries);

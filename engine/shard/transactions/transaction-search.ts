@@ -94,7 +94,8 @@ export class TransactionSearch {
     const count = topicRow < 0 ? 0 : topics.partitionCountOf(topicRow);
     return Array.from({ length: count }, (_, partition) => {
       const row = topics.partitionRow(topicRow, partition);
-      return { partition, row, leader: partitions.leader(row), leaderEpoch: partitions.leaderEpoch(row) };
+      const { leader, leaderEpoch } = partitions.leaderAndIsrOf(row);
+      return { partition, row, leader, leaderEpoch };
     });
   }
 

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { areOtherReplicasLost, assignedDirectory } from '#engine/metadata/columns/assigned-directory.ts';
 import { noFutureLog } from '#engine/metadata/columns/partition-runtime.ts';
 import { RequiredCapacity } from '#engine/metadata/columns/required-capacity.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { TopicRowState } from '#engine/metadata/columns/topic-writer.ts';
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
+import { directoryId } from '#engine/protocol/uuid.ts';
+import { SharedTable } from '#engine/ring/shared-columns.ts';
 import fc from '../../../../support/samples/fast-check.ts';
 import { partitionState } from '../../../../support/worlds/partition-state.ts';
 
@@ -306,4 +309,25 @@ test('iteration visits exactly the rows that have logs, even after a neighbourin
       );
     }),
   );
+});
+
+test("a reassignment during a lookup does not pair a replica with another's directory", (t) => {
+  const { reader, create, update } = pair();
+  const own = uuid();
+  const before = state(1, { replicas: [1, 2], directories: [directoryId.lost, own] });
+  const after = state(1, { replicas: [2, 1], directories: [own, directoryId.lost] });
+  const row = reader.topics.partitionRow(create(topic('orders'), [before]), 0);
+  const { partitions } = reader;
+  const { readInt32 } = SharedTable.prototype;
+  let [offset, isWriting] = [0, false];
+  t.mock.method(SharedTable.prototype, 'readInt32', function (this: SharedTable, at: number, column: number) {
+    const value = readInt32.call(this, at, column);
+    if (isWriting) return value;
+    isWriting = true;
+    update(row, ++offset % 2 === 1 ? after : before, offset);
+    isWriting = false;
+    return value;
+  });
+  assert.equal(assignedDirectory(partitions, row, 2), own);
+  assert.equal(areOtherReplicasLost(partitions, row, 1), false);
 });

@@ -32,11 +32,12 @@ function following(count: number, health = { isFull: false, isHung: false }) {
   const compare = (logs: readonly ClosedLog[], judged: (verdicts: number[]) => void) => requests.push({ logs, judged });
   const listener = { state: 'listening', compare };
   const opened: number[] = [];
+  const leader = { lookupsLeft: Number.POSITIVE_INFINITY };
   const followers = new ClosedFollowers({
     replicas: { metadata, directories, summaries, choice: { ids: [] }, serves: () => true } as never,
     host: { clock, replication: { nodeId: 2, brokers: { activeEpoch: () => 7 } } } as never,
     slices: () => new Slices({ clock, defer: (run) => run() }),
-    listenerFor: () => listener as never,
+    listenerFor: () => (leader.lookupsLeft-- > 0 ? (listener as never) : undefined),
     open: (row) => void opened.push(row),
   });
   /** Gives this verdict on all summaries that are sent next, and returns their partitions. */
@@ -48,7 +49,7 @@ function following(count: number, health = { isFull: false, isHung: false }) {
     });
   };
   for (const row of rows) followers.update(row);
-  return { followers, opened, judge, retry: () => followers.retry(clock.monotonicMs()) };
+  return { followers, leader, opened, judge, retry: () => followers.retry(clock.monotonicMs()) };
 }
 
 test('a follower sends its summary until its leader has confirmed it, and not after later changes', () => {
@@ -78,5 +79,13 @@ test('a follower in a full or hung directory is opened instead, so that its lead
   for (const isFull of [true, false]) {
     const { opened, judge } = following(1, { isFull, isHung: !isFull });
     assert.deepEqual([judge(logVerdict.same), opened], [[], [0]]);
+  }
+});
+
+test('a partition may lose its leader at any moment while the summaries are gathered', () => {
+  for (const lookupsLeft of [0, 1, 2]) {
+    const { leader, opened, judge } = following(2);
+    leader.lookupsLeft = lookupsLeft;
+    assert.deepEqual([judge(logVerdict.same).length, opened], [lookupsLeft, []]);
   }
 });

@@ -3,12 +3,30 @@ import { logLimits } from '../../base/limits.ts';
 import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch-view.ts';
 import { inOrder } from '../common/continuation.ts';
 import { type Finished, LogError } from '../common/log-error.ts';
+import { fileSuffix, offsetFileName, partitionMetadataFileName } from '../files/file-names.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
 import { largestTimestampMs, type Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { missingRecords } from './gaps.ts';
 import { loadIndexes, loadMaxTimestamp } from './index-loader.ts';
 import { findPosition } from './index-lookup.ts';
+
+/**
+ * Without timestamps, segment.ms counts from the creation of the active segment. If it counted from the opening of the log,
+ * a quiet topic would never roll, and so never expire. The producer snapshot at the base offset was written with the
+ * segment or at the close before it, and `partition.metadata` with the first segment.
+ */
+export function loadCreationTime(state: LogState, done: Finished) {
+  const segment = state.activeSegment;
+  if (segment === null || segment.sizeBytes === 0 || segment.firstTimestampMs >= 0) return done(null);
+  const { baseOffset } = segment;
+  const hasSnapshot = state.snapshots.offsets.includes(baseOffset);
+  const name = hasSnapshot ? offsetFileName(baseOffset, fileSuffix.snapshot) : partitionMetadataFileName;
+  return state.disk.modifiedMs(state.files.path(name), (error, modifiedMs) => {
+    if (error === null && modifiedMs > 0) segment.createdMs = Math.min(segment.createdMs, modifiedMs);
+    done(error);
+  });
+}
 
 /** Loads the values that `largestTimestampMs` needs. They may come from the time index, which has no checksum. */
 export function loadLargestTimestamp(state: LogState, segment: Segment, done: Finished) {

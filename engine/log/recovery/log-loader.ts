@@ -34,6 +34,7 @@ import {
   uncleanEpochFileName,
 } from '../files/file-names.ts';
 import { hasFlippedBit, parsePartitionMetadata, partitionMetadataMaxBytes } from '../files/partition-metadata.ts';
+import { loadCreationTime } from '../lookup/segment-age.ts';
 import { scanBatches } from '../segments/batch-scanner.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import { loadCompactionCheckpoint } from '../state/compaction-history.ts';
@@ -120,6 +121,7 @@ export class LogLoader {
         (next) => this.#trim(next),
         ifPresent(compactionFileName, (next) => loadCompactionCheckpoint(state, next)),
         (next) => removeStraySnapshots(state, this.#trustedOffset, next),
+        (next) => loadCreationTime(state, next),
         (next) => restoreProducers(state, this.#trustedOffset, next),
         (next) => this.#noteIfAsClosed(next),
         (next) => writeActiveIndexes(state, next),

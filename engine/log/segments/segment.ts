@@ -67,8 +67,8 @@ export class Segment {
   wasGapReported = false;
   /** Max timestamp of the segment's first batch, from which segment.ms counts; -1 while unknown. */
   firstTimestampMs = -1;
-  /** The wall-clock time at which this process created or opened the segment. */
-  readonly createdMs: number;
+  /** The wall-clock time at which this process created or opened the segment, unless `loadCreationTime` knows better. */
+  createdMs: number;
   /** The wall-clock time of this process's last append; if -1, the file's modification time is used. */
   writtenMs = -1;
   /** The jitter subtracted from segment.ms. */

@@ -367,3 +367,17 @@ test('the files of many small segments are removed in few operations', async (t)
   );
   assert.deepEqual([names(disk, '.deleted'), names(disk, '.log').length], [[], 1]);
 });
+
+test('segment.ms applies to records without timestamps, even if the log is closed between all of them', async () => {
+  const fixture = logFixture();
+  const disk = new SimulatedDisk({ wallMs: () => fixture.clock.nowMs });
+  const counts: number[] = [];
+  for (let highWatermark = 0; highWatermark < 7; highWatermark++) {
+    const log = await openTestLog(disk, fixture, { config: { segmentMs: 1000 }, highWatermark });
+    await appendTo(log, { timestampMs: -1 });
+    counts.push(log.segmentCount);
+    await completed((done) => log.close(done));
+    fixture.clock.advance(400);
+  }
+  assert.deepEqual(counts, [1, 1, 1, 2, 2, 3, 3]);
+});

@@ -28,6 +28,8 @@ export interface CompactionState {
 export interface SourceCompaction extends CompactionState {
   /** Nothing may be purged from this offset on, because a replica is copying it. -1 if none is. */
   readonly retainedOffset: number;
+  /** The size of the log, which only a replica that compares itself gets. It has a tag of its own on the wire. */
+  readonly logBytes?: number | undefined;
 }
 
 /** What one cleaning has relied on, and what it has purged so far. */

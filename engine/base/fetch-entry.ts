@@ -60,9 +60,11 @@ export const fetchEntry = {
   compactedEpoch: 44,
   lossOffset: 45,
   retainedOffset: 47,
+  /** -1 if it is not given. */
+  logBytes: 49,
 } as const;
 
-export const fetchEntryWords = 49;
+export const fetchEntryWords = 51;
 
 export function putCompaction(words: Int32Array, at: number, compaction: SourceCompaction): void {
   words[at + fetchEntry.hasCompaction] = 1;
@@ -74,10 +76,12 @@ export function putCompaction(words: Int32Array, at: number, compaction: SourceC
   words[at + fetchEntry.compactedEpoch] = compaction.compactedEpoch;
   putWide(words, at + fetchEntry.lossOffset, compaction.lossOffset);
   putWide(words, at + fetchEntry.retainedOffset, compaction.retainedOffset);
+  putWide(words, at + fetchEntry.logBytes, compaction.logBytes ?? -1);
 }
 
 export function getCompaction(words: Int32Array, at: number): SourceCompaction | undefined {
   if (words[at + fetchEntry.hasCompaction] !== 1) return undefined;
+  const logBytes = getWide(words, at + fetchEntry.logBytes);
   return {
     generation: words[at + fetchEntry.generation],
     purgedTombstoneOffset: getWide(words, at + fetchEntry.purgedTombstoneOffset),
@@ -87,6 +91,7 @@ export function getCompaction(words: Int32Array, at: number): SourceCompaction |
     compactedEpoch: words[at + fetchEntry.compactedEpoch],
     lossOffset: getWide(words, at + fetchEntry.lossOffset),
     retainedOffset: getWide(words, at + fetchEntry.retainedOffset),
+    logBytes: logBytes < 0 ? undefined : logBytes,
   };
 }
 

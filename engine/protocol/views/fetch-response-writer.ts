@@ -160,7 +160,7 @@ export class FetchResponseWriter {
     this.#snapshotEpoch = epoch;
   }
 
-  /** Sets the extension `compaction`. Omitted before version 12. */
+  /** Sets the extensions `compaction` and `logBytes`. Omitted before version 12. */
   compaction(compaction: SourceCompaction): void {
     this.#compaction = compaction;
   }
@@ -198,7 +198,8 @@ export class FetchResponseWriter {
     const leader = this.#leaderId !== absent || this.#leaderEpoch !== absent;
     const snapshot = this.#snapshotEndOffset !== absent || this.#snapshotEpoch !== absent;
     const compaction = this.#compaction;
-    writer.uvarint((diverging ? 1 : 0) + (leader ? 1 : 0) + (snapshot ? 1 : 0) + (compaction ? 1 : 0));
+    const extensionCount = compaction === undefined ? 0 : compaction.logBytes === undefined ? 1 : 2;
+    writer.uvarint((diverging ? 1 : 0) + (leader ? 1 : 0) + (snapshot ? 1 : 0) + extensionCount);
     if (diverging) {
       beginSmallTag(writer, 0, 13);
       writer.int32(this.#divergingEpoch);
@@ -227,6 +228,8 @@ export class FetchResponseWriter {
   }
 }
 
+const logBytesTag = 0x4d53;
+
 function writeCompaction(writer: Writer, compaction: SourceCompaction): void {
   beginSmallTag(writer, compactionTag, 57);
   writer.int32(compaction.generation);
@@ -238,6 +241,9 @@ function writeCompaction(writer: Writer, compaction: SourceCompaction): void {
   writer.int64Number(compaction.lossOffset);
   writer.int64Number(compaction.retainedOffset);
   writer.uvarint(0);
+  if (compaction.logBytes === undefined) return;
+  beginSmallTag(writer, logBytesTag, 8);
+  writer.int64Number(compaction.logBytes);
 }
 
 function beginSmallTag(writer: Writer, tag: number, sizeBytes: number): void {

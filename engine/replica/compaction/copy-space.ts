@@ -15,8 +15,8 @@ const publishIntervalMs = 1000;
 
 /** The new copies of one shard in one log directory. */
 class RunningCopies {
-  /** The bytes that each partition has reserved, or 0 once its old copy shows what it needs. */
-  readonly reserved = new Map<Partition, number>();
+  /** The size that each copy will have. One that has begun runs for as long as its log has an old copy. */
+  readonly reserved = new Map<Partition, { readonly sizeBytes: number; readonly hasBegun: boolean }>();
   private readonly disk: Disk;
   private readonly host: ReplicaHost;
   private isScheduled = false;
@@ -29,11 +29,10 @@ class RunningCopies {
   /** Tells the other shards how much these copies have yet to write, and returns that. */
   publish(): number {
     let owedBytes = 0;
-    for (const [partition, reservedBytes] of this.reserved) {
-      const old = partition.isOnline ? partition.log.oldCopies.at(-1) : undefined;
-      if (reservedBytes === 0 && old === undefined) this.reserved.delete(partition);
-      // A copy that has outgrown its old one still counts as running.
-      else owedBytes += reservedBytes || Math.max(1, old!.sizeBytes - partition.log.sizeBytes);
+    for (const [partition, { sizeBytes, hasBegun }] of this.reserved) {
+      if (hasBegun && !(partition.isOnline && partition.log.oldCopies.length > 0)) this.reserved.delete(partition);
+      // A copy that has outgrown its reservation still counts as running.
+      else owedBytes += Math.max(1, sizeBytes - (hasBegun ? partition.log.sizeBytes : 0));
     }
     this.disk.health?.setOwedBytes(this.host.shard, owedBytes);
     if (owedBytes > 0 && !this.isScheduled) {
@@ -56,20 +55,21 @@ function copiesOf({ disk, host }: Partition): RunningCopies {
   return running;
 }
 
-/** From now on, the partition's old copy shows what it still needs. That ends a reservation, and lasts through restarts. */
+/** From now on, what the log has copied counts against its reservation. After a restart, that is its old copy's size. */
 export function trackCopy(partition: Partition): void {
   const running = copiesOf(partition);
-  running.reserved.set(partition, 0);
+  const sizeBytes = running.reserved.get(partition)?.sizeBytes ?? partition.log.oldCopies.at(-1)?.sizeBytes ?? 0;
+  running.reserved.set(partition, { sizeBytes, hasBegun: true });
   running.publish();
 }
 
 /** After `reserved`, call `trackCopy` once the log has been set aside, or has not. */
-export async function reserveCopy(partition: Partition): Promise<CopySpace> {
-  const { host, log } = partition;
+export async function reserveCopy(partition: Partition, sizeBytes: number): Promise<CopySpace> {
+  const { host } = partition;
   const disk = partition.disk!;
   const running = copiesOf(partition);
-  const ownBytes = Math.max(1, log.sizeBytes);
-  running.reserved.set(partition, ownBytes);
+  const ownBytes = Math.max(1, sizeBytes);
+  running.reserved.set(partition, { sizeBytes, hasBegun: false });
   // The reservation is published first, so that of two shards at least one sees the other.
   const neededBytes = running.publish() + (disk.health?.owedBytesExcept(host.shard) ?? 0);
   if (await new Promise((done) => checkSpace(host, disk, neededBytes, done))) return 'reserved';

@@ -15,8 +15,14 @@ export function evaluateCompaction(words: Int32Array, at: number, partition: Par
     ? replication.purgeHolds.reportedOffset
     : Number.POSITIVE_INFINITY;
   const isHeld = Number.isFinite(retainedOffset);
-  if (isHeld || fetchOffset < log.compactedOffset || (replicaId === readerId.comparer && log.compactedOffset > 0))
-    putCompaction(words, at, { ...log.forCopies().sourceState, retainedOffset: isHeld ? retainedOffset : -1 });
+  const isComparing = replicaId === readerId.comparer;
+  if (isHeld || fetchOffset < log.compactedOffset || (isComparing && log.compactedOffset > 0)) {
+    putCompaction(words, at, {
+      ...log.forCopies().sourceState,
+      retainedOffset: isHeld ? retainedOffset : -1,
+      logBytes: isComparing ? log.sizeBytes : undefined,
+    });
+  }
 }
 
 /**

@@ -53,13 +53,13 @@ export class SourceCheck {
     const { log, host } = follower.partition;
     if (!isConsistentCompaction(source)) return 'corrupt';
     const disagreement = this.compareOffsets(source);
-    if (disagreement !== null) return this.replicateAgain(disagreement);
+    if (disagreement !== null) return this.replicateAgain(node, disagreement);
     // A transaction that begins later comes with its marker, unless the source purges that one meanwhile.
     const generation = `${node} ${source.generation}`;
     if (log.hasOpenTransaction && source.purgedMarkerOffset > log.logEndOffset && generation !== this.confirmed) {
       const hasMarkers = await this.hasMarkers(host.uncleanRecovery?.peers, node);
       if (hasMarkers === undefined) return 'later';
-      if (!hasMarkers) return this.replicateAgain('markers');
+      if (!hasMarkers) return this.replicateAgain(node, 'markers');
     }
     this.confirmed = generation;
     if (!hasRecords || log.forCopies().hasStateOf(source)) return 'ok';
@@ -83,7 +83,7 @@ export class SourceCheck {
       return 'later';
     }
     const disagreement = this.compareOffsets(compaction);
-    return disagreement === null ? this.compareHistory(peers, leader) : this.replicateAgain(disagreement);
+    return disagreement === null ? this.compareHistory(peers, leader) : this.replicateAgain(leader, disagreement);
   }
 
   /**
@@ -98,7 +98,7 @@ export class SourceCheck {
     if (mustRetry(peers, node, found)) return 'later';
     // The offset of a loss lies beyond the end of every log until the next record is written.
     const hasSameLoss = lossOffset === compactedOffset && found.compaction?.lossOffset === lossOffset;
-    return found.diverging === null || hasSameLoss ? 'ok' : this.replicateAgain('history');
+    return found.diverging === null || hasSameLoss ? 'ok' : this.replicateAgain(node, 'history');
   }
 
   private compareOffsets(source: CompactionState): Disagreement | null {
@@ -132,15 +132,18 @@ export class SourceCheck {
     return true;
   }
 
-  private async replicateAgain(disagreement: Disagreement): Promise<SourceOutcome> {
+  private async replicateAgain(node: NodeId, disagreement: Disagreement): Promise<SourceOutcome> {
     const { follower } = this;
     const { partition } = follower;
     const { host, disk, log, name } = partition;
     const reason = disagreements[disagreement];
+    const found = await host.uncleanRecovery?.peers.probe(node, follower, follower.endOffset, follower.lastEpoch);
     if (!follower.isCurrent) return 'gone';
-    const space = await reserveCopy(partition);
+    // A source that does not tell its size is taken to be as large as this log.
+    const neededBytes = found?.compaction?.logBytes ?? log.sizeBytes;
+    const space = await reserveCopy(partition, neededBytes);
     if (space !== 'reserved') {
-      const fields = { partition: name, reason, directory: disk!.root, neededBytes: log.sizeBytes };
+      const fields = { partition: name, reason, directory: disk!.root, neededBytes };
       if (space !== this.reportedSpace) host.logger[space === 'busy' ? 'info' : 'error'](fields, spaceMessages[space]);
       this.reportedSpace = space;
       return 'later';

@@ -297,6 +297,6 @@ function recordsOf(data: PartitionData | undefined): PeerRecords {
     logStartOffset: Number(data?.logStartOffset ?? -1),
     diverging: epoch < 0 ? null : { epoch, endOffset: Number(endOffset) },
     bytes: new Uint8Array(data?.records ?? []),
-    compaction: data?.compaction,
+    compaction: data?.compaction && { ...data.compaction, logBytes: data.logBytes },
   };
 }

@@ -9,6 +9,7 @@ import { evaluateCompaction } from '#engine/replica/compaction/fetched-compactio
 import type { Partition } from '#engine/replica/partition.ts';
 import { checksum } from '#native/checksum.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
+import { missedTombstone } from './history.ts';
 
 /** The offset from which the leader and its follower in the ISR purge nothing, while a third replica catches up. */
 async function retainedOffsetsWith(policy: string): Promise<number[]> {
@@ -60,4 +61,16 @@ test('a follower outside the ISR holds back purges, and learns of the compaction
 test('a replica that only compares logs learns of any compaction, a consumer of none, and neither holds purges', () => {
   assert.deepEqual(fetchAs(readerId.comparer, 10), { holds: false, getsState: true });
   assert.deepEqual(fetchAs(readerId.consumer, 9), { holds: false, getsState: false });
+});
+
+test("a returning replica asks for room for its leader's log, not for its own", async () => {
+  const history = await missedTombstone();
+  const { cluster, world } = history;
+  const bytesOn = (id: number) => world.files(id).reduce((sum, [, { length }]) => sum + length, 0);
+  assert.notEqual(bytesOn(1), bytesOn(3));
+  cluster.usableBytes = 1;
+  await cluster.restart(3);
+  const waiting = () => cluster.logger.lines.find(({ message }) => message.includes('until a second copy fits'));
+  await cluster.until(() => waiting() !== undefined, 'the replica waits for room');
+  assert.partialDeepStrictEqual(waiting()!.fields, { neededBytes: bytesOn(1) });
 });

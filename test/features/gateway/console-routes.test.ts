@@ -40,8 +40,8 @@ test('groups that read the same partition each show their lag', async () => {
     await sendRequest(`/console/api/groups/${group}/offsets`, { topic: 'orders', to: '10' });
   for (const path of ['/console/api/groups', '/console/api/topics/orders/groups'])
     assert.deepEqual((await sendRequest(path)).map(fieldOf('behind')), [1990, 1990]);
-  const { consumer, consumers } = await sendRequest(`${v3}/consumer-groups/audit`);
-  assert.deepEqual([consumer, typeof consumers.related], [consumers, 'string'], 'the link has its earlier name too');
+  const { consumers } = await sendRequest(`${v3}/consumer-groups/audit`);
+  assert.match(consumers.related, /consumer-groups\/audit\/consumers$/);
 });
 
 /** Follows `before` as the page does, because a slow machine may need several requests. */

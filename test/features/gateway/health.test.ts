@@ -127,7 +127,7 @@ test("a hanging transaction is a problem, and its group's page explains it; a us
   }
 });
 
-test('a check that lacks rights is unknown and passes, and the overview names no hidden topic', async () => {
+test('a check that lacks rights is unknown and fails, and the overview names no hidden topic', async () => {
   await alterCredentials(client, 'monitor', {
     set: [{ mechanism: scramMechanism('SCRAM-SHA-256')!, password: 'secret' }],
   });
@@ -142,7 +142,7 @@ test('a check that lacks rights is unknown and passes, and the overview names no
   assert.match(await get('health/metrics', 'monitor'), /{check="hidden-topics",level="unknown"} 1/);
   await allow('Describe Topic *', 'DescribeConfigs Topic *');
   await untilChecked(
-    0,
+    1,
     /Could not check the coordinators.*Could not check for hanging transactions/s,
     cliOf('monitor'),
   );

@@ -17,12 +17,20 @@ const dependsOnTiming = /lag\w* was number, is null|(warnings|samples|timelines)
 /** This step gives up after two seconds, and on a busy machine the mirror may not have reported by then. */
 const unreported = /^mirror create clash .*: \$\.(problems\[\]|sync)/;
 
+/** An exception that excuses nothing fails the test, because it would hide a later break. */
+const unusedExceptions = new Set(exceptions);
+
+function isExcepted(difference: string): boolean {
+  const exception = exceptions.find((each) => each.test(difference));
+  if (exception !== undefined) unusedExceptions.delete(exception);
+  return exception !== undefined;
+}
+
 function problemsOf({ name, isRepeatable }: Step, current: Outcome): string[] {
   const recorded = recording.get(name);
   assert.ok(recorded, `"${name}" is not recorded; see record.ts`);
-  const now = exceptions.get(name);
-  if (now !== undefined && differences(recorded, current).length === 0) return ['its exception is not needed'];
-  return differences(now ?? recorded, current)
+  return differences(recorded, current)
+    .filter((text) => !isExcepted(`${name}: ${text}`))
     .filter((text) => !unreported.test(`${name}: ${text}`))
     .filter((text) => isRepeatable || !dependsOnTiming.test(text));
 }
@@ -45,11 +53,11 @@ test('commands and routes behave as in the last release, apart from the listed e
     }
   }
   assert.ok(failures.length === 0, failures.join('\n'));
+  assert.deepEqual([...unusedExceptions], [], 'these exceptions are not needed');
 });
 
 test('the script has every recorded step, and a step for every released command and route', () => {
   assert.deepEqual(steps.map(({ name }) => name).sort(), [...recording.keys()].sort());
-  for (const name of exceptions.keys()) assert.ok(recording.has(name), `the exception "${name}" names no step`);
   const exempt = [
     // Route aliases and static documents.
     / \/(kafka\/|contexts\/\{\}\/|assets\/|openapi)/,

@@ -60,6 +60,7 @@ function rowsOf(path: string, text: string): { record: string[]; raw: string; in
       trim: true,
       record_delimiter: ['\r\n', '\n', '\r'],
       relax_column_count: true,
+      relax_quotes: true,
       skip_records_with_empty_values: true,
     }) as unknown as ReturnType<typeof rowsOf>;
   } catch (error) {

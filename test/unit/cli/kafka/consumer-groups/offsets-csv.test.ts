@@ -34,3 +34,9 @@ test('a file that a spreadsheet saved reads like a clean one, and another encodi
   writeFileSync(file, 'größe,orders,0,5', 'latin1');
   assert.throws(() => readOffsetsFile(file, ['größe']), /offsets\.csv is not UTF-8/);
 });
+
+test('a quote inside a field without quotes is part of the name', (t) => {
+  const file = join(tempDirFor(t), 'offsets.csv');
+  writeFileSync(file, 'say "so",orders,0,5\n');
+  assert.deepEqual([...readOffsetsFile(file, ['say "so"']).keys()], ['say "so"']);
+});

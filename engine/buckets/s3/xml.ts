@@ -9,7 +9,8 @@ const parser = new XMLParser({ parseTagValue: false, trimValues: false, htmlEnti
 /** The root element, or null unless the text is complete XML with this root. A proxy may respond with anything. */
 export function rootOf(text: string, name: string): XmlElement | null {
   try {
-    const root = parser.parse(text.trimStart(), true)[name];
+    // S3 declares XML 1.0, but escapes the control characters of keys as only 1.1 allows. The parser would drop them.
+    const root = parser.parse(`<?xml version="1.1"?>${text.trimStart().replace(/^<\?xml[^>]*>/, '')}`, true)[name];
     return typeof root === 'string' ? {} : (root ?? null);
   } catch {
     return null;

@@ -121,3 +121,18 @@ test('the region comes from the AWS profile, unless an environment variable sets
     ['eu-north-1', 'us-west-2', 'us-east-1', 'r'],
   );
 });
+
+test('a listing returns each key as it is stored, even with control characters', async (t) => {
+  const written = ['007', ' a ', '&amp;lt;', 'a&#13;b', 'a&#x1;b', '&#x1F600;'];
+  const entries = written.map((key) => `<Contents><Key>${key}</Key><Size>1</Size></Contents>`).join('');
+  for (const declaration of ['', ' \n<?xml version="1.0" encoding="UTF-8"?>\n']) {
+    const store = await storeWith(t, (_method, _headers, response) => {
+      response.end(`${declaration}<ListBucketResult>${entries}</ListBucketResult>`);
+      return true;
+    });
+    assert.deepEqual(
+      (await store.list('', null)).objects.map(({ key }) => key),
+      ['007', ' a ', '&lt;', 'a\rb', 'a\u0001b', '😀'],
+    );
+  }
+});

@@ -1,5 +1,6 @@
 /** YAML and JSON files as trees whose errors name the file, the line and the field. */
 
+import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
@@ -111,17 +112,23 @@ export class Field {
 
 /** Reads a file whose whole text is one value. Throws CommandError. */
 export function readWholeValue(path: string): string {
-  const text = readText(path);
-  if (isUndecodable(text)) throw new CommandError(`${path} ${notUtf8}`);
+  const { text, isDecoded } = readFile(path);
+  if (!isDecoded) throw new CommandError(`${path} ${notUtf8}`);
   return text;
 }
 
 /** The parser of the text must refuse the values that are not UTF-8. Throws CommandError. */
 export function readText(path: string): string {
+  return readFile(path).text;
+}
+
+/** `isDecoded` means that the whole file is UTF-8, so that a U+FFFD in the text is one that the file has. */
+function readFile(path: string): { readonly text: string; readonly isDecoded: boolean } {
   try {
     const bytes = readAtMost(path, maxFileBytes + 1);
     if (bytes.length > maxFileBytes) throw new Error(`it has more than ${maxFileBytes / 1024 / 1024} MB`);
-    return new TextDecoder().decode(bytes).replace(/\r\n?/g, '\n');
+    const text = new TextDecoder().decode(bytes).replace(/\r\n?/g, '\n');
+    return { text, isDecoded: isUtf8(bytes) && !bytes.includes(0) };
   } catch (error) {
     throw new CommandError(`Cannot read ${path}: ${(error as Error).message}`);
   }
@@ -146,17 +153,18 @@ function readAtMost(path: string, maxBytes: number): Buffer {
 }
 
 /** The documents of a file, without the empty ones. Throws CommandError. */
-export function parseFields(file: string, text: string): Field[] {
+export function readFields(file: string): Field[] {
+  const { text, isDecoded } = readFile(file);
   const lineCounter = new LineCounter();
   // The library's own search for repeated keys takes quadratic time, and its errors would quote secrets.
   const options = { schema: 'failsafe', uniqueKeys: false, prettyErrors: false, lineCounter } as const;
   const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
   return parseAllDocuments(text, options).flatMap(({ errors: [error], contents }) => {
     if (error !== undefined) {
-      const alsoEncoding = isUndecodable(text) ? `. The file ${notUtf8}` : '';
+      const alsoEncoding = isDecoded ? '' : `. The file ${notUtf8}`;
       throw new CommandError(`${file}:${lineAt(error.pos[0])}: ${error.message}${alsoEncoding}`);
     }
-    const root = new TreeBuilder(file, lineAt).field(contents, 'the file', 1);
+    const root = new TreeBuilder(file, lineAt, isDecoded).field(contents, 'the file', 1);
     return root.isAbsent ? [] : [root];
   });
 }
@@ -164,12 +172,14 @@ export function parseFields(file: string, text: string): Field[] {
 class TreeBuilder {
   private readonly file: string;
   private readonly lineAt: (offset: number) => number;
+  private readonly isDecoded: boolean;
   private readonly anchors = new Map<string, { readonly value: Value; readonly valueCount: number }>();
   private valueCount = 0;
 
-  constructor(file: string, lineAt: (offset: number) => number) {
+  constructor(file: string, lineAt: (offset: number) => number, isDecoded: boolean) {
     this.file = file;
     this.lineAt = lineAt;
+    this.isDecoded = isDecoded;
   }
 
   field(node: unknown, name: string, line: number): Field {
@@ -186,7 +196,7 @@ class TreeBuilder {
   private valueOf(node: unknown, here: Field): Value {
     if (isScalar(node)) {
       const text = String(node.value ?? '');
-      if (isUndecodable(text)) here.refuse(notUtf8);
+      if (!this.isDecoded && isUndecodable(text)) here.refuse(notUtf8);
       return node.type === 'PLAIN' && /^(|~|null)$/.test(text) ? null : text;
     }
     if (isSeq(node)) return node.items.map((item) => this.field(item, here.name, this.lineOf(item, here)));
@@ -202,7 +212,7 @@ class TreeBuilder {
     const own = new Map<string, Field>();
     for (const { key, value } of pairs) {
       if (!isScalar(key)) here.refuse('has a key that is not a string');
-      if (isUndecodable(String(key.value))) here.refuse(`has a key that ${notUtf8}`);
+      if (!this.isDecoded && isUndecodable(String(key.value))) here.refuse(`has a key that ${notUtf8}`);
       const field = this.field(value, String(key.value), this.lineOf(key, here));
       if (own.has(field.name)) field.refuse(`appears twice in ${here.name}`);
       own.set(field.name, field);

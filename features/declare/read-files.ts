@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { CommandError } from '../common/command-error.ts';
 import { DesiredState } from './desired-state.ts';
-import { parseFields, readText } from './field.ts';
+import { readFields } from './field.ts';
 import { isJulie, readJulie } from './formats/julie.ts';
 import { isNativeFormat, readNativeFormat } from './formats/own.ts';
 import { isKubernetes, readStrimzi } from './formats/strimzi.ts';
@@ -14,7 +14,7 @@ export function readFiles(paths: readonly string[], secrets?: string): DesiredSt
   const declared = new DesiredState();
   const files = paths.flatMap((path) => filesIn(path, /\.ya?ml$/i) ?? path);
   for (const file of files) {
-    for (const root of parseFields(file, readText(file))) {
+    for (const root of readFields(file)) {
       if (isKubernetes(root)) readStrimzi(root, declared, secrets);
       else if (isJulie(root)) readJulie(root, declared);
       else readNativeFormat(root, declared);
@@ -34,9 +34,7 @@ export function readFiles(paths: readonly string[], secrets?: string): DesiredSt
 /** False only for a file that is readable and clearly something else, such as a schema. */
 function mayDeclare(file: string): boolean {
   try {
-    return parseFields(file, readText(file)).some(
-      (root) => root.isMap && (isKubernetes(root) || isJulie(root) || isNativeFormat(root)),
-    );
+    return readFields(file).some((root) => root.isMap && (isKubernetes(root) || isJulie(root) || isNativeFormat(root)));
   } catch (error) {
     if (error instanceof CommandError) return true;
     throw error;

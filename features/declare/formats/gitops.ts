@@ -1,7 +1,7 @@
 /** Translates kafka-gitops services, roles and custom ACLs into the same ACLs that kafka-gitops creates. */
 import { clusterName, wildcard } from '#engine/security/acl-codes.ts';
 import type { DesiredState } from '../desired-state.ts';
-import { Field, parseFields, readText } from '../field.ts';
+import { Field, readFields } from '../field.ts';
 import { addAcls, principalOf, resourceTypes } from './parts.ts';
 
 /** `settings.files` puts sections into files of their own. */
@@ -9,7 +9,7 @@ export function withNamedFiles(root: Field): Field {
   const sections = new Map(root.entries());
   for (const [name, file] of Object.entries(root.get('settings').get('files').only('topics', 'services', 'users'))) {
     if (file.isAbsent) continue;
-    const [other] = parseFields(file.path(), readText(file.path()));
+    const [other] = readFields(file.path());
     const entries = new Map(root.get(name).entries());
     for (const [key, field] of other?.only(name)[name].entries() ?? []) {
       if (entries.has(key)) field.refuse(`is declared twice; see also ${entries.get(key)!.place}`);

@@ -76,6 +76,17 @@ test('lines may end in CR, and a secret ends before its trailing blank lines', (
   assert.throws(() => secretInFile(path).read(), /secret is not UTF-8/);
 });
 
+test('a file in UTF-8 may hold U+FFFD, as the export of a schema can', () => {
+  const withValue = (value: string) => `topics: {a: {configs: {note: "${value}"}}}`;
+  assert.deepEqual(read(withValue('\ufffd')), read(withValue('\\uFFFD')));
+  assert.throws(() => read(Buffer.from(withValue('ü'), 'latin1')), /:1: note is not UTF-8/);
+  const path = join(home, 'secret');
+  writeFileSync(path, 'a\ufffd');
+  assert.equal(secretInFile(path).read(), 'a\ufffd');
+  writeFileSync(path, 'a', 'utf16le');
+  assert.throws(() => secretInFile(path).read(), /secret is not UTF-8/);
+});
+
 test('a rejection names the line and the cause, and shows no password', () => {
   const laughs = Array.from({ length: 12 }, (_, at) => `a${at + 1}: &a${at + 1} [${`*a${at}, `.repeat(9)}]`);
   const errors: [string | Uint8Array, RegExp][] = [

@@ -25,6 +25,7 @@ test("the registry's responses and errors have the content type that the caller 
     ['Application/JSON; charset=utf-8', json],
     [`${json}, text/plain, */*`, json],
     [`${vendor}, application/vnd.schemaregistry+json, ${json}`, vendor],
+    [`${json}, ${vendor}`, json],
     [`${vendor};q=0.5, ${json}`, json],
     [`${json};q=0`, vendor],
     [`${vendor};q=0, application/*`, 'application/vnd.schemaregistry+json'],

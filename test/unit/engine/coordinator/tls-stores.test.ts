@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { expiryWarnings } from '#engine/base/certificate-expiry.ts';
+import { clientPrefix } from '#engine/base/mirror.ts';
 import type { CertificateExpiry, StoreWarning } from '#engine/base/tls.ts';
 import { TlsStores } from '#engine/coordinator/tls-stores.ts';
 import { threadTls } from '#engine/io/net/native-tls.ts';
@@ -218,4 +219,20 @@ test('a node without any certificate reports an unreadable truststore', async (t
   };
   const unreadable = 'oauth.jwks.endpoint.uri="https://127.0.0.1:1" oauth.ssl.truststore.location="/absent"';
   assert.match((await warningsWith(unreadable)).join(), /^the certificates of .* cannot be read: .*absent/);
+});
+
+test("the date of a node's last certificate is no longer reported once its mirror is deleted", async (t) => {
+  const { seen, stores } = await start(
+    t,
+    {},
+    { 'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT' },
+  );
+  const datesWith = async (clusterWide: ReadonlyMap<string, string>): Promise<number> => {
+    stores.imageChanged({ configs: (_type, name) => (name === '' ? clusterWide : new Map()) });
+    await stores.settled;
+    return seen.dated.length;
+  };
+  const properties = JSON.stringify({ 'ssl.truststore.certificates': root.certificate });
+  assert.equal(await datesWith(new Map([[`${clientPrefix}east`, properties]])), 1);
+  assert.equal(await datesWith(new Map()), 0);
 });

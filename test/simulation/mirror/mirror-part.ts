@@ -15,6 +15,7 @@ import type { AlterMirroredLogsRequest } from '#engine/protocol/generated/write-
 import type { MirroredLog, WriteTxnMarkersResponse } from '#engine/protocol/generated/write-txn-markers-response.js';
 import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
 import type { MirroredTopicReport } from '#engine/protocol/mirror-report.ts';
+import { privateApiKey } from '#engine/protocol/private-api-keys.ts';
 import type { Destination } from '#features/mirror/fetch/clusters.ts';
 import { MirrorFetchers } from '#features/mirror/fetch/fetchers.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -35,7 +36,7 @@ export async function alterLogs(
 ): Promise<readonly MirroredLog[] | null> {
   const timeoutMs = request.action === mirrorAction.append ? fetcherWriteLimits.waitMs : 1000;
   const alterMirroredLogs = { mirror: mirrorName, timeoutMs, ...request };
-  const response = await connections.send<WriteTxnMarkersResponse>(node, apiKey.WriteTxnMarkers, 1, {
+  const response = await connections.send<WriteTxnMarkersResponse>(node, privateApiKey.AlterMirroredLogs, 2, {
     alterMirroredLogs,
   });
   return response === null ? null : response.mirroredLogs!.partitions;

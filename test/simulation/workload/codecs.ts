@@ -1,5 +1,5 @@
 import { decidedApis, loadCall } from '#engine/controller/api-calls.ts';
-import { apiTable } from '#engine/protocol/api-table.ts';
+import { apiTable, privateApiTable } from '#engine/protocol/api-table.ts';
 import type { MessageCodec } from '#engine/protocol/types.ts';
 
 interface Codecs {
@@ -10,7 +10,7 @@ interface Codecs {
 const loaded = new Map<number, Codecs>();
 
 /** Load all codecs up front, because imports use the real disk, which runs outside simulated time. */
-for (const row of apiTable) {
+for (const row of [...apiTable, ...privateApiTable]) {
   const [request, response] = await Promise.all([row.loadRequest(), row.loadResponse()]);
   loaded.set(row.key, { request, response });
 }

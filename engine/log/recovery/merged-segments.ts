@@ -12,7 +12,7 @@ import { fileSuffix } from '../files/file-names.ts';
 import { offsetIndexEntryBytes } from '../indexes/offset-index.ts';
 import { timeIndexEntryBytes } from '../indexes/time-index.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
-import type { Segment } from '../segments/segment.ts';
+import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { readLastEntry } from './loss-evidence.ts';
 import { removeDurably } from './recovery.ts';
@@ -40,7 +40,7 @@ export function setAsideMergedSegments(state: LogState, durableOffset: number, d
   });
 }
 
-/** The end offset of a segment whose batches certainly reach beyond `nextOffset`; otherwise -1. */
+/** The offset that a segment's batches certainly reach, if they seem to reach beyond `nextOffset`; otherwise -1. */
 function overlapEndOf(state: LogState, segment: Segment, nextOffset: number, done: LogDone<number>): void {
   readLastEntry(state, segment.path(fileSuffix.offsetIndex), offsetIndexEntryBytes, (indexError, entry) => {
     if (indexError !== null) return done(indexError, -1);
@@ -57,9 +57,10 @@ function overlapEndOf(state: LogState, segment: Segment, nextOffset: number, don
     return scanBatches(state.disk, request, visit, (error, _endBytes, outcome) => {
       if (error !== null || outcome !== 'end' || endOffset <= nextOffset) return done(error, -1);
       const isIndexed = segment.baseOffset + (entry?.getInt32(0) ?? -1) === endOffset - 1;
-      if (minEndOffset > nextOffset || isIndexed) return done(null, endOffset);
+      const isContiguous = state.segments[segmentIndexFor(state.segments, endOffset)].baseOffset === endOffset;
+      if (isIndexed || (minEndOffset > nextOffset && isContiguous)) return done(null, endOffset);
       return readLastEntry(state, segment.path(fileSuffix.timeIndex), timeIndexEntryBytes, (timeError, time) =>
-        done(timeError, segment.baseOffset + (time?.getInt32(8) ?? -1) === endOffset - 1 ? endOffset : -1),
+        done(timeError, segment.baseOffset + (time?.getInt32(8) ?? -1) === endOffset - 1 ? endOffset : minEndOffset),
       );
     });
   });

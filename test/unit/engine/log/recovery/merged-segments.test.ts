@@ -9,7 +9,13 @@ import { writeInt64 } from '#engine/protocol/records/big-endian.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { checksum } from '#native/checksum.ts';
 import { cleanTestLog, jobsOver } from '../../../../support/worlds/cleaning-jobs.ts';
-import { logFixture, openTestLog, readFrom, type TestLogOptions } from '../../../../support/worlds/log-fixture.ts';
+import {
+  appendTo,
+  logFixture,
+  openTestLog,
+  readFrom,
+  type TestLogOptions,
+} from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
 type Files = Record<string, Uint8Array>;
@@ -94,4 +100,46 @@ test('an overlap beyond the durable records is left to recovery, because a crash
   const { files } = await copiedInTwoPasses(String);
   const { log, strayOffsets } = await open(files, { cleanShutdown: false, highWatermark: 1 });
   assert.deepEqual([log.segmentCount, strayOffsets], [1, []]);
+});
+
+test('a corrupt base offset in a merged segment displaces only the segments that it certainly covers', async () => {
+  const { files } = await copiedInTwoPasses(String);
+  // Only the first three records were merged, so the segment at offset 3 has the only copy of its record.
+  const batches = splitBatches(files[segmentPath(0)]).slice(0, 3);
+  writeInt64(batches[2], 0, 2 + 16);
+  files[segmentPath(0)] = Buffer.concat(batches);
+  assert.deepEqual((await open(files)).strayOffsets, [1, 2]);
+});
+
+test('a merged segment needs no index if it overlaps in any case, and ends where another one begins', async () => {
+  const { files } = await copiedInTwoPasses(String);
+  const batches = splitBatches(files[segmentPath(0)]);
+  files[segmentPath(0)] = Buffer.concat([batches[0], batches[1], batches.at(-1)!]);
+  delete files[segmentPath(0).replace('.log', '.timeindex')];
+  assert.deepEqual((await open(files)).strayOffsets, [1, 2, 3]);
+});
+
+test('a merged segment with a corrupt batch displaces no segment, which may have the only intact copy', async () => {
+  const { files } = await copiedInTwoPasses(String);
+  const batch = splitBatches(files[segmentPath(0)])[3];
+  batch[batch.length - 1] ^= 1;
+  assert.deepEqual((await open(files)).strayOffsets, []);
+});
+
+test('the search for overlaps reads no time index of an intact log', async () => {
+  const fixture = logFixture();
+  const readPaths = new Set<string>();
+  const disk = new SimulatedDisk({
+    fault: ({ kind, path }) => {
+      if (kind === 'read') readPaths.add(path);
+      return null;
+    },
+  });
+  const log = await openTestLog(disk, fixture, { config });
+  for (let count = 0; count < 3; count++) await appendTo(log, { timestampMs: 1000 + 10 * count });
+  await completed((done) => log.close(done));
+  readPaths.clear();
+  await openTestLog(disk, fixture, { config, highWatermark: 3 });
+  assert.ok(readPaths.has(segmentPath(0)));
+  assert.ok(!readPaths.has(segmentPath(0).replace('.log', '.timeindex')));
 });

@@ -2,7 +2,7 @@
 import { logLimits } from '../../base/limits.ts';
 import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch-view.ts';
 import { inOrder } from '../common/continuation.ts';
-import { type Finished, LogError } from '../common/log-error.ts';
+import { type Finished, isUnusableFile, LogError } from '../common/log-error.ts';
 import { fileSuffix, offsetFileName, partitionMetadataFileName } from '../files/file-names.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
 import { largestTimestampMs, type Segment } from '../segments/segment.ts';
@@ -23,8 +23,10 @@ export function loadCreationTime(state: LogState, done: Finished) {
   const hasSnapshot = state.snapshots.offsets.includes(baseOffset);
   const name = hasSnapshot ? offsetFileName(baseOffset, fileSuffix.snapshot) : partitionMetadataFileName;
   return state.disk.modifiedMs(state.files.path(name), (error, modifiedMs) => {
-    if (error === null && modifiedMs > 0) segment.createdMs = Math.min(segment.createdMs, modifiedMs);
-    done(error);
+    // The log can do without either file, and so without its time.
+    if (error !== null) return done(isUnusableFile(error) ? null : error);
+    if (modifiedMs > 0) segment.createdMs = Math.min(segment.createdMs, modifiedMs);
+    return done(null);
   });
 }
 

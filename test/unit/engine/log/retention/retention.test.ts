@@ -381,3 +381,18 @@ test('segment.ms applies to records without timestamps, even if the log is close
   }
   assert.deepEqual(counts, [1, 1, 1, 2, 2, 3, 3]);
 });
+
+test('segment.ms counts from the opening of a log if the creation time of its segment is unknown or unreadable', async () => {
+  for (const failure of [null, { code: 'EIO' } as const]) {
+    const fixture = logFixture();
+    // The files of this disk have no times.
+    const disk = new SimulatedDisk({ fault: ({ kind }) => (kind === 'modifiedMs' ? failure : null) });
+    for (const highWatermark of [0, 1]) {
+      const log = await openTestLog(disk, fixture, { config: { segmentMs: 1000 }, highWatermark });
+      await appendTo(log, { timestampMs: -1 });
+      assert.equal(log.segmentCount, 1);
+      await completed((done) => log.close(done));
+      fixture.clock.advance(2000);
+    }
+  }
+});

@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import fs, { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { openDirectories, readCleanShutdown } from '#engine/coordinator/log-directories.ts';
 import { markRunning, removeRunningMarker, runningMarkerName } from '#engine/coordinator/running-marker.ts';
 import { systemClock } from '#engine/io/clock.ts';
+import { mountIdentityOf } from '#engine/io/disk/mount-identity.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { directoryReader } from '#native/read-directory.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 
@@ -24,7 +28,7 @@ async function epochIn(path: string, changed?: () => void): Promise<number> {
 }
 
 test('the epoch left by a killed process is valid, except after a reboot or in a copied directory', {
-  skip: !existsSync('/proc/sys/kernel/random/boot_id'),
+  skip: !existsSync('/proc/sys/kernel/random/boot_id') || mountIdentityOf(tmpdir()) === undefined,
 }, async (t) => {
   const path = tempDirFor(t);
   const marker = join(path, runningMarkerName);
@@ -44,6 +48,20 @@ test('the epoch left by a killed process is valid, except after a reboot or in a
     writeFileSync(marker, damaged);
     assert.equal(await epochIn(path), -1, damaged);
   }
+});
+
+test('the epoch left by a killed process is not valid if the system cannot identify the mount', async (t) => {
+  const path = tempDirFor(t);
+  writeFileSync(join(path, 'meta.properties'), 'version=1\n');
+  const { realpathSync } = fs;
+  t.mock.method(fs, 'realpathSync', (link: string) => (link.startsWith('/sys/') ? 'unlisted' : realpathSync(link)));
+  if (directoryReader !== null) t.mock.method(directoryReader, 'uniqueMountId', () => -1);
+  syncBuiltinESMExports();
+  t.after(() => {
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+  });
+  assert.equal(await epochIn(path, () => {}), -1);
 });
 
 test('the running marker of a failed directory is removed without errors', async (t) => {

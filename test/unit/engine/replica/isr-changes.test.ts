@@ -84,3 +84,11 @@ test('a stream of expansions shares ten requests a second, which delays no shrin
   clock.advance(0);
   assert.deepEqual([sent, answered], [14, 1003 + 8192]);
 });
+
+test('the changes that are due together set one timer', (t) => {
+  const clock = new SteppedClock();
+  const schedule = t.mock.method(clock, 'schedule');
+  const changes = new IsrChanges({ nodeId: 1, clock, brokerEpoch: () => 5, send: () => {} });
+  for (let count = 0; count < 3; count++) changes.ask(() => null, assert.fail as never);
+  assert.equal(schedule.mock.callCount(), 1);
+});

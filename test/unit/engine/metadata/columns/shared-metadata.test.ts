@@ -331,3 +331,12 @@ test("a reassignment during a lookup does not pair a replica with another's dire
   assert.equal(assignedDirectory(partitions, row, 2), own);
   assert.equal(areOtherReplicasLost(partitions, row, 1), false);
 });
+
+test('a node that has no replica has no directory', () => {
+  const { reader, create } = pair();
+  const own = uuid();
+  const topicRow = create(topic('orders'), [state(1, { directories: [own] })]);
+  const row = reader.topics.partitionRow(topicRow, 0);
+  assert.equal(assignedDirectory(reader.partitions, row, 1), own);
+  assert.equal(assignedDirectory(reader.partitions, row, 2), undefined);
+});

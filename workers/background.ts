@@ -21,7 +21,7 @@ import { keepsCodec } from '#engine/log/validation/validate-batch.ts';
 import { topicOf } from '#engine/log/validation/validation-types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { batchCodec } from '#engine/protocol/records/batch-view.ts';
-import type { BatchJobs } from '#engine/replica/host.ts';
+import type { BatchJobs } from '#engine/replica/common/host.ts';
 import { NodeTotal } from '#engine/threads/node-total.ts';
 import { compression } from '#native/compression.ts';
 import { BatchGroups } from './batch-groups.ts';

@@ -27,7 +27,7 @@ export const cleanerLimits = {
   descriptors: 8,
 } as const;
 
-/** Moves of logs between directories (engine/replica/log-moves). */
+/** Moves of logs between directories (engine/replica/moving/log-moves). */
 export const moveLimits = {
   /** The read size for copying, regardless of `replica.fetch.max.bytes`. Larger batches are copied individually. */
   copyBytes: mib,
@@ -54,7 +54,7 @@ export const producerLimits = {
   max: 1_000_000,
 } as const;
 
-/** New producers whose first batch was refused (engine/replica/rejected-producers). */
+/** New producers whose first batch was refused (engine/replica/appending/rejected-producers). */
 export const refusedProducerLimits = {
   /** Beyond this limit the producer that was refused longest ago is forgotten. */
   perPartition: 1000,
@@ -64,7 +64,7 @@ export const refusedProducerLimits = {
   afterRestartMs: 5000,
 } as const;
 
-/** DeleteRecords that wait for followers (engine/replica/waiting-deletions). */
+/** DeleteRecords that wait for followers (engine/replica/leading/waiting-deletions). */
 export const deletionLimits = {
   waitingPerPartition: 1000,
   /** The polling interval for broker liveness and the progress of future logs, which have no notifications. */
@@ -109,7 +109,7 @@ export function openPartitionBudget(memoryBytes: number, shards: number): number
   return Math.min(Math.max(affordable, minOpenPartitions), maxOpenPartitions);
 }
 
-/** Idle partitions with other replicas (engine/replica/sleep). */
+/** Idle partitions with other replicas (engine/replica/sleeping). */
 export const sleepLimits = {
   /** A fetcher whose partitions all sleep sends a request this often, well within `connections.max.idle.ms`. */
   keepAliveMs: 10_000,
@@ -152,7 +152,7 @@ export const sleepLimits = {
   lingerMs: 3000,
 } as const;
 
-/** Summaries of closed logs (engine/replica/summaries). */
+/** Summaries of closed logs (engine/replica/storage/shard-summaries). */
 export const summaryLimits = {
   /** A file handle has one write in flight, which may take a turn. So each shard has this many of a summary file. */
   writersPerDirectory: 16,

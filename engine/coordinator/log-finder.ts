@@ -13,7 +13,7 @@ import {
 import { unknownSize } from '../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { metadataTopicName } from '../quorum/partition-raft-log.ts';
-import { lostDirectory } from '../replica/log-directory.ts';
+import { lostDirectory } from '../replica/common/log-directory.ts';
 import type { CheckpointedOffsets, LogCheckpoints } from './log-checkpoints.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';
 import { inheritSummaries, type SummaryStart } from './log-summaries.ts';

@@ -20,7 +20,7 @@ import { endDoubt } from '../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { summaryFlag } from '../metadata/columns/summary-table.ts';
 import { directoryId as specialDirectory } from '../protocol/uuid.ts';
-import { directoryWord } from '../replica/log-directory.ts';
+import { directoryWord } from '../replica/common/log-directory.ts';
 import type { NodeDirectory } from './log-directories.ts';
 
 /** The slots of eight million logs. */

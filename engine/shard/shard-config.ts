@@ -14,8 +14,8 @@ import { type TopicConfig, topicConfig } from '../metadata/config/topic-config.t
 import type { BrokerConfigs } from '../metadata/delta.ts';
 import { withInheritedDurability } from '../metadata/durable-topics.ts';
 import { noRetention, remoteMetadataTopic } from '../metadata/image/states.ts';
-import type { TopicSettings } from '../replica/host.ts';
-import { throttledPartitions } from '../replica/throttle.ts';
+import type { TopicSettings } from '../replica/common/host.ts';
+import { throttledPartitions } from '../replica/leading/throttle.ts';
 
 /** Decodes a topic's overrides from the bytes in its row. */
 export type OverridesDecoder = (bytes: Uint8Array) => ReadonlyMap<string, string>;

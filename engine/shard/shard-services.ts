@@ -16,7 +16,7 @@ import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { errorCode } from '../protocol/errors.ts';
-import { lostDirectory } from '../replica/log-directory.ts';
+import { lostDirectory } from '../replica/common/log-directory.ts';
 import type { CredentialTable } from '../security/sasl/credential-table.ts';
 import type { BrokerCalls } from './broker-calls.ts';
 import type { Forwarder } from './controller/forwarder.ts';

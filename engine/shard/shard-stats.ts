@@ -1,6 +1,6 @@
 import type { ThreadIndex } from '../base/brands.ts';
 import type { Connections } from '../connections/connections.ts';
-import type { ShardReplicas } from '../replica/shard-replicas.ts';
+import type { ShardReplicas } from '../replica/manager/shard-replicas.ts';
 import type { ArenaStats } from '../ring/arena.ts';
 import type { Service } from '../threads/link.ts';
 import type { Mesh } from '../threads/mesh.ts';

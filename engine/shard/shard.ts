@@ -13,9 +13,9 @@ import { type SegmentMessage, SharedMetadata } from '../metadata/columns/shared-
 import type { ClusterView, ShardDelta } from '../metadata/delta.ts';
 import { Metrics } from '../metrics/metrics.ts';
 import { recordShardGauges } from '../metrics/shard-gauges.ts';
-import type { CheckpointFiles } from '../replica/host.ts';
+import type { CheckpointFiles } from '../replica/common/host.ts';
+import type { ShardReplicas } from '../replica/manager/shard-replicas.ts';
 import type { LastStop } from '../replica/recovery/unclean-recovery.ts';
-import type { ShardReplicas } from '../replica/shard-replicas.ts';
 import { Sleeper } from '../ring/wait.ts';
 import { CredentialTable } from '../security/sasl/credential-table.ts';
 import type { SaslListeners } from '../security/sasl/sasl-listeners.ts';

@@ -1,7 +1,7 @@
 import type { PartitionLog } from '../../log/partition-log.ts';
 import type { ValidationConfig } from '../../log/validation/validation-types.ts';
-import type { Append } from '../append.ts';
-import type { PartitionIdentity } from '../partition-identity.ts';
+import type { Append } from '../appending/append.ts';
+import type { PartitionIdentity } from '../common/partition-identity.ts';
 
 /** What delayed records need from their partition. */
 export interface DelayTarget {

@@ -3,7 +3,7 @@ import type { Timer } from '../../base/clock.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
-import type { ReplicaHost } from '../host.ts';
+import type { ReplicaHost } from '../common/host.ts';
 import { encodeDelayState } from './delay-file.ts';
 import { DelayState } from './delay-state.ts';
 import type { DelayTarget, InternalAppends } from './delay-target.ts';

@@ -1,7 +1,7 @@
 import { restoreEpochStep } from '../../base/restore.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import type { Assignment } from '../leadership.ts';
-import type { Partition } from '../partition.ts';
+import type { Assignment } from '../leading/leadership.ts';
+import type { Partition } from '../partition/partition.ts';
 
 type Raise =
   | { readonly state: 'requested'; readonly partitionEpoch: number }

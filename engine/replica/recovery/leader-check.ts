@@ -1,10 +1,10 @@
 import { Backoff } from '../../base/backoff.ts';
 import type { NodeId } from '../../base/brands.ts';
 import { pause } from '../../base/pause.ts';
-import type { FollowedPartition, ReplicationOutcome } from '../follower.ts';
-import { ForkCheck, type ForkFinding, maxFailedAttempts } from './fork-check.ts';
-import type { PeerLogs } from './peer-logs.ts';
-import { adoptUncleanEpochs } from './unclean-history.ts';
+import { ForkCheck, type ForkFinding, maxFailedAttempts } from '../comparing/fork-check.ts';
+import type { PeerLogs } from '../comparing/peer-logs.ts';
+import { adoptUncleanEpochs } from '../comparing/unclean-history.ts';
+import type { FollowedPartition, ReplicationOutcome } from '../following/follower.ts';
 
 const firstRetryMs = 50;
 const maxRetryMs = 1000;

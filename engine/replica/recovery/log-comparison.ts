@@ -5,12 +5,12 @@ import type { LogDurability } from '../../log/log-status.ts';
 import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.ts';
-import { FollowedPartition } from '../follower.ts';
-import type { Partition } from '../partition.ts';
-import { ForkCheck } from './fork-check.ts';
-import type { ComparedLog } from './lookup-queue.ts';
-import type { PeerEnd, PeerLogs, PeerRecords } from './peer-logs.ts';
-import { adoptUncleanEpochs } from './unclean-history.ts';
+import { ForkCheck } from '../comparing/fork-check.ts';
+import type { ComparedLog } from '../comparing/lookup-queue.ts';
+import type { PeerEnd, PeerLogs, PeerRecords } from '../comparing/peer-logs.ts';
+import { adoptUncleanEpochs } from '../comparing/unclean-history.ts';
+import { FollowedPartition } from '../following/follower.ts';
+import type { Partition } from '../partition/partition.ts';
 
 export interface ComparisonOptions {
   readonly partition: Partition;

@@ -4,15 +4,15 @@ import { DiskError } from '../../base/disk.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import type { UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
 import type { ReplicaWaits } from '../../protocol/scrub-report.ts';
-import { confirmEnd } from '../damaged-logs.ts';
-import type { FollowedPartition } from '../follower.ts';
-import type { Assignment } from '../leadership.ts';
-import type { Partition } from '../partition.ts';
+import { type PeerCalls, PeerLogs } from '../comparing/peer-logs.ts';
+import { raiseUncleanEpochs } from '../comparing/unclean-history.ts';
+import type { FollowedPartition } from '../following/follower.ts';
+import type { Assignment } from '../leading/leadership.ts';
+import type { Partition } from '../partition/partition.ts';
+import { confirmEnd } from '../storage/damaged-logs.ts';
 import { EpochRaises } from './epoch-raises.ts';
 import { awaitUncleanEpochs, checkAgainstLeader, rewindEmptyLog } from './leader-check.ts';
 import { LogComparison } from './log-comparison.ts';
-import { type PeerCalls, PeerLogs } from './peer-logs.ts';
-import { raiseUncleanEpochs } from './unclean-history.ts';
 
 export interface UncleanRecoveryOptions {
   readonly calls: PeerCalls;

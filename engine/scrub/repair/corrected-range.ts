@@ -7,7 +7,7 @@ import { suspectBits } from '../../log/scrub/suspect-bits.ts';
 import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
-import type { ReplicaHost } from '../../replica/host.ts';
+import type { ReplicaHost } from '../../replica/common/host.ts';
 
 /** Kept small, because the search runs on a shard's thread. */
 export const maxCorrectedBytes = 2 * 1024 * 1024;

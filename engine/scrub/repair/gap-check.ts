@@ -6,7 +6,7 @@ import { readEndTransactionMarker } from '../../log/producers/control-record.ts'
 import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { isLegacyBatch } from '../../protocol/records/old-batches.ts';
-import type { Partition } from '../../replica/partition.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
 import { ReplicaCopies } from './replica-copies.ts';
 import type { RepairContext } from './segment-repair.ts';
 

@@ -3,7 +3,7 @@
 import type { SegmentFindings } from '../../log/scrub/verification.ts';
 import type { CorruptRange, OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import * as view from '../../protocol/records/batch-view.ts';
-import type { Partition } from '../../replica/partition.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
 import { marksLoss } from './made-batches.ts';
 
 /** A larger range is not held in memory, so its segment is rewritten. */

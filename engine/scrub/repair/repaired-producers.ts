@@ -1,4 +1,4 @@
-import { quiesce } from '../../replica/quiesce.ts';
+import { quiesce } from '../../replica/partition/quiesce.ts';
 import type { RepairContext, RepairOutcome } from './segment-repair.ts';
 
 /** Requests wait for at most this long before the replay begins. */

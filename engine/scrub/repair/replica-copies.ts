@@ -5,7 +5,7 @@ import type { FetchStrayResponse } from '../../protocol/generated/offset-for-lea
 import * as view from '../../protocol/records/batch-view.ts';
 import { isIntactStoredBatch, StoredHeader, storedLastOffset } from '../../protocol/records/old-batches.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
-import type { Partition } from '../../replica/partition.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
 
 export interface FetchedCopy {
   readonly errorCode: number;

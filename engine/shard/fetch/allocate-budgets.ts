@@ -1,6 +1,6 @@
-import { atLeastOneBatch, fetchEntry } from '../../base/fetch-entry.ts';
 import { limits } from '../../base/limits.ts';
 import type { FetchPartition } from '../../broker/fetch-partition.ts';
+import { atLeastOneBatch, fetchEntry } from '../../replica/reading/fetch-entry.ts';
 import type { SessionFetch } from './session-fetch.ts';
 
 /** Walks the targets of a round in the session's order, with the entry of each. */

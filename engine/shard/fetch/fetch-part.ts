@@ -1,8 +1,8 @@
 import type { ThreadIndex } from '../../base/brands.ts';
-import { fetchEntry, fetchEntryWords, getCompaction } from '../../base/fetch-entry.ts';
 import { getWide, putWide } from '../../base/words.ts';
 import type { FetchPartition } from '../../broker/fetch-partition.ts';
-import type { FetchGroup } from '../../replica/fetch-group.ts';
+import { fetchEntry, fetchEntryWords, getCompaction } from '../../replica/reading/fetch-entry.ts';
+import type { FetchGroup } from '../../replica/reading/fetch-group.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
 import type { MeshLink } from '../../threads/mesh.ts';
 import type { SessionFetch } from './session-fetch.ts';
@@ -16,7 +16,7 @@ export class FetchPart {
   readonly fetch: SessionFetch;
   readonly thread: ThreadIndex;
   readonly targets: FetchPartition[] = [];
-  /** The entries (engine/base/fetch-entry.ts) lie in `words` from `base` on. */
+  /** The entries (engine/replica/reading/fetch-entry.ts) lie in `words` from `base` on. */
   words: Int32Array = noWords;
   base = 0;
   /** Reads the partitions if this thread owns them. */

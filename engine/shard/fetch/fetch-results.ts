@@ -1,9 +1,9 @@
-import { fetchEntry } from '../../base/fetch-entry.ts';
 import type { FetchedRecords, FetchPartition } from '../../broker/fetch-partition.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { emptyBytes } from '../../protocol/types.ts';
-import { abortedBytes, readAborted } from '../../replica/aborted-list.ts';
-import { fileRegionChunk } from '../../replica/partition-read.ts';
+import { abortedBytes, readAborted } from '../../replica/reading/aborted-list.ts';
+import { fetchEntry } from '../../replica/reading/fetch-entry.ts';
+import { fileRegionChunk } from '../../replica/reading/partition-read.ts';
 import type { ChunkRef } from '../../ring/arena.ts';
 import type { Mesh, MeshLink } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';

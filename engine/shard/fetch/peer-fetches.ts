@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
-import { fetchEntry, fetchEntryWords } from '../../base/fetch-entry.ts';
-import { FetchGroup, type PartitionSource } from '../../replica/fetch-group.ts';
-import { SessionWatches } from '../../replica/fetch-watches.ts';
-import { fileRegionChunk } from '../../replica/partition-read.ts';
+import { fetchEntry, fetchEntryWords } from '../../replica/reading/fetch-entry.ts';
+import { FetchGroup, type PartitionSource } from '../../replica/reading/fetch-group.ts';
+import { SessionWatches } from '../../replica/reading/fetch-watches.ts';
+import { fileRegionChunk } from '../../replica/reading/partition-read.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
 import type { Mesh, MeshLink } from '../../threads/mesh.ts';

@@ -1,11 +1,11 @@
 import { assert } from '../../base/assert.ts';
 import { Deadline } from '../../base/deadlines.ts';
-import { fetchEntry } from '../../base/fetch-entry.ts';
 import { limits } from '../../base/limits.ts';
 import { getWide } from '../../base/words.ts';
 import type { FetchPartition } from '../../broker/fetch-partition.ts';
 import type { FetchCall, StartedFetch } from '../../broker/ports.ts';
-import { mustReport } from '../../replica/fetch-entries.ts';
+import { mustReport } from '../../replica/reading/fetch-entries.ts';
+import { fetchEntry } from '../../replica/reading/fetch-entry.ts';
 import { allocateBudgets, isBudgetConstrained, mayExceed } from './allocate-budgets.ts';
 import { type FetchPart, noChunk } from './fetch-part.ts';
 import type { Subscription } from './subscriptions.ts';

@@ -1,6 +1,6 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { limits } from '../../base/limits.ts';
-import type { FetchMemory } from '../../replica/fetch-memory.ts';
+import type { FetchMemory } from '../../replica/reading/fetch-memory.ts';
 import { type Arena, arenaClass } from '../../ring/arena.ts';
 import type { MemoryShortage } from '../../threads/memory-shortage.ts';
 import type { Waiters } from '../../threads/waiters.ts';

@@ -1,7 +1,7 @@
 import type { FileRegion } from '../../base/disk.ts';
-import { fetchEntry } from '../../base/fetch-entry.ts';
 import { FreshMap } from '../../base/fresh-map.ts';
 import { getWide, putWide } from '../../base/words.ts';
+import { fetchEntry } from '../../replica/reading/fetch-entry.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
 import type { Mesh, MeshLink } from '../../threads/mesh.ts';

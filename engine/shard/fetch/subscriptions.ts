@@ -1,7 +1,7 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import type { FetchPartition } from '../../broker/fetch-partition.ts';
 import type { FetchSession, SessionSubscription } from '../../broker/fetch-session.ts';
-import { SessionWatches } from '../../replica/fetch-watches.ts';
+import { SessionWatches } from '../../replica/reading/fetch-watches.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';
 import type { Mesh, MeshLink } from '../../threads/mesh.ts';

@@ -1,5 +1,5 @@
 import type { Slot } from '../../metadata/columns/shard-placement.ts';
-import type { ReleasedReplicas } from '../../replica/replica-handoff.ts';
+import type { ReleasedReplicas } from '../../replica/manager/replica-handoff.ts';
 
 /** The work that one connection caused in one slot while traffic was sampled. With neither, it is pinned work. */
 export interface Flow {

@@ -2,8 +2,8 @@ import type { PartitionRow, ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { handoffLimits } from '../../base/shard-limits.ts';
 import { type Slot, slotState } from '../../metadata/columns/shard-placement.ts';
-import type { Readiness } from '../../replica/replica-handoff.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { Readiness } from '../../replica/manager/replica-handoff.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';
 import type { BarrierRequest, HandoffReport } from './handoff-messages.ts';
 

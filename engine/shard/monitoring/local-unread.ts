@@ -5,8 +5,8 @@ import { type PartitionRuntime, unknownSize } from '../../metadata/columns/parti
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type ReadPosition, type UnreadInfo, unreadTime } from '../../protocol/unread-times.ts';
-import type { Partition } from '../../replica/partition.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
 
 /** The end offset and the timestamp of the first unread record, or an error code. */
 export type UnreadResponse = UnreadInfo | number;

@@ -12,7 +12,7 @@ import { mergeGroups, totalsOf } from '../../metrics/lag.ts';
 import type { BrokerLoad, DelayedRecords, GroupTotals, ShardLoad } from '../../protocol/load-report.ts';
 import type { TierStatusResponse } from '../../protocol/tier-report.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
 import type { BrokerCalls, OpenBrokerCalls } from '../broker-calls.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
 import type { ShardRequests } from '../partitions/cross-shard-requests.ts';

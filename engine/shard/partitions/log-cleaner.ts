@@ -9,10 +9,10 @@ import type { Slices } from '../../base/slices.ts';
 import type { CleaningJobs, CleaningReport, CleaningSettings } from '../../log/compaction/cleaning-request.ts';
 import type { CleaningPlan } from '../../log/compaction/plan-cleaning.ts';
 import type { CleanerGauge } from '../../metrics/cell-layout.ts';
-import { heedingHolds } from '../../replica/compaction/purge-holds.ts';
-import { visitLogs } from '../../replica/log-visits.ts';
-import type { Partition } from '../../replica/partition.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import { heedingHolds } from '../../replica/leading/purge-holds.ts';
+import { visitLogs } from '../../replica/manager/log-visits.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { CleanerSlots } from './cleaner-slots.ts';
 

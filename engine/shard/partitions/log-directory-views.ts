@@ -3,7 +3,7 @@ import { countdown } from '../../base/countdown.ts';
 import { directoryCondition, isUnwritable } from '../../base/directory-health.ts';
 import type { VolumeSpace } from '../../base/disk.ts';
 import type { LogDirectoryView } from '../../broker/services.ts';
-import type { LogDirectory } from '../../replica/log-directory.ts';
+import type { LogDirectory } from '../../replica/common/log-directory.ts';
 
 /** Asks for the size and free space of the volume that holds a path; undefined if that fails. */
 export type GetVolumeSpace = (path: string, onResponse: (space: VolumeSpace | undefined) => void) => void;

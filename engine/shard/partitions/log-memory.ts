@@ -6,7 +6,7 @@ import type { ProducerState } from '../../log/producers/producer-state.ts';
 import { LoadedIndexes } from '../../log/segments/loaded-indexes.ts';
 import { TailCache, tailLimitsFor } from '../../log/tail/tail-cache.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
 import { NodeTotal } from '../../threads/node-total.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardEnvironment, ShardStart } from '../shard-start.ts';

@@ -3,7 +3,7 @@ import { moveLimits } from '../../base/partition-limits.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
 import { hasDirectoryAssignment } from '../../metadata/record-versions.ts';
 import { metadataVersionFeature } from '../../protocol/features.ts';
-import type { MoveBounds } from '../../replica/host.ts';
+import type { MoveBounds } from '../../replica/common/host.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import type { ShardStart } from '../shard-start.ts';
 import { MoveShares } from './move-shares.ts';

@@ -6,10 +6,10 @@ import type { Logger } from '../../base/logger.ts';
 import { maintenanceLimits, openPartitionBudget } from '../../base/partition-limits.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { Slices } from '../../base/slices.ts';
-import { visitLogs } from '../../replica/log-visits.ts';
-import type { Partition } from '../../replica/partition.ts';
-import { usedByReplicasMs } from '../../replica/partition-usage.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import { visitLogs } from '../../replica/manager/log-visits.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
+import { usedByReplicasMs } from '../../replica/partition/partition-usage.ts';
 import type { ShardConfig } from '../shard-config.ts';
 import { FutureTimestamps } from './future-timestamps.ts';
 

@@ -29,12 +29,12 @@ import type { MirroredLog } from '../../protocol/generated/write-txn-markers-res
 import { leaderEpochError } from '../../protocol/leader-epoch-error.ts';
 import { mirroredLogError } from '../../protocol/mirror-actions.ts';
 import { restoreError } from '../../protocol/restore-error.ts';
-import { alterLogDirectory } from '../../replica/alter-log-directory.ts';
-import { findOffset } from '../../replica/find-offset.ts';
-import { alterMirroredLog, isAppendCheck } from '../../replica/mirrored-log.ts';
-import type { Partition } from '../../replica/partition.ts';
-import { consumerError, restoreStep } from '../../replica/restore.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import { alterMirroredLog, isAppendCheck } from '../../replica/importing/mirrored-log.ts';
+import { consumerError, restoreStep } from '../../replica/importing/restore.ts';
+import { alterLogDirectory } from '../../replica/manager/alter-log-directory.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
+import { findOffset } from '../../replica/reading/find-offset.ts';
 
 /** Serves other threads' requests about partitions that this shard owns: one result for each item, in order. */
 export function respondToPartitionRequest(

@@ -3,7 +3,7 @@ import { encodeFetchRequest } from '../../protocol/generated/fetch-request.js';
 import { decodeFetchResponse } from '../../protocol/generated/fetch-response.js';
 import { encodeListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import { decodeListOffsetsResponse } from '../../protocol/generated/list-offsets-response.js';
-import type { PeerCalls } from '../../replica/recovery/peer-logs.ts';
+import type { PeerCalls } from '../../replica/comparing/peer-logs.ts';
 import type { BrokerCalls } from '../broker-calls.ts';
 
 /** This version of Fetch identifies topics by ID. */

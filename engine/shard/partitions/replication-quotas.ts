@@ -1,6 +1,6 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import type { ConfigValues } from '../../metadata/config/values.ts';
-import type { ReplicationQuota } from '../../replica/host.ts';
+import type { ReplicationQuota } from '../../replica/common/host.ts';
 import { QuotaTurns } from '../../threads/quota-turns.ts';
 import { type RateDescription, type ReplicationRates, SharedRate } from '../../threads/shared-rate.ts';
 

@@ -1,6 +1,6 @@
 import { type ProduceDetail, ProduceDetails, produceEntry, produceEntryWords } from '../../base/produce-entry.ts';
 import { putWide } from '../../base/words.ts';
-import type { AppendSink } from '../../replica/append.ts';
+import type { AppendSink } from '../../replica/appending/append.ts';
 import type { MeshLink } from '../../threads/mesh.ts';
 
 /** Used instead of a wait id when nothing waits and the response is complete. */

@@ -4,7 +4,7 @@ import { markerKind, type ProduceDetail, produceEntry, produceEntryWords } from 
 import { getTime, getWide } from '../../base/words.ts';
 import type { ProduceCall, ProducePort } from '../../broker/ports.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import { Append } from '../../replica/append.ts';
+import { Append } from '../../replica/appending/append.ts';
 import { arenaClass, type ChunkRef } from '../../ring/arena.ts';
 import { descriptorWord } from '../../ring/layout.ts';
 import { kind } from '../../threads/kinds.ts';

@@ -3,8 +3,8 @@ import type { AbortedTransaction } from '../../log/producers/aborted-transaction
 import type { ReadLocation } from '../../log/read/reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { emptyBytes } from '../../protocol/types.ts';
-import type { Partition } from '../../replica/partition.ts';
-import { copyVisible, partOf, tierPage } from '../../replica/tier.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
+import { copyVisible, partOf, tierPage } from '../../replica/reading/tier.ts';
 
 /** How often a read is repeated because its segment was replaced. */
 const maxAttempts = 4;

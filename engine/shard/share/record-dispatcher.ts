@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/clock.ts';
-import type { Partition } from '../../replica/partition.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
 import type { ShareSettings } from '../../share/partition/settings.ts';
 import type { SharePartition } from '../../share/partition/share-partition.ts';
 import type { FetchQueue } from './fetch-queue.ts';

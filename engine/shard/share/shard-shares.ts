@@ -17,8 +17,8 @@ import {
   succeeded,
 } from '../../protocol/share-calls.ts';
 import type { ShareStateClient } from '../../protocol/share-state.ts';
-import type { DeadLetterSink } from '../../replica/host.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { DeadLetterSink } from '../../replica/common/host.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
 import type { BrokerCalls, OpenBrokerCalls } from '../broker-calls.ts';
 import type { Forwarder } from '../controller/forwarder.ts';
 import { createInternalTopic } from '../controller/topic-creation.ts';

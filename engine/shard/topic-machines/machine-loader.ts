@@ -29,8 +29,8 @@ import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 import { upgradeLegacyBatch } from '../../protocol/records/upgrade-legacy-batch.ts';
 import { emptyBytes } from '../../protocol/types.ts';
-import type { FetchWaiter } from '../../replica/fetch-waiters.ts';
-import type { Partition } from '../../replica/partition.ts';
+import type { FetchWaiter } from '../../replica/partition/fetch-waiters.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
 import type { MachineKind } from './machine-kind.ts';
 
 export interface MachineLoaderOptions<

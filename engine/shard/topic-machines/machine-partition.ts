@@ -8,10 +8,10 @@ import type { MachineEffect, Moment, TopicMachine } from '../../base/topic-machi
 import type { DeletedTopic } from '../../metadata/delta.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
-import { Append, type AppendSink } from '../../replica/append.ts';
-import type { FetchWaiter } from '../../replica/fetch-waiters.ts';
-import type { Partition } from '../../replica/partition.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import { Append, type AppendSink } from '../../replica/appending/append.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
+import type { FetchWaiter } from '../../replica/partition/fetch-waiters.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
 import type { MachineKind, MachineResponse, PrunableSource } from './machine-kind.ts';
 
 export interface MachinePartitionOptions<

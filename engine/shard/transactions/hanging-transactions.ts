@@ -4,8 +4,8 @@ import type { Logger } from '../../base/logger.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { MarkerItem } from '../../broker/transaction-requests.ts';
 import type { ProducerKey } from '../../log/producers/producer-key.ts';
-import type { Partition } from '../../replica/partition.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
 import { type CoordinatedPartitions, partitionName, type TransactionSearch } from './transaction-search.ts';
 
 export interface HangingTransactionsOptions {

@@ -4,8 +4,8 @@ import type { Checksum } from '../../base/codec.ts';
 import { countdown } from '../../base/countdown.ts';
 import type { MarkerItem } from '../../broker/transaction-requests.ts';
 import { batchProducerId } from '../../protocol/records/batch-view.ts';
-import { Append, type AppendSink } from '../../replica/append.ts';
-import type { ShardReplicas } from '../../replica/shard-replicas.ts';
+import { Append, type AppendSink } from '../../replica/appending/append.ts';
+import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
 import { markerBatch } from './marker-call.ts';
 
 export interface MarkerAppenderOptions {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { PartitionLogBatcher } from '#engine/base/partition-log-batcher.ts';
-import type { MoveBounds, ReplicationHost, ReplicationQuota } from '#engine/replica/host.ts';
+import type { MoveBounds, ReplicationHost, ReplicationQuota } from '#engine/replica/common/host.ts';
+import { PartitionLogBatcher } from '#engine/replica/common/partition-log-batcher.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../support/worlds/stepped-clock.ts';
 

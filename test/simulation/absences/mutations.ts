@@ -12,14 +12,14 @@ export const absenceMutations: readonly Mutation[] = [
   },
   {
     name: 'a replica continues after a purged marker',
-    file: 'engine/replica/compaction/source-check.ts',
+    file: 'engine/replica/following/source-check.ts',
     from: 'if (!isFound) return false;',
     to: '',
     ...absences,
   },
   {
     name: 'tombstones are purged during a copy',
-    file: 'engine/replica/compaction/purge-holds.ts',
+    file: 'engine/replica/leading/purge-holds.ts',
     from: 'return lowest;',
     to: 'return Infinity;',
     ...absences,

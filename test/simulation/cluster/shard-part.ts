@@ -17,7 +17,7 @@ import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/s
 import type { ImageChanges } from '#engine/metadata/image/states.ts';
 import { Publisher } from '#engine/publisher/publisher.ts';
 import type { OwnRegistrations } from '#engine/quorum/own-registrations.ts';
-import type { Partition } from '#engine/replica/partition.ts';
+import type { Partition } from '#engine/replica/partition/partition.ts';
 import { isOutdated } from '#engine/replica/recovery/unclean-recovery.ts';
 import type { ForwardMessage } from '#engine/threads/forwarding.ts';
 import { checksum } from '#native/checksum.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import { toDiskError } from '#engine/io/disk/errors.ts';
 import { strayDirectoryName } from '#engine/log/files/file-names.ts';
-import { pausedMaxBytes } from '#engine/replica/fetcher-session.ts';
+import { pausedMaxBytes } from '#engine/replica/following/fetcher-session.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
 import { findingsOf, ScrubbedCluster } from '../../support/worlds/scrubbed-cluster.ts';
 

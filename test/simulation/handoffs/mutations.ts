@@ -36,7 +36,7 @@ export const handoffMutations: readonly Mutation[] = [
   },
   {
     name: 'the last stable offset of a listed row is not updated',
-    file: 'engine/replica/published-log.ts',
+    file: 'engine/replica/partition/published-log.ts',
     from: 'if (this.isListed) this.runtime.listed.setLastStableOffset(',
     to: 'if (false) this.runtime.listed.setLastStableOffset(',
     seeds: 50,

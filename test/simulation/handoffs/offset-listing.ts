@@ -1,6 +1,6 @@
 import type { ListedKind, ListedOffset } from '#engine/metadata/columns/listed-offsets.ts';
-import type { Partition } from '#engine/replica/partition.ts';
-import { consumerError } from '#engine/replica/restore.ts';
+import { consumerError } from '#engine/replica/importing/restore.ts';
+import type { Partition } from '#engine/replica/partition/partition.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';

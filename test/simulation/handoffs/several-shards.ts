@@ -4,7 +4,7 @@ import { Handoffs } from '#engine/coordinator/handoff.ts';
 import type { ShardPlacement } from '#engine/metadata/columns/shard-placement.ts';
 import type { PublisherMessage } from '#engine/metadata/delta.ts';
 import { ConnectionCounts } from '#engine/net/connection-counts.ts';
-import type { CheckpointFiles } from '#engine/replica/host.ts';
+import type { CheckpointFiles } from '#engine/replica/common/host.ts';
 import type { HandoffCommand, HandoffReport } from '#engine/shard/handoff/handoff-messages.ts';
 import { CleanerSlots } from '#engine/shard/partitions/cleaner-slots.ts';
 import { MoveShares } from '#engine/shard/partitions/move-shares.ts';

@@ -4,7 +4,7 @@ import { handoffLimits } from '#engine/base/shard-limits.ts';
 import { ProducerTable } from '#engine/log/producers/producer-table.ts';
 import { topicNameHashOfString } from '#engine/metadata/columns/placement.ts';
 import type { Slot } from '#engine/metadata/columns/shard-placement.ts';
-import type { ReleasedReplicas } from '#engine/replica/replica-handoff.ts';
+import type { ReleasedReplicas } from '#engine/replica/manager/replica-handoff.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';

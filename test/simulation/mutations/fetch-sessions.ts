@@ -4,7 +4,7 @@ import type { Mutation } from './list.ts';
 export const fetchSessionMutations: readonly Mutation[] = [
   {
     name: 'a fetch session is not woken by an append',
-    file: 'engine/replica/partition-replication.ts',
+    file: 'engine/replica/partition/partition-replication.ts',
     from: 'partition.followerWaiters.notify();',
     to: '',
     seeds: 20,
@@ -12,7 +12,7 @@ export const fetchSessionMutations: readonly Mutation[] = [
   },
   {
     name: 'a fetch session is not woken by a new leader epoch',
-    file: 'engine/replica/partition.ts',
+    file: 'engine/replica/partition/partition.ts',
     from: 'this.replication.failWaiting(errorCode.NOT_LEADER_OR_FOLLOWER);\n    this.wakeWaiters();',
     to: 'this.replication.failWaiting(errorCode.NOT_LEADER_OR_FOLLOWER);',
     seeds: 50,

@@ -147,7 +147,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a high watermark does not wait for followers',
-    file: 'engine/replica/leadership.ts',
+    file: 'engine/replica/leading/leadership.ts',
     from: 'if (follower.endOffset >= lowest) continue;',
     to: 'continue;',
     seeds: 200,
@@ -155,7 +155,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'an acks=all record is acknowledged before it is replicated',
-    file: 'engine/replica/partition-replication.ts',
+    file: 'engine/replica/partition/partition-replication.ts',
     from: 'followers !== null && append.acks === -1',
     to: 'followers !== null && append.acks === -2',
     seeds: 200,
@@ -164,7 +164,7 @@ export const mutations: readonly Mutation[] = [
   ...sleepMutations,
   {
     name: 'a follower does not truncate records that its leader lacks',
-    file: 'engine/replica/follower.ts',
+    file: 'engine/replica/following/follower.ts',
     from: 'this.truncateToOffset(truncationOffsetFor(this.partition.log, leaderEpoch, endOffset), done);',
     to: "done(truncationOffsetFor(this.partition.log, leaderEpoch, endOffset) < 0 ? 'failed' : 'ok');",
     seeds: 200,
@@ -172,7 +172,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a follower that is being truncated replicates from the next leader',
-    file: 'engine/replica/follower.ts',
+    file: 'engine/replica/following/follower.ts',
     from: 'this.partition.whenReplicationIdle(() => {\n      if (!this.isCurrent) return;\n      this.partition.log.submit(() => {',
     to: 'this.partition.whenOpen(() => {\n      if (!this.isCurrent) return;\n      queueMicrotask(() => {',
     seeds: 400,
@@ -180,7 +180,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'an ISR shrinks without the controller',
-    file: 'engine/replica/leadership.ts',
+    file: 'engine/replica/leading/leadership.ts',
     from: "return isr.length === this.isr.length ? null : this.propose({ kind: 'shrink', isr });",
     to: 'this.isr = isr;\n    return null;',
     seeds: 600,
@@ -316,7 +316,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a batch that was verified before the marker begins another transaction',
-    file: 'engine/replica/append-queue.ts',
+    file: 'engine/replica/appending/append-queue.ts',
     from: 'if (verifiedAtMs <= (entry?.endedAtMs ?? 0)) return errorCode.INVALID_TXN_STATE;',
     to: '',
     seeds: 2000,
@@ -475,7 +475,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a follower starts after the tiered offsets without the producer state',
-    file: 'engine/replica/follower.ts',
+    file: 'engine/replica/following/follower.ts',
     from: '{ ...found, logStartOffset }',
     to: '{ ...found, logStartOffset, producerSnapshot: null }',
     seeds: 50,

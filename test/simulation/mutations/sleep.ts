@@ -3,7 +3,7 @@ import type { Mutation } from './list.ts';
 export const sleepMutations: readonly Mutation[] = [
   {
     name: 'a leader that wakes commits without its sleeping followers',
-    file: 'engine/replica/leadership.ts',
+    file: 'engine/replica/leading/leadership.ts',
     from: 'for (const { id } of this.followers) this.wasCaughtUpAt(id, heardMs(id));',
     to: 'for (const follower of this.followers) follower.endOffset = Number.MAX_SAFE_INTEGER;',
     seeds: 50,
@@ -11,7 +11,7 @@ export const sleepMutations: readonly Mutation[] = [
   },
   {
     name: 'a leader that wakes does not wake its followers',
-    file: 'engine/replica/sleep/sleep-manager.ts',
+    file: 'engine/replica/sleeping/sleep-manager.ts',
     from: 'this.wakeList.add(identity.row, identity, [leadership.nodeId, ...leadership.followers.map(({ id }) => id)]);',
     to: '',
     seeds: 50,
@@ -19,7 +19,7 @@ export const sleepMutations: readonly Mutation[] = [
   },
   {
     name: 'a follower outside the ISR stays asleep',
-    file: 'engine/replica/sleep/sleeping-followers.ts',
+    file: 'engine/replica/sleeping/sleeping-followers.ts',
     from: 'const isOut = listener !== undefined &&',
     to: 'const isOut = false &&',
     seeds: 50,

@@ -3,7 +3,7 @@ import type { Mutation } from './list.ts';
 export const summaryMutations: readonly Mutation[] = [
   {
     name: 'a log is not compared with its summary when it opens',
-    file: 'engine/replica/damaged-logs.ts',
+    file: 'engine/replica/storage/damaged-logs.ts',
     from: 'const difference = has ? null :',
     to: 'const difference = true ? null :',
     seeds: 60,
@@ -11,7 +11,7 @@ export const summaryMutations: readonly Mutation[] = [
   },
   {
     name: 'a leader takes every summary for its own',
-    file: 'engine/replica/summaries/closed-leaders.ts',
+    file: 'engine/replica/sleeping/closed-leaders.ts',
     from: 'if (!hasAllOf(theirs, own)) return differs;',
     to: '',
     seeds: 60,

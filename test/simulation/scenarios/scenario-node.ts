@@ -8,8 +8,8 @@ import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/s
 import { builtInProperties } from '#engine/metadata/config/broker-config.ts';
 import type { ClusterView } from '#engine/metadata/delta.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { Append } from '#engine/replica/append.ts';
-import type { ShardReplicas } from '#engine/replica/shard-replicas.ts';
+import type { Append } from '#engine/replica/appending/append.ts';
+import type { ShardReplicas } from '#engine/replica/manager/shard-replicas.ts';
 import { ownIdentity } from '#engine/security/identity.ts';
 import { createGroupMachines, type GroupMachines } from '#engine/shard/groups/group-machines.ts';
 import { ShardTopics } from '#engine/shard/groups/shard-topics.ts';

@@ -1,11 +1,11 @@
 import type { Clock } from '#engine/base/clock.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { Append } from '#engine/replica/append.ts';
-import { AppendQueue, type AppendTarget } from '#engine/replica/append-queue.ts';
-import { FetchWaiters } from '#engine/replica/fetch-waiters.ts';
-import type { ReplicaHost } from '#engine/replica/host.ts';
-import { WaitingAppends } from '#engine/replica/waiting-appends.ts';
+import type { Append } from '#engine/replica/appending/append.ts';
+import { AppendQueue, type AppendTarget } from '#engine/replica/appending/append-queue.ts';
+import type { ReplicaHost } from '#engine/replica/common/host.ts';
+import { WaitingAppends } from '#engine/replica/leading/waiting-appends.ts';
+import { FetchWaiters } from '#engine/replica/partition/fetch-waiters.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { validationConfig } from '../../support/samples/validation-config.ts';
 import { LeaderLog } from './leader-log.ts';

@@ -11,8 +11,8 @@ import type { SharedMetadata } from '#engine/metadata/columns/shared-metadata.ts
 import type { ClusterView } from '#engine/metadata/delta.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Init } from '#engine/protocol/types.ts';
-import { Append } from '#engine/replica/append.ts';
-import type { ShardReplicas } from '#engine/replica/shard-replicas.ts';
+import { Append } from '#engine/replica/appending/append.ts';
+import type { ShardReplicas } from '#engine/replica/manager/shard-replicas.ts';
 import type { GroupMachines } from '#engine/shard/groups/group-machines.ts';
 import type { ShardConfig } from '#engine/shard/shard-config.ts';
 import type { MarkerAppender } from '#engine/shard/transactions/marker-appender.ts';

@@ -1,4 +1,4 @@
-import type { AppendSink } from '#engine/replica/append.ts';
+import type { AppendSink } from '#engine/replica/appending/append.ts';
 
 /** For tests that only look at the result of an append. */
 export function appendSink(completed: AppendSink['completed']): AppendSink {

@@ -3,12 +3,12 @@
  * replica, and reports those that the ready list has missed.
  */
 
-import { fetchEntry, fetchEntryWords } from '#engine/base/fetch-entry.ts';
 import type { FetchReader } from '#engine/base/fetch-reader.ts';
 import type { FetchPartition } from '#engine/broker/fetch-partition.ts';
 import type { FetchCall, FetchPort } from '#engine/broker/ports.ts';
-import { evaluateEntry } from '#engine/replica/evaluate-entry.ts';
-import type { Partition } from '#engine/replica/partition.ts';
+import type { Partition } from '#engine/replica/partition/partition.ts';
+import { evaluateEntry } from '#engine/replica/reading/evaluate-entry.ts';
+import { fetchEntry, fetchEntryWords } from '#engine/replica/reading/fetch-entry.ts';
 import { descriptorWord } from '#engine/ring/layout.ts';
 import { readEntry, writeEntry } from '#engine/shard/fetch/fetch-part.ts';
 import type { Subscription } from '#engine/shard/fetch/subscriptions.ts';

@@ -14,10 +14,10 @@ import type { ClusterView, RemovedPartition, ShardDelta } from '#engine/metadata
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
-import { alterLogDirectory } from '#engine/replica/alter-log-directory.ts';
-import type { CheckpointFiles } from '#engine/replica/host.ts';
-import { directoryWord, type LogDirectory } from '#engine/replica/log-directory.ts';
-import type { Partition } from '#engine/replica/partition.ts';
+import type { CheckpointFiles } from '#engine/replica/common/host.ts';
+import { directoryWord, type LogDirectory } from '#engine/replica/common/log-directory.ts';
+import { alterLogDirectory } from '#engine/replica/manager/alter-log-directory.ts';
+import type { Partition } from '#engine/replica/partition/partition.ts';
 import type { LastStop } from '#engine/replica/recovery/unclean-recovery.ts';
 import { Shard } from '#engine/shard/shard.ts';
 import { ProcessMemory } from '#engine/threads/thread-memory.ts';

@@ -12,7 +12,7 @@ import { Reader } from '#engine/protocol/reader.ts';
 import type { ShareProgress } from '#engine/protocol/share-progress.ts';
 import { type StateSummary, shareStateTopic } from '#engine/protocol/share-state.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import type { Partition } from '#engine/replica/partition.ts';
+import type { Partition } from '#engine/replica/partition/partition.ts';
 import { fetchMessage, produceMessage, versions } from '../clients/messages.ts';
 import { type Call, ShareMember } from '../clients/share-member.ts';
 import { requestFrame } from '../clients/test-connection.ts';

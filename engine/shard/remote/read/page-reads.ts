@@ -11,8 +11,8 @@ import {
   searchBytes,
 } from '../../../remote/read/requests.ts';
 import { Slab } from '../../../remote/read/slab.ts';
-import type { Partition } from '../../../replica/partition.ts';
-import type { TierPage } from '../../../replica/tier.ts';
+import type { Partition } from '../../../replica/partition/partition.ts';
+import type { TierPage } from '../../../replica/reading/tier.ts';
 import type { Link } from '../../../threads/link.ts';
 
 const mib = 1024 * 1024;

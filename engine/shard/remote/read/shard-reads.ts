@@ -8,8 +8,8 @@ import {
   type ReadRejection,
   timeService,
 } from '../../../remote/read/requests.ts';
-import type { Partition } from '../../../replica/partition.ts';
-import type { OffsetOrError, ReplicaTier, TierPage } from '../../../replica/tier.ts';
+import type { Partition } from '../../../replica/partition/partition.ts';
+import type { OffsetOrError, ReplicaTier, TierPage } from '../../../replica/reading/tier.ts';
 import type { Link, Service } from '../../../threads/link.ts';
 import { PageReads, requestingLog } from './page-reads.ts';
 

@@ -6,7 +6,7 @@ import type { Logger } from '../../../base/logger.ts';
 import { errorName } from '../../../protocol/errors.ts';
 import { batchSizeBytes } from '../../../protocol/records/batch-view.ts';
 import { storedLastOffset } from '../../../protocol/records/old-batches.ts';
-import type { Partition } from '../../../replica/partition.ts';
+import type { Partition } from '../../../replica/partition/partition.ts';
 import type { ShareSettings } from '../../../share/partition/settings.ts';
 import type { DeadLetterRange, SharePartition } from '../../../share/partition/share-partition.ts';
 import { recordState } from '../../../share/partition/spans.ts';

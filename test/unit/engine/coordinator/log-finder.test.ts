@@ -9,7 +9,7 @@ import { futureDirectoryName } from '#engine/log/files/file-names.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
-import { lostDirectory } from '#engine/replica/log-directory.ts';
+import { lostDirectory } from '#engine/replica/common/log-directory.ts';
 import { formatOffsetCheckpoint } from '../../../support/samples/offset-checkpoint.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { firstDirectory, partitionState } from '../../../support/worlds/partition-state.ts';

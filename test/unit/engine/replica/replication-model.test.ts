@@ -6,7 +6,7 @@ import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
-import { RetryingProducer } from './retrying-producer.ts';
+import { RetryingProducer } from './appending/retrying-producer.ts';
 
 /**
  * Three nodes on slow disks go through random faults: kills, network partitions, leader changes and checkpoints in

@@ -19,7 +19,7 @@ import { type ConfigKey, valueToString } from '#engine/metadata/config/types.ts'
 import { validateBrokerConfigChange } from '#engine/metadata/config/validate.ts';
 import { ConfigValues } from '#engine/metadata/config/values.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import { Append } from '#engine/replica/append.ts';
+import { Append } from '#engine/replica/appending/append.ts';
 import { type NodeAuthenticationOptions, nodeAuthentication } from '#engine/rpc/rpc-authentication.ts';
 import type { Kerberos } from '#engine/security/sasl/kerberos.ts';
 import { type NodeClientsOptions, nodeClients } from '#engine/security/sasl/node-clients.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Append } from '#engine/replica/append.ts';
+import { Append } from '#engine/replica/appending/append.ts';
 import { appendSink } from '../../../support/worlds/append-sink.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { ShardGroup } from '../../../support/worlds/shard-group.ts';

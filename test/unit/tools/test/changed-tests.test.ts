@@ -15,16 +15,16 @@ test('a file counts as edited if it changes, or a module that declares some of i
 });
 
 test('an edit affects the unit tests that load the file, but not those that only use its types', () => {
-  const [holds, cleaning] = ['replica/compaction/purge-holds', 'log/compaction/cleaning-model'].map(
+  const [holds, cleaning] = ['replica/leading/purge-holds', 'log/compaction/cleaning-model'].map(
     (name) => `test/unit/engine/${name}.test.ts`,
   );
   const affectedBy = (...changed: string[]) => affectedTests([holds, cleaning], changed);
   assert.deepEqual(affectedBy(), []);
   assert.deepEqual(affectedBy(holds), [holds]);
-  assert.deepEqual(affectedBy('engine/replica/compaction/purge-holds.ts'), [holds]);
+  assert.deepEqual(affectedBy('engine/replica/leading/purge-holds.ts'), [holds]);
   assert.deepEqual(affectedBy('engine/log/compaction/batch-filter.ts'), [cleaning]);
-  assert.deepEqual(affectedBy('engine/replica/partition.ts'), []);
-  const elections = 'test/unit/engine/replica/compaction/elections.test.ts';
+  assert.deepEqual(affectedBy('engine/replica/partition/partition.ts'), []);
+  const elections = 'test/unit/engine/replica/copying/elections.test.ts';
   assert.deepEqual(affectedTests([holds, elections], ['engine/protocol/schemas/api/01-fetch.schema']), [elections]);
 });
 

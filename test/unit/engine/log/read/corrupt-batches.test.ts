@@ -5,7 +5,7 @@ import { isHealthy, noTransactions } from '#engine/log/scrub/verification.ts';
 import { verifySegment } from '#engine/log/scrub/verify-segment.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { BatchStreamCheck } from '#engine/protocol/records/batch-stream-check.ts';
-import { validationError } from '#engine/replica/copied-batches.ts';
+import { validationError } from '#engine/replica/importing/copied-batches.ts';
 import { emptyBatchFor } from '#engine/scrub/repair/made-batches.ts';
 import { checksum } from '#native/checksum.ts';
 import { oldRecords } from '../../../../support/samples/old-batches.ts';

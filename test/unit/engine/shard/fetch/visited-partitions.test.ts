@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FetchSession } from '#engine/broker/fetch-session.ts';
-import type { FollowedEntry } from '#engine/replica/fetcher-partitions.ts';
+import type { FollowedEntry } from '#engine/replica/following/fetcher-partitions.ts';
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { privateField } from '../../../../support/worlds/private-field.ts';

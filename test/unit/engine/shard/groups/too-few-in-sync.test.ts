@@ -12,7 +12,7 @@ import type { OffsetFetchResponse } from '#engine/protocol/generated/offset-fetc
 import type { ProduceResponse } from '#engine/protocol/generated/produce-response.js';
 import { partitionOfGroup } from '#engine/protocol/group-partition.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import type { Partition } from '#engine/replica/partition.ts';
+import type { Partition } from '#engine/replica/partition/partition.ts';
 import { checksum } from '#native/checksum.ts';
 import { shardDelta } from '../../../../support/nodes/configure-shard.ts';
 import { firstDirectory, partitionState } from '../../../../support/worlds/partition-state.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CleaningJobs } from '#engine/log/compaction/cleaning-request.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
-import { Append } from '#engine/replica/append.ts';
+import { Append } from '#engine/replica/appending/append.ts';
 import { checksum } from '#native/checksum.ts';
 import { shardDelta } from '../../../../support/nodes/configure-shard.ts';
 import { appendSink } from '../../../../support/worlds/append-sink.ts';

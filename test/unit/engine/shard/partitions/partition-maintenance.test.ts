@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { maintenanceLimits } from '#engine/base/partition-limits.ts';
-import { Append } from '#engine/replica/append.ts';
+import { Append } from '#engine/replica/appending/append.ts';
 import { shardDelta } from '../../../../support/nodes/configure-shard.ts';
 import { appendSink } from '../../../../support/worlds/append-sink.ts';
 import { testBatch, testTopicId } from '../../../../support/worlds/log-fixture.ts';

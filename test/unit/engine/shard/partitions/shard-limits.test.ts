@@ -5,7 +5,7 @@ import { maintenanceLimits, producerLimits } from '#engine/base/partition-limits
 import { handoffLimits } from '#engine/base/shard-limits.ts';
 import { Handoffs } from '#engine/coordinator/handoff.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { Append } from '#engine/replica/append.ts';
+import { Append } from '#engine/replica/appending/append.ts';
 import { NodeTotal } from '#engine/threads/node-total.ts';
 import { appendSink } from '../../../../support/worlds/append-sink.ts';
 import { type TestBatch, testBatch, testTopicId } from '../../../../support/worlds/log-fixture.ts';

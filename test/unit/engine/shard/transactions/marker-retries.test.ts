@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { transactionLimits } from '#engine/base/coordinator-limits.ts';
 import { SharedMetadata } from '#engine/metadata/columns/shared-metadata.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { Append } from '#engine/replica/append.ts';
+import type { Append } from '#engine/replica/appending/append.ts';
 import { MarkerAppender, type MarkerAppenderOptions } from '#engine/shard/transactions/marker-appender.ts';
 import { MarkerWriter, type MarkerWriterOptions } from '#engine/shard/transactions/marker-writer.ts';
 import { checksum } from '#native/checksum.ts';

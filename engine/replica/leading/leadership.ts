@@ -1,0 +1,446 @@
+import { assert } from '../../base/assert.ts';
+import type { NodeId } from '../../base/brands.ts';
+import type { SentExpansion } from '../../metadata/columns/sent-expansions.ts';
+
+/** The committed metadata of a partition that this node leads. */
+export interface Assignment {
+  readonly replicas: readonly NodeId[];
+  readonly isr: readonly NodeId[];
+  readonly leaderEpoch: number;
+  readonly partitionEpoch: number;
+  /** The election was unclean. */
+  readonly isRecovering?: boolean;
+}
+
+/** What a leader knows about the other brokers. */
+export interface BrokerStates {
+  /** The broker epoch; undefined if the broker is unregistered, fenced or shutting down. */
+  activeEpoch(id: NodeId): number | undefined;
+  /** Whether the broker is registered and not fenced. */
+  isAlive(id: NodeId): boolean;
+  /** The broker's rack (see `rackHash`), 0 without one. */
+  rackOf(id: NodeId): number;
+}
+
+/** A follower's position, according to its last fetch (Kafka's ReplicaState). */
+export interface FollowerState {
+  readonly id: NodeId;
+  /** -1 before its first fetch. */
+  endOffset: number;
+  logStartOffset: number;
+  lastFetchLeaderEndOffset: number;
+  lastFetchMs: number;
+  lastCaughtUpMs: number;
+  /** -1 if the follower did not send it. */
+  brokerEpoch: number;
+  /** How often the controller has refused to add it to the ISR, and when the leader may ask again. */
+  rejectionCount: number;
+  nextExpansionMs: number;
+}
+
+/** An ISR change that was requested and has no response yet, so it may already be in effect. */
+type ProposedIsr =
+  | { readonly kind: 'shrink'; readonly isr: readonly NodeId[] }
+  | { readonly kind: 'expansion'; readonly isr: readonly NodeId[]; readonly follower: IsrMember }
+  /** The controller has made changes that the metadata does not show yet, so any replica may be in the ISR. */
+  | { readonly kind: 'unpublished'; readonly isr: readonly NodeId[] };
+
+export interface IsrMember {
+  readonly brokerId: NodeId;
+  /** -1: not known, and therefore not checked. */
+  readonly brokerEpoch: number;
+}
+
+export interface ProposedChange {
+  readonly leaderEpoch: number;
+  readonly partitionEpoch: number;
+  readonly isr: readonly IsrMember[];
+}
+
+export interface AlterPartitionResult {
+  readonly errorCode: number;
+  readonly isr: readonly NodeId[];
+  readonly leaderEpoch: number;
+  readonly partitionEpoch: number;
+}
+
+/** The leader's state, serialized for transfer between threads. */
+export interface LeadershipData
+  extends Pick<Leadership, 'leaderEpoch' | 'partitionEpoch' | 'epochStartOffset' | 'isr'> {
+  readonly followers: readonly FollowerState[];
+}
+
+const longAgo = Number.NEGATIVE_INFINITY;
+/** The controller rejects a follower for as long as its disk is full, so repeated requests back off. */
+const rejectionBackoff = { stepMs: 500, maxMs: 10_000 };
+/** The high watermark waits only this long for a follower that the controller has rejected. */
+const rejectedLagMs = 500;
+
+/**
+ * What a leader knows about its followers: their positions, the ISR, and the pending ISR change. A follower that lags
+ * for too long leaves the ISR, which makes the partition under-replicated. The class is pure: time is an argument.
+ * While a change is in flight, every replica that may be in the ISR holds back the high watermark.
+ */
+export class Leadership {
+  readonly nodeId: NodeId;
+  /** Every fetch searches them, which takes fewer memory accesses than a map does. */
+  followers: readonly FollowerState[] = [];
+  leaderEpoch = -1;
+  partitionEpoch = -1;
+  /** The offset at which this epoch of leadership begins. */
+  epochStartOffset = 0;
+  /** The committed ISR. */
+  isr: readonly NodeId[] = [];
+  private proposed: ProposedIsr | null = null;
+  private readonly brokers: BrokerStates;
+  private readonly lagTimeMaxMs: () => number;
+
+  constructor(nodeId: NodeId, brokers: BrokerStates, lagTimeMaxMs: () => number) {
+    this.nodeId = nodeId;
+    this.brokers = brokers;
+    this.lagTimeMaxMs = lagTimeMaxMs;
+  }
+
+  /** A change of the ISR is in flight. */
+  get isChanging(): boolean {
+    return this.proposed !== null;
+  }
+
+  /** All replicas that may be in the ISR. */
+  get maximalIsr(): readonly NodeId[] {
+    return this.proposed === null || this.proposed.kind === 'shrink' ? this.isr : this.proposed.isr;
+  }
+
+  /** The follower that the change in flight adds to the ISR. */
+  get proposedFollower(): IsrMember | null {
+    return this.proposed?.kind === 'expansion' ? this.proposed.follower : null;
+  }
+
+  /** `shiftMs` is added to all times. */
+  export(shiftMs: number): LeadershipData {
+    assert(this.proposed === null, 'partition: a leader is exported while its ISR changes');
+    const { leaderEpoch, partitionEpoch, epochStartOffset, isr } = this;
+    const followers = this.followers.map((follower) => shifted(follower, shiftMs));
+    return { leaderEpoch, partitionEpoch, epochStartOffset, isr, followers };
+  }
+
+  import({ followers, ...fields }: LeadershipData, shiftMs: number): void {
+    Object.assign(this, fields);
+    this.followers = followers.map((follower) => shifted(follower, shiftMs));
+  }
+
+  /**
+   * Applies a published assignment, as after an election or a reassignment. Returns false if it is older than the known
+   * one.
+   */
+  assign(assignment: Assignment, endOffset: number, nowMs: number): boolean {
+    assert(assignment.replicas.includes(this.nodeId), 'partition: a leader must be one of the replicas');
+    if (assignment.partitionEpoch < this.partitionEpoch || assignment.leaderEpoch < this.leaderEpoch) return false;
+    const isNewEpoch = assignment.leaderEpoch > this.leaderEpoch;
+    // An AlterPartition response already reported this state, so it must not clear a later proposal.
+    if (!isNewEpoch && assignment.partitionEpoch === this.partitionEpoch) return true;
+    // Each leader has its own epoch. If one was skipped here, another node may have led in it, and followers may have
+    // truncated their logs to match that node.
+    const isNewLeader = this.leaderEpoch === -1 || assignment.leaderEpoch > this.leaderEpoch + 1;
+    this.followers = assignment.replicas
+      .filter((id) => id !== this.nodeId)
+      .map((id) => this.stateOf(id) ?? newFollower(id));
+    if (isNewEpoch) {
+      this.epochStartOffset = endOffset;
+      for (const follower of this.followers) {
+        const isInSync = assignment.isr.includes(follower.id);
+        beginEpoch(follower, isNewLeader, isInSync ? nowMs : longAgo, endOffset);
+      }
+    } else {
+      // The high watermark must not wait for a follower that the controller removed from the ISR, as after a disk
+      // failure.
+      for (const follower of this.followers) {
+        if (this.isr.includes(follower.id) && !assignment.isr.includes(follower.id)) follower.lastCaughtUpMs = longAgo;
+      }
+    }
+    this.leaderEpoch = assignment.leaderEpoch;
+    this.partitionEpoch = assignment.partitionEpoch;
+    this.setIsr(assignment.isr);
+    this.proposed = null;
+    return true;
+  }
+
+  /**
+   * Takes over an expansion that an earlier object sent, as on a shard that has died, and that may yet be committed.
+   * Returns true if it must be sent again, because only the controller's response can settle it. A shrink needs no such
+   * care, because the high watermark waits for the larger ISR anyway.
+   */
+  resume(sent: SentExpansion | null, nowMs: number): boolean {
+    if (sent === null || sent.partitionEpoch < this.partitionEpoch || this.proposed !== null) return false;
+    if (sent.partitionEpoch > this.partitionEpoch)
+      this.proposed = { kind: 'unpublished', isr: [this.nodeId, ...this.followers.map(({ id }) => id)] };
+    else if (sent.follower !== null) this.proposeExpansion(sent.follower);
+    for (const { id } of this.followers) if (!this.isr.includes(id)) this.wasCaughtUpAt(id, nowMs);
+    return this.proposedFollower !== null;
+  }
+
+  get isFullyReplicated(): boolean {
+    return this.isr.length > this.followers.length;
+  }
+
+  /** Records a follower's fetch offset. Returns false if the broker is not a follower, or its broker epoch is stale. */
+  fetched(
+    id: NodeId,
+    offset: number,
+    logStartOffset: number,
+    brokerEpoch: number,
+    endOffset: number,
+    nowMs: number,
+  ): boolean {
+    const follower = this.stateOf(id);
+    if (follower === undefined || !this.isCurrentEpoch(id, brokerEpoch)) return false;
+    if (offset >= endOffset) {
+      follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, nowMs);
+    } else if (offset >= follower.lastFetchLeaderEndOffset) {
+      // The follower has everything that the log contained at its previous fetch.
+      follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, follower.lastFetchMs);
+    }
+    follower.endOffset = offset;
+    follower.logStartOffset = logStartOffset;
+    follower.lastFetchLeaderEndOffset = Math.max(endOffset, follower.lastFetchLeaderEndOffset);
+    follower.lastFetchMs = nowMs;
+    follower.brokerEpoch = brokerEpoch;
+    return true;
+  }
+
+  /**
+   * The follower's disk is full, so it is not about to join the ISR, however close it has come. Waiting for it would stop
+   * all commits for replica.lag.time.max.ms.
+   */
+  paused(id: NodeId): void {
+    const follower = this.stateOf(id);
+    if (follower !== undefined && !this.mayBeInIsr(id)) follower.lastCaughtUpMs = longAgo;
+  }
+
+  /**
+   * Called when the leader's own log is truncated, which happens only in a mirror. Followers ahead of it must truncate
+   * too.
+   */
+  truncated(endOffset: number): void {
+    this.epochStartOffset = Math.min(this.epochStartOffset, endOffset);
+    for (const follower of this.followers) {
+      if (follower.endOffset > endOffset) follower.endOffset = -1;
+      follower.lastFetchLeaderEndOffset = Math.min(follower.lastFetchLeaderEndOffset, endOffset);
+    }
+  }
+
+  /**
+   * The partition was asleep, so its in-sync followers did not have to fetch. Each was caught up when it was last heard
+   * from, and its lag time counts from then.
+   */
+  endSleep(heardMs: (id: NodeId) => number): void {
+    for (const { id } of this.followers) this.wasCaughtUpAt(id, heardMs(id));
+  }
+
+  /** Records that an in-sync follower was caught up at that time, although its fetch did not list the partition. */
+  wasCaughtUpAt(id: NodeId, atMs: number): void {
+    const follower = this.stateOf(id);
+    if (follower === undefined || !this.mayBeInIsr(id)) return;
+    follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, atMs);
+  }
+
+  /** Whether the follower is in the maximal ISR. */
+  mayBeInIsr(id: NodeId): boolean {
+    return this.maximalIsr.includes(id);
+  }
+
+  stateOf(id: NodeId): FollowerState | undefined {
+    return this.followers.find((follower) => follower.id === id);
+  }
+
+  private isCurrentEpoch(id: NodeId, brokerEpoch: number): boolean {
+    if (brokerEpoch === -1) return true;
+    const current = this.brokers.activeEpoch(id);
+    return current === undefined || current <= brokerEpoch;
+  }
+
+  /**
+   * The lowest log end offset among the replicas that are in sync, may be in sync, or are about to join the ISR. Never
+   * goes below `current`, and stays at `current` while the ISR is below its minimum size (KIP-966).
+   */
+  highWatermark(endOffset: number, current: number, minInsyncReplicas: number, nowMs: number): number {
+    if (this.isr.length < this.effectiveMinIsr(minInsyncReplicas)) return current;
+    let lowest = endOffset;
+    for (const follower of this.followers) {
+      if (follower.endOffset >= lowest) continue;
+      if (this.mayBeInIsr(follower.id) || this.isJoining(follower, endOffset, nowMs)) lowest = follower.endOffset;
+    }
+    return Math.max(lowest, current);
+  }
+
+  /**
+   * The lowest log start offset of the live replicas, or -1 if one has not fetched yet. `logStartOffset` is the
+   * leader's.
+   */
+  lowWatermark(logStartOffset: number): number {
+    let lowest = logStartOffset;
+    for (const follower of this.followers) {
+      if (follower.logStartOffset < lowest && this.brokers.isAlive(follower.id)) lowest = follower.logStartOffset;
+    }
+    return lowest;
+  }
+
+  private isJoining(follower: FollowerState, endOffset: number, nowMs: number): boolean {
+    if (follower.rejectionCount > 0 && nowMs - follower.lastCaughtUpMs > rejectedLagMs) return false;
+    return this.isCaughtUp(follower, endOffset, nowMs) && this.isEligible(follower);
+  }
+
+  private isCaughtUp(follower: FollowerState, endOffset: number, nowMs: number): boolean {
+    return follower.endOffset === endOffset || nowMs - follower.lastCaughtUpMs <= this.lagTimeMaxMs();
+  }
+
+  /**
+   * Broker fencing: a broker that is fenced, shutting down, or has registered again since its last fetch may not join
+   * the ISR (KIP-841, KIP-903).
+   */
+  private isEligible({ id, brokerEpoch, lastFetchMs, nextExpansionMs }: FollowerState): boolean {
+    if (lastFetchMs < nextExpansionMs) return false;
+    const current = this.brokers.activeEpoch(id);
+    return current !== undefined && (brokerEpoch === -1 || brokerEpoch === current);
+  }
+
+  effectiveMinIsr(minInsyncReplicas: number): number {
+    return Math.min(minInsyncReplicas, this.followers.length + 1);
+  }
+
+  /** Whether the rack has a follower, but not the leader. */
+  hasOnlyFollowersIn(rack: number): boolean {
+    const { brokers } = this;
+    return brokers.rackOf(this.nodeId) !== rack && this.followers.some(({ id }) => brokers.rackOf(id) === rack);
+  }
+
+  /**
+   * The replica that a consumer in `rack` should read from: one that is in sync, in that rack, and has `offset`; if
+   * there are several, the one that is furthest ahead. -1: the leader.
+   */
+  preferredReplica(rack: number, offset: number): NodeId {
+    if (this.brokers.rackOf(this.nodeId) === rack) return -1;
+    let best: FollowerState | undefined;
+    for (const follower of this.followers) {
+      const has = follower.endOffset >= offset && follower.logStartOffset <= offset;
+      if (!has || !this.isr.includes(follower.id) || this.brokers.rackOf(follower.id) !== rack) continue;
+      if (this.brokers.activeEpoch(follower.id) === undefined) continue;
+      if (best === undefined || follower.endOffset > best.endOffset) best = follower;
+    }
+    return best?.id ?? -1;
+  }
+
+  /** The ISR with the follower added, if it may join now. */
+  expansion(id: NodeId, highWatermark: number): ProposedChange | null {
+    if (this.isFullyReplicated) return null;
+    const follower = this.stateOf(id);
+    if (follower === undefined || this.proposed !== null || this.isr.includes(id)) return null;
+    const has = follower.endOffset >= highWatermark && follower.endOffset >= this.epochStartOffset;
+    if (!has || !this.isEligible(follower)) return null;
+    return this.proposeExpansion({ brokerId: id, brokerEpoch: this.knownEpoch(id) ?? -1 });
+  }
+
+  private proposeExpansion(follower: IsrMember): ProposedChange {
+    return this.propose({ kind: 'expansion', isr: [...this.isr, follower.brokerId], follower });
+  }
+
+  /** The ISR without the replicas that have lagged for too long. */
+  shrinking(endOffset: number, nowMs: number): ProposedChange | null {
+    if (this.proposed !== null || this.isr.length < 2) return null;
+    const isr = this.isr.filter((id) => {
+      const follower = this.stateOf(id);
+      return id === this.nodeId || (follower !== undefined && this.isCaughtUp(follower, endOffset, nowMs));
+    });
+    return isr.length === this.isr.length ? null : this.propose({ kind: 'shrink', isr });
+  }
+
+  private propose(proposed: ProposedIsr): ProposedChange {
+    assert(proposed.isr.includes(this.nodeId), 'partition: a leader must be in the ISR that it asks for');
+    this.proposed = proposed;
+    return this.proposal()!;
+  }
+
+  /** The pending change, to be sent again if the response was lost; null if none is wanted any more. */
+  proposal(): ProposedChange | null {
+    if (this.proposed === null || this.proposed.kind === 'unpublished') return null;
+    const { leaderEpoch, partitionEpoch, proposedFollower } = this;
+    const isr = this.proposed.isr.map((brokerId) => {
+      // With a later broker epoch, a retry would add a follower that has restarted and lost its records since.
+      if (brokerId === proposedFollower?.brokerId) return proposedFollower;
+      const known = brokerId === this.nodeId ? this.brokers.activeEpoch(brokerId) : this.knownEpoch(brokerId);
+      return { brokerId, brokerEpoch: known ?? -1 };
+    });
+    return { leaderEpoch, partitionEpoch, isr };
+  }
+
+  /** Falls back to the registered broker epoch for a replica that has not fetched from this leader yet. */
+  private knownEpoch(id: NodeId): number | undefined {
+    const epoch = this.stateOf(id)?.brokerEpoch ?? -1;
+    return epoch === -1 ? this.brokers.activeEpoch(id) : epoch;
+  }
+
+  /** Withdraws a change that the controller has definitely rejected. */
+  withdraw(asked: ProposedChange): void {
+    if (!this.isCurrentProposal(asked)) return;
+    for (const follower of this.followers) {
+      if (this.isr.includes(follower.id) || !this.maximalIsr.includes(follower.id)) continue;
+      const backoffMs = Math.min(rejectionBackoff.maxMs, rejectionBackoff.stepMs * follower.rejectionCount++);
+      follower.nextExpansionMs = follower.lastFetchMs + backoffMs;
+    }
+    this.proposed = null;
+  }
+
+  private setIsr(isr: readonly NodeId[]): void {
+    this.isr = isr;
+    for (const follower of this.followers) if (isr.includes(follower.id)) follower.rejectionCount = 0;
+  }
+
+  /** The controller reports the state after the change. */
+  altered(asked: ProposedChange, { isr, leaderEpoch, partitionEpoch }: AlterPartitionResult): boolean {
+    if (!this.isCurrentProposal(asked) || leaderEpoch !== this.leaderEpoch || partitionEpoch < this.partitionEpoch)
+      return false;
+    this.setIsr(isr);
+    this.partitionEpoch = partitionEpoch;
+    this.proposed = null;
+    return true;
+  }
+
+  /** Whether a response is still valid: nothing newer was published or proposed since the request. */
+  isCurrentProposal({ leaderEpoch, partitionEpoch }: ProposedChange): boolean {
+    return this.proposed !== null && this.leaderEpoch === leaderEpoch && this.partitionEpoch === partitionEpoch;
+  }
+}
+
+function newFollower(id: NodeId): FollowerState {
+  return {
+    id,
+    endOffset: -1,
+    logStartOffset: -1,
+    lastFetchLeaderEndOffset: -1,
+    lastFetchMs: longAgo,
+    lastCaughtUpMs: longAgo,
+    brokerEpoch: -1,
+    rejectionCount: 0,
+    nextExpansionMs: longAgo,
+  };
+}
+
+function shifted(follower: FollowerState, byMs: number): FollowerState {
+  return {
+    ...follower,
+    lastFetchMs: follower.lastFetchMs + byMs,
+    lastCaughtUpMs: follower.lastCaughtUpMs + byMs,
+    nextExpansionMs: follower.nextExpansionMs + byMs,
+  };
+}
+
+function beginEpoch(follower: FollowerState, isNewLeader: boolean, inSyncMs: number, endOffset: number): void {
+  if (isNewLeader) {
+    follower.endOffset = -1;
+    follower.logStartOffset = -1;
+    follower.brokerEpoch = -1;
+  }
+  follower.lastFetchLeaderEndOffset = isNewLeader ? -1 : endOffset;
+  follower.lastFetchMs = inSyncMs;
+  follower.lastCaughtUpMs = inSyncMs;
+}

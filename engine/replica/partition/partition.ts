@@ -1,0 +1,500 @@
+import { assert } from '../../base/assert.ts';
+import type { Disk } from '../../base/disk.ts';
+import type { LogConfig } from '../../base/log-config.ts';
+import type { ProduceDetail } from '../../base/produce-entry.ts';
+import { LogError } from '../../log/common/log-error.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
+import type { ValidationConfig } from '../../log/validation/validation-types.ts';
+import type { PartitionRuntime } from '../../metadata/columns/partition-runtime.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import { leaderEpochError } from '../../protocol/leader-epoch-error.ts';
+import type { Append } from '../appending/append.ts';
+import { AppendQueue, type AppendTarget } from '../appending/append-queue.ts';
+import { diskError, diskRejection } from '../appending/disk-admission.ts';
+import { isReadOnly, readOnlyDetail, readOnlyError } from '../appending/read-only.ts';
+import type { ReplicaHost, TopicMirror, TopicSettings } from '../common/host.ts';
+import type { PartitionIdentity } from '../common/partition-identity.ts';
+import type { DelayState } from '../delays/delay-state.ts';
+import { PartitionDelays } from '../delays/partition-delays.ts';
+import type { Assignment, Leadership } from '../leading/leadership.ts';
+import { ReplicationThrottle } from '../leading/throttle.ts';
+import type { DeletionDone } from '../leading/waiting-deletions.ts';
+import { resignInconsistent } from '../storage/damaged-logs.ts';
+import { FetchWaiters } from './fetch-waiters.ts';
+import { Gate } from './gate.ts';
+import type { MovingLog } from './moving-log.ts';
+import { type InheritedState, PartitionReplication, type ReplicaRole } from './partition-replication.ts';
+import { PartitionUsage } from './partition-usage.ts';
+import { PublishedLog } from './published-log.ts';
+import { ReadFailures } from './read-failures.ts';
+import { SleepState } from './sleep-state.ts';
+
+/**
+ * What has changed in a log:
+ * - `appended`: batches may have been appended, and the high watermark may have moved.
+ * - `end`: the log end offset, the high watermark or the size, in any other way.
+ * - `start`: the log start offset, or the set of segments on disk.
+ * - `truncated`: records were removed from the end, or the whole log was replaced by an empty one.
+ * - `config`: only the configuration.
+ */
+export type LogChange = 'appended' | 'end' | 'start' | 'truncated' | 'config';
+
+/**
+ * A partition with a replica on this shard. The object is created for the first request, or because the replica has to
+ * fetch, and then its log is opened. It is opening, then online, and finally offline; it never comes back from offline,
+ * but is replaced by a new object.
+ *
+ * Requests wait while the log is being opened or held, and while a new leader has not yet written what it replicated as
+ * a follower. Every change to the log is announced with `logChanged`.
+ */
+export class Partition implements AppendTarget {
+  readonly identity: PartitionIdentity;
+  readonly host: ReplicaHost;
+  readonly replication: PartitionReplication;
+  /** Consumers wait for records below the high watermark. Followers, and this replica's own fetcher, wait for any. */
+  readonly waiters = new FetchWaiters();
+  readonly followerWaiters = new FetchWaiters();
+  readonly sleepState: SleepState = new SleepState(this);
+  readonly usage = new PartitionUsage();
+  readonly throttle: ReplicationThrottle;
+  private readonly publisher: PublishedLog;
+  private readonly runtime: PartitionRuntime;
+  private readonly queue: AppendQueue;
+  private readonly gate = new Gate();
+  readonly readFailures = new ReadFailures(this);
+  private settings: TopicSettings;
+  private validationConfig: ValidationConfig;
+  private openLog: PartitionLog | undefined;
+  private logDisk: Disk | undefined;
+  private futureLog: MovingLog | null = null;
+  private delayedRecords: PartitionDelays | null = null;
+  private nextAssignment: Assignment | null = null;
+  /** The error for all requests once the directory is offline or the partition is removed; otherwise 0. */
+  private errorCode = 0;
+  private hasLostRecords = false;
+  private hasOtherWriter: boolean;
+
+  constructor(identity: PartitionIdentity, host: ReplicaHost, runtime: PartitionRuntime, inherited?: InheritedState) {
+    this.identity = identity;
+    this.publisher = new PublishedLog(identity.row, runtime);
+    this.host = host;
+    this.runtime = runtime;
+    this.replication = new PartitionReplication(this, inherited);
+    this.settings = host.settingsOf(identity.topicRow);
+    this.hasOtherWriter = isReadOnly(this.settings);
+    this.throttle = new ReplicationThrottle(identity.partition, host.replication, this.settings);
+    this.validationConfig = { ...this.settings.validation, topicPartition: this.name };
+    this.queue = new AppendQueue(this, host);
+  }
+
+  /** The offsets themselves are published only by `logChanged`. */
+  get published(): Omit<PublishedLog, 'begin' | 'changed'> {
+    return this.publisher;
+  }
+
+  get role(): ReplicaRole {
+    return this.replication.role;
+  }
+
+  get leaderEpoch(): number {
+    return this.replication.leaderEpoch;
+  }
+
+  get leadership(): Leadership | null {
+    return this.replication.leadership;
+  }
+
+  get markersKnownSinceMs(): number {
+    return this.replication.markersKnownSinceMs;
+  }
+
+  get validation(): ValidationConfig {
+    return this.validationConfig;
+  }
+
+  get minInsyncReplicas(): number {
+    return this.settings.minInsyncReplicas;
+  }
+
+  /** The disk that holds the log, once the log is open. */
+  get disk(): Disk | undefined {
+    return this.logDisk;
+  }
+
+  /** The log directory move in progress, if any. */
+  get move(): MovingLog | null {
+    return this.futureLog;
+  }
+
+  /** Null unless this log may have delayed records. */
+  get delays(): PartitionDelays | null {
+    return this.delayedRecords;
+  }
+
+  /** Its files have lost records, so it is offline until it is replicated again (damaged-logs.ts). */
+  get isDamaged(): boolean {
+    return this.hasLostRecords;
+  }
+
+  get name(): string {
+    return `${this.identity.topic}-${this.identity.partition}`;
+  }
+
+  get isOpen(): boolean {
+    return this.gate.isOpen;
+  }
+
+  get isOnline(): boolean {
+    return this.openLog !== undefined && this.errorCode === 0;
+  }
+
+  /**
+   * This node was just elected and its high watermark may still lag, so the end offset is not reported to consumers.
+   */
+  get isEndUncertain(): boolean {
+    return this.leadership !== null && this.log.highWatermark < this.leadership.epochStartOffset;
+  }
+
+  /** The restore that fills the log; empty if none is in progress. */
+  get restoreSource(): string {
+    return this.settings.restoreSource ?? '';
+  }
+
+  get mirror(): TopicMirror | undefined {
+    return this.settings.mirror;
+  }
+
+  /** Only a restore or a mirror may append. */
+  get isReadOnly(): boolean {
+    return this.hasOtherWriter;
+  }
+
+  /** This node will lead as soon as everything that it replicated is in its log. */
+  get isBecomingLeader(): boolean {
+    return this.nextAssignment !== null;
+  }
+
+  /** Nothing is waiting or in flight, so its log could be closed and reopened unnoticed. */
+  get isIdle(): boolean {
+    if (!this.gate.isOpen || !this.waiters.isEmpty || this.replication.hasWaitingRequests) return false;
+    if (this.move !== null || this.delays?.isIdle === false || this.openLog?.isUnderRepair === true) return false;
+    if (this.host.uncleanRecovery?.comparisonOf(this) !== undefined || this.usage.isBusy) return false;
+    if (!this.queue.isIdle || (this.hasOtherReplicas && !this.sleepState.allowsClosing)) return false;
+    return this.openLog === undefined || (this.openLog.isIdle && !this.openLog.hasOpenTransaction);
+  }
+
+  get hasRejectedProducers(): boolean {
+    return this.queue.refusedProducers.hasAny;
+  }
+
+  get hasOtherReplicas(): boolean {
+    return this.role === 'follower' || this.leadership !== null;
+  }
+
+  /** DeleteRecords is not allowed on a compact-only or mirrored topic. */
+  get mayDeleteRecords(): boolean {
+    const { log, mirror } = this.settings;
+    return mirror === undefined && (log.cleanupDelete || !log.cleanupCompact);
+  }
+
+  /** DeleteRecords: calls `done` when all live replicas have deleted the records, and no crash can bring them back. */
+  deleteRecordsBefore(offset: number, timeoutMs: number, done: DeletionDone): void {
+    if (this.log.deleteRecordsBefore(offset)) this.logChanged('start');
+    // Even if nothing was deleted here, the response needs the log start offsets of the followers.
+    this.sleepState.wake();
+    this.host.writeCheckpoints('log-starts', () => {
+      if (this.offlineError() !== 0) done(this.errorCode, -1);
+      else this.replication.awaitDeletion(offset, timeoutMs, done);
+    });
+  }
+
+  /** Index of the log directory, -1 without one. */
+  get logDirectory(): number {
+    return this.runtime.logDirectory(this.identity.row);
+  }
+
+  get hasLog(): boolean {
+    return this.openLog !== undefined;
+  }
+
+  get log(): PartitionLog {
+    assert(this.openLog !== undefined, 'partition: the log is not open');
+    return this.openLog;
+  }
+
+  /** Called when the log is open, or could not be opened; in that case every request gets the error code. */
+  opened(log: PartitionLog | undefined, errorCode: number, disk?: Disk): void {
+    this.openLog = log;
+    this.logDisk = disk;
+    // The partition may have been removed while its log was being opened.
+    if (this.errorCode === 0) this.errorCode = errorCode;
+    if (log !== undefined) {
+      const change = this.useLog(log);
+      const assignment = this.replication.currentAssignment;
+      if (assignment !== null && !this.mustCompare(assignment)) this.replication.beginLeaderEpoch();
+      else this.logChanged('end');
+      // This comes last, because a leader must know its followers before it wakes.
+      this.logChanged(change);
+      this.sleepState.check();
+    }
+    this.gate.open();
+  }
+
+  get logConfig(): LogConfig {
+    return this.settings.log;
+  }
+
+  get hasTimedWork(): boolean {
+    return this.delayedRecords !== null || this.settings.log.flushMs < Number.MAX_SAFE_INTEGER;
+  }
+
+  /** Requests wait, and nothing new changes the log, until `release`. Returns false if it is held already. */
+  hold(): boolean {
+    this.publisher.unlist();
+    return this.gate.hold();
+  }
+
+  /** Whether nothing that changes the log is in flight. */
+  get isQuiescent(): boolean {
+    return this.queue.isIdle && !this.gate.isReplicating && this.log.isIdle;
+  }
+
+  release(): void {
+    this.gate.release();
+  }
+
+  /** Replaces the log with its future log. Allowed only while the partition is held. */
+  switchTo(log: PartitionLog, disk: Disk): void {
+    assert(this.gate.isHeld, 'partition: its log is in use');
+    assert(log.logEndOffset === this.log.logEndOffset, 'partition: only a complete future log may replace a log');
+    log.inheritStateFrom(this.log);
+    this.openLog = log;
+    this.logDisk = disk;
+    this.logChanged(this.useLog(log));
+  }
+
+  private useLog(log: PartitionLog): LogChange {
+    this.publisher.begin(log);
+    const invariantViolated = (): void => resignInconsistent(this);
+    log.observe({ beforeStartChange: () => this.publisher.unlist(), invariantViolated });
+    return this.configureLog(log);
+  }
+
+  private configureLog(log: PartitionLog): LogChange {
+    const hasStartMoved = log.setConfig(this.settings.log);
+    if (this.validation.delays !== undefined) this.expectDelays();
+    else if (this.hasTimedWork) this.host.needsTicks?.(this);
+    return hasStartMoved ? 'start' : 'config';
+  }
+
+  /** Announces a change of the log to the other threads, fetch sessions, delayed records and sleeping followers. */
+  logChanged(reason: LogChange): void {
+    this.publisher.changed(reason);
+    if (reason === 'start' || reason === 'truncated' || reason === 'config') this.fireWatches();
+    if (reason === 'truncated') {
+      this.futureLog?.onTruncated();
+      this.delayedRecords?.logTruncated();
+    } else this.delayedRecords?.logChanged();
+    if (this.leadership !== null && this.sleepState.isAsleep) this.sleepState.check();
+  }
+
+  /** This log may have delayed records. Without a `state`, it has had none so far. */
+  expectDelays(state?: DelayState): void {
+    this.delayedRecords ??= new PartitionDelays(this, this.queue, this.host, state);
+    this.host.needsTicks?.(this);
+  }
+
+  /** Whether a read of `log` failed only because the partition has since switched to another log. */
+  hasLeft(log: PartitionLog, error: Error): boolean {
+    const isClosed = error instanceof LogError && (error.reason === 'gone' || error.reason === 'closed');
+    return isClosed && this.openLog !== log && this.isOnline;
+  }
+
+  /** Runs `action` when the partition is open, which may be at once. */
+  whenOpen(action: () => void): void {
+    this.gate.pass(action);
+  }
+
+  /**
+   * Like `whenOpen`, but first waits for in-flight replication and truncation, possibly for an earlier leader. Nothing
+   * else starts until then.
+   */
+  whenReplicationIdle(action: () => void): void {
+    this.gate.closeForReplication();
+    this.gate.pass(action);
+  }
+
+  append(append: Append): void {
+    if (this.gate.isOpen || (this.role !== 'leader' && !this.isBecomingLeader)) this.queue.push(append);
+    else this.gate.pass(() => this.queue.push(append));
+  }
+
+  appendError(append: Append): number {
+    const refused = this.offlineError();
+    if (refused !== 0) return refused;
+    if (this.role !== 'leader') return errorCode.NOT_LEADER_OR_FOLLOWER;
+    if (this.log.failure !== null) return errorCode.KAFKA_STORAGE_ERROR;
+    if (this.hasOtherWriter && append.origin !== 'replication') return readOnlyError(this.mirror, append);
+    const rejected = diskError(this, append);
+    if (rejected !== 0) return rejected;
+    const { leadership } = this;
+    if (leadership === null || append.acks !== -1) return 0;
+    const isEnough = leadership.isr.length >= leadership.effectiveMinIsr(this.settings.minInsyncReplicas);
+    // After a restart, followers queue to rejoin their ISRs. Waking the partition gives its followers priority.
+    if (!isEnough) this.sleepState.wake();
+    return isEnough ? 0 : errorCode.NOT_ENOUGH_REPLICAS;
+  }
+
+  appendErrorDetail(code: number): ProduceDetail | undefined {
+    if (code === errorCode.KAFKA_STORAGE_ERROR) return diskRejection(this);
+    return readOnlyDetail(this.identity.topic, this.mirror, code);
+  }
+
+  /**
+   * Leader epoch fencing: returns 0, or the error code for a reader that expects `currentLeaderEpoch` (-1 for any
+   * epoch). Consumers may read from a follower (KIP-392); others read from the leader.
+   */
+  readError(currentLeaderEpoch: number, onlyOfLeader = true): number {
+    const refused = this.offlineError();
+    if (refused !== 0) return refused;
+    const wrongEpoch = leaderEpochError(currentLeaderEpoch, this.leaderEpoch);
+    if (wrongEpoch !== 0) return wrongEpoch;
+    return onlyOfLeader && this.role !== 'leader' ? errorCode.NOT_LEADER_OR_FOLLOWER : 0;
+  }
+
+  /** 0, or the code that every request gets. Any thread may have taken the directory offline. */
+  private offlineError(): number {
+    if (this.errorCode === 0 && this.disk?.isOnline() === false) this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
+    return this.errorCode;
+  }
+
+  /** Checks whether the directory went offline, so that waiting requests fail at once. */
+  checkDirectory(): void {
+    this.offlineError();
+  }
+
+  countAppended(bytes: number, records: number): void {
+    const { topicRow, topicGeneration } = this.identity;
+    this.host.countAppended(topicRow, topicGeneration, bytes, records);
+  }
+
+  /** Counts a batch that a follower has staged. */
+  countReplicated(bytes: number): void {
+    this.host.replication.countReplicated(bytes);
+  }
+
+  written(appends: readonly Append[], code: number): void {
+    if (code !== 0) {
+      for (const append of appends) append.fail(code);
+      this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
+      return;
+    }
+    this.replication.written(appends, this.errorCode);
+  }
+
+  /** A read failed for a reason that is not the reader's fault. Returns the error code for it. */
+  readFailed(error: Error, offset = -1): number {
+    return this.published.isForgotten ? this.errorCode : this.readFailures.codeOf(error, offset);
+  }
+
+  /** The topic's configuration changed. */
+  reconfigure(): void {
+    this.settings = this.host.settingsOf(this.identity.topicRow);
+    this.hasOtherWriter = isReadOnly(this.settings);
+    this.throttle.configure(this.settings);
+    this.validationConfig = { ...this.settings.validation, topicPartition: this.name };
+    if (this.openLog !== undefined) this.logChanged(this.configureLog(this.openLog));
+    if (!this.isOnline) return;
+    if (this.role === 'leader' && this.gate.isOpen) this.replication.advanceHighWatermark();
+    this.replication.awaitFlush();
+  }
+
+  /** Becomes or remains the leader. */
+  lead(assignment: Assignment): void {
+    if (assignment.leaderEpoch < this.leaderEpoch || (this.hasLog && this.mustCompare(assignment))) return;
+    if (this.gate.isReplicating) {
+      this.nextAssignment = assignment;
+      this.gate.closeForReplication();
+      return;
+    }
+    const isNew = this.replication.becomeLeader(assignment);
+    if (this.openLog === undefined) return;
+    this.replication.beginLeaderEpoch();
+    if (isNew) this.wakeWaiters();
+    else this.fireWatches();
+  }
+
+  private mustCompare(assignment: Assignment): boolean {
+    return this.host.uncleanRecovery?.defers(this, assignment) === true;
+  }
+
+  /** Becomes a follower. Waiting requests fail, and staged batches are written, to be kept or truncated later. */
+  follow(leaderEpoch: number): void {
+    if (leaderEpoch < this.leaderEpoch) return;
+    this.nextAssignment = null;
+    if (!this.replication.becomeFollower(leaderEpoch)) return;
+    this.queue.submit();
+    this.replication.failWaiting(errorCode.NOT_LEADER_OR_FOLLOWER);
+    this.wakeWaiters();
+  }
+
+  /** Called when a follower starts a write or truncation. Nothing else changes the log until `replicationEnded`. */
+  replicationBegan(): void {
+    assert(this.role === 'follower', 'partition: only a follower replicates');
+    this.gate.replicationBegan();
+  }
+
+  replicationEnded(): void {
+    this.gate.replicationEnded();
+    if (this.gate.isReplicating) return;
+    const next = this.nextAssignment;
+    this.nextAssignment = null;
+    if (next !== null) this.lead(next);
+    this.gate.open();
+  }
+
+  markDamaged(): void {
+    this.hasLostRecords = true;
+  }
+
+  /** Sets the log directory move in progress; null when it ends. */
+  setMove(move: MovingLog | null): void {
+    this.futureLog = move;
+  }
+
+  /** The log is unusable although its directory works. The controller is notified, so that it elects another leader. */
+  reportLost(): void {
+    if (this.published.lost()) this.host.logLost(this.identity.row);
+  }
+
+  /** From now on every request fails with `code`. */
+  goOffline(code: number): void {
+    if (this.errorCode !== 0) return;
+    this.publisher.unlist();
+    this.errorCode = code;
+    this.replication.failWaiting(code);
+    this.wakeWaiters();
+  }
+
+  /** The row must not be written any more: it belongs to another shard, or to the next topic that gets it. */
+  forget(code: number): void {
+    this.publisher.forget();
+    this.goOffline(code);
+  }
+
+  /** Stops accepting appends. Staged batches have been submitted to disk when this returns. */
+  endAppends(code: number): void {
+    this.queue.submit();
+    this.goOffline(code);
+  }
+
+  private fireWatches(): void {
+    this.waiters.fireWatches();
+    this.followerWaiters.notify();
+  }
+
+  private wakeWaiters(): void {
+    this.waiters.notify();
+    this.followerWaiters.notify();
+  }
+}

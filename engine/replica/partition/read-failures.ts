@@ -1,0 +1,151 @@
+import { LogError } from '../../log/common/log-error.ts';
+import { type ReadLocation, verifiedBytes } from '../../log/read/reader.ts';
+import { errorCode } from '../../protocol/errors.ts';
+import type { Partition } from './partition.ts';
+
+/** Consumers retry a broken batch at once, so it is logged only this often. */
+const unreadableIntervalMs = 10_000;
+/** A reader that fetches the same records this often, and for this long, may be rejecting them. */
+const stuckFetches = 3;
+const stuckMs = 500;
+const suspicionIntervalMs = 1000;
+/** How many offsets are tracked to which consumers have sought. */
+const trackedSeeks = 4;
+
+/** How often one offset has been fetched in a row. */
+class RepeatedFetch {
+  offset = -1;
+  count = 0;
+  /** The records are checked at the first fetch from this time on. */
+  dueMs = 0;
+  waitMs = 0;
+
+  /** Counts a fetch, and returns whether a check is due. The clock is read only for a repetition. */
+  add(offset: number, { host }: Partition): boolean {
+    if (offset !== this.offset) {
+      this.offset = offset;
+      this.count = 1;
+      return false;
+    }
+    const nowMs = host.clock.monotonicMs();
+    if (++this.count === 2) {
+      this.waitMs = stuckMs;
+      this.dueMs = nowMs + stuckMs;
+    }
+    return this.count >= stuckFetches && nowMs >= this.dueMs;
+  }
+}
+
+/** The offsets that the readers of one partition keep fetching. */
+export interface RepeatedFetches {
+  byReplica: Map<number, RepeatedFetch> | undefined;
+  /** The first entry is for consumers that continue where a read has ended, so that they do not displace the others. */
+  byConsumers: RepeatedFetch[] | undefined;
+}
+
+/** Handles read failures in one partition's log. */
+export class ReadFailures {
+  /** Undefined until records are fetched. A partition that is opened again continues with them (`SleepManager`). */
+  repeated: RepeatedFetches | undefined = undefined;
+  private readonly partition: Partition;
+  private saysUnreadableAtMs = Number.NEGATIVE_INFINITY;
+  private suspectsAtMs = Number.NEGATIVE_INFINITY;
+  private seekCount = 0;
+
+  constructor(partition: Partition) {
+    this.partition = partition;
+  }
+
+  /**
+   * Returns the error code for a failure that is not the reader's fault. Only this read fails: the bytes may be intact
+   * when they are read again. The segment is verified and repaired. `offset` is that of the read, or -1.
+   */
+  codeOf(error: Error, offset: number): number {
+    const isBroken = error instanceof LogError && error.reason === 'corrupt';
+    if (error instanceof LogError && !isBroken) return errorCode.KAFKA_STORAGE_ERROR;
+    const { host, name } = this.partition;
+    const now = host.clock.monotonicMs();
+    // The repair reports what becomes of missing first segments.
+    const isAtStart = this.partition.hasLog && this.partition.log.precedesStoredRecords(offset);
+    if (now >= this.saysUnreadableAtMs && !isAtStart) {
+      this.saysUnreadableAtMs = now + unreadableIntervalMs;
+      host.logger.error(
+        { err: error, partition: name, ...(offset >= 0 && { offset }) },
+        'a partition could not be read',
+      );
+    }
+    this.failed(error, offset);
+    return isBroken && !this.partition.isDamaged ? errorCode.CORRUPT_MESSAGE : errorCode.KAFKA_STORAGE_ERROR;
+  }
+
+  /** Starts the repair after a failed read that the caller logs itself. */
+  failed(error: Error, offset = -1): void {
+    if (!(error instanceof LogError) || error.reason === 'corrupt') this.suspect(offset);
+  }
+
+  /**
+   * Tracks the offsets that a follower or mirror fetches. Fetch has no field for rejecting a batch, but every Millrace
+   * release and Apache Kafka then fetch the same offset again. The intervals between verifications grow.
+   */
+  fetched(replicaId: number, offset: number): void {
+    this.repeated ??= newRepeatedFetches();
+    const byReplica = (this.repeated.byReplica ??= new Map<number, RepeatedFetch>());
+    let last = byReplica.get(replicaId);
+    if (last === undefined) byReplica.set(replicaId, (last = new RepeatedFetch()));
+    if (!last.add(offset, this.partition) || !this.suspect(offset)) return;
+    last.waitMs *= 4;
+    last.dueMs = this.partition.host.clock.monotonicMs() + last.waitMs;
+  }
+
+  /**
+   * Tracks what consumers read from the files. Many of them may fetch the same intact records, so only those batches are
+   * verified, once and within the scrub rate.
+   */
+  consumed(location: ReadLocation): void {
+    const { partition } = this;
+    const { fetchOffset, firstBatchBytes, lengthBytes } = location;
+    this.repeated ??= newRepeatedFetches();
+    const all = (this.repeated.byConsumers ??= Array.from({ length: 1 + trackedSeeks }, newRepeatedFetch));
+    let at = 0;
+    while (at < all.length && all[at].offset !== fetchOffset) at++;
+    if (at === all.length) at = firstBatchBytes === 0 ? 0 : 1 + (this.seekCount++ % trackedSeeks);
+    if (!all[at].add(fetchOffset, partition)) return;
+    if (!partition.host.mayVerify(Math.min(lengthBytes, verifiedBytes))) return;
+    this.verify(location, all[at]);
+  }
+
+  private verify(location: ReadLocation, repeated: RepeatedFetch): void {
+    const { fetchOffset } = location;
+    repeated.dueMs = Number.POSITIVE_INFINITY;
+    this.partition.log.verify(location, (error) => {
+      if (error === null) return;
+      if (repeated.offset === fetchOffset) repeated.count = 1;
+      this.partition.readFailed(error, fetchOffset);
+    });
+  }
+
+  /** A follower has copied a gap. Unless compaction or a mirror explains it, the other replicas are asked about it. */
+  copiedGap(offset: number): void {
+    const { host, identity, logConfig, mirror } = this.partition;
+    if (!logConfig.cleanupCompact && mirror === undefined) host.suspectLog(identity, offset);
+  }
+
+  /** Returns false if the last suspicion was too recent. */
+  suspect(offset: number): boolean {
+    const { partition } = this;
+    const nowMs = partition.host.clock.monotonicMs();
+    if (nowMs < this.suspectsAtMs) return false;
+    if (!partition.isOnline || partition.log.isKnownCorrupt(offset)) return true;
+    this.suspectsAtMs = nowMs + suspicionIntervalMs;
+    partition.host.suspectLog(partition.identity, offset);
+    return true;
+  }
+}
+
+function newRepeatedFetch(): RepeatedFetch {
+  return new RepeatedFetch();
+}
+
+function newRepeatedFetches(): RepeatedFetches {
+  return { byReplica: undefined, byConsumers: undefined };
+}

@@ -1,0 +1,39 @@
+/** Puts a log's compaction state into the Fetch entry of a replica that copies the log. */
+
+import { type FetchReader, readerId } from '../../base/fetch-reader.ts';
+import { getWide } from '../../base/words.ts';
+import type { Partition } from '../partition/partition.ts';
+import { fetchEntry, putCompaction } from './fetch-entry.ts';
+
+/** A follower in the ISR is beyond all compaction, so its responses have the state only while there is a hold. */
+export function evaluateCompaction(words: Int32Array, at: number, partition: Partition, { replicaId }: FetchReader) {
+  const { log, replication, leadership } = partition;
+  if (!log.mayBeCompacted || (replicaId < 0 && replicaId !== readerId.comparer)) return;
+  const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
+  if (replicaId >= 0 && leadership?.isr.includes(replicaId) === false)
+    replication.purgeHolds.fetched(replicaId, fetchOffset);
+  const retainedOffset = Number.isFinite(replication.retainedOffset)
+    ? replication.purgeHolds.reportedOffset
+    : Number.POSITIVE_INFINITY;
+  const isHeld = Number.isFinite(retainedOffset);
+  const isComparing = replicaId === readerId.comparer;
+  if (isHeld || fetchOffset < log.compactedOffset || (isComparing && log.compactedOffset > 0)) {
+    putCompaction(words, at, {
+      ...log.forCopies().sourceState,
+      retainedOffset: isHeld ? retainedOffset : -1,
+      logBytes: isComparing ? log.sizeBytes : undefined,
+    });
+  }
+}
+
+/**
+ * A cleaning may have replaced a segment while the records were being read, so they may be from before or after it. The
+ * entry keeps the earlier clean offset, and gets the later purges.
+ */
+export function reevaluateCompaction(words: Int32Array, at: number, partition: Partition, reader: FetchReader): void {
+  if (!partition.log.mayBeCompacted) return;
+  const { hasCompaction, cleanOffset } = fetchEntry;
+  const earlier = words[at + hasCompaction] === 1 ? words.slice(at + cleanOffset, at + cleanOffset + 2) : [0, 0];
+  evaluateCompaction(words, at, partition, reader);
+  words.set(earlier, at + cleanOffset);
+}

@@ -1,0 +1,121 @@
+import type { NodeId, PartitionRow } from '../../base/brands.ts';
+import { sleepLimits } from '../../base/partition-limits.ts';
+import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import type { ReplicaHost } from '../common/host.ts';
+import { type IsrPartition, submitAlterPartition } from '../leading/alter-partition.ts';
+import { Leadership } from '../leading/leadership.ts';
+import type { Partition } from '../partition/partition.ts';
+
+const noLog = { logStartOffset: 0, logEndOffset: 0 };
+
+/** Stands in for a partition that is not open while its ISR changes. */
+class JoiningPartition implements IsrPartition {
+  readonly identity: IsrPartition['identity'];
+  readonly name: string;
+  readonly isOnline = true;
+  /** The partition epoch in which the change was proposed. */
+  readonly partitionEpoch: number;
+  /** Null once the change is forgotten. */
+  leadership: Leadership | null;
+
+  constructor({ topics, partitions }: SharedMetadata, row: PartitionRow, leadership: Leadership) {
+    const topicRow = partitions.topicRow(row);
+    this.identity = { topicId: topics.idOf(topicRow), partition: partitions.partition(row), row };
+    this.name = `${topics.nameOf(topicRow)}-${this.identity.partition}`;
+    this.partitionEpoch = leadership.partitionEpoch;
+    this.leadership = leadership;
+  }
+}
+
+/**
+ * Adds followers to the ISR without opening the partition, if they have the same summary as the leader, or neither has a
+ * log. Each partition has one such change in flight at most. If the partition is opened meanwhile, it inherits the
+ * `Leadership`, so that its high watermark waits for a follower that may already be in the ISR.
+ */
+export class ClosedReplicaJoins {
+  private readonly metadata: SharedMetadata;
+  private readonly host: ReplicaHost;
+  private readonly peek: (row: PartitionRow) => Partition | undefined;
+  private readonly joining = new Map<PartitionRow, JoiningPartition>();
+  /** The followers that have asked to join a leader that was elected uncleanly. */
+  private readonly knownEmpty = new Map<PartitionRow, readonly NodeId[]>();
+
+  constructor(metadata: SharedMetadata, host: ReplicaHost, peek: (row: PartitionRow) => Partition | undefined) {
+    this.metadata = metadata;
+    this.host = host;
+    this.peek = peek;
+  }
+
+  leadershipOf(row: PartitionRow): Leadership | null {
+    return this.joining.get(row)?.leadership ?? null;
+  }
+
+  /** The partition has no object here, and both logs have these offsets. If the change fails, the follower asks again. */
+  join(row: PartitionRow, leaderEpoch: number, follower: NodeId, brokerEpoch: number, offsets = noLog): void {
+    const { logStartOffset, logEndOffset } = offsets;
+    const { partitions } = this.metadata;
+    const { nodeId, brokers, lagTimeMaxMs, expansions } = this.host.replication;
+    const term = partitions.leaderAndIsrOf(row);
+    this.check(row);
+    if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
+    if (term.isRecovering && !this.areAllEmpty(row, term.replicas, follower)) return;
+    // The number is limited, because other ISR changes queue behind these at the controller.
+    if (this.joining.size >= sleepLimits.joinsAtOnce) return;
+    const leadership = new Leadership(nodeId, brokers, lagTimeMaxMs);
+    const nowMs = this.host.clock.monotonicMs();
+    leadership.assign(term, logEndOffset, nowMs);
+    if (!leadership.fetched(follower, logEndOffset, logStartOffset, brokerEpoch, logEndOffset, nowMs)) return;
+    if (!leadership.resume(expansions.of(row), nowMs) && leadership.expansion(follower, logEndOffset) === null) return;
+    const joining = new JoiningPartition(this.metadata, row, leadership);
+    this.joining.set(row, joining);
+    submitAlterPartition(joining, this.host, () => {
+      // No image follows a rejection, so the idle follower of a partition that was opened meanwhile would never ask again.
+      const opened = this.peek(row);
+      if (opened?.isOnline === true && opened.leadership === leadership) opened.replication.isrChangeEnded();
+    });
+  }
+
+  /**
+   * A change of the ISR ends the recovery of an uncleanly elected leader, which must first copy the records that any
+   * replica has. Such a replica does not ask to join but fetches, which opens the partition.
+   */
+  private areAllEmpty(row: PartitionRow, replicas: readonly NodeId[], follower: NodeId): boolean {
+    const { nodeId, brokers } = this.host.replication;
+    const known = this.knownEmpty.get(row) ?? [nodeId];
+    const empty = known.includes(follower) ? known : [...known, follower];
+    this.knownEmpty.set(row, empty);
+    const awaitsAbsent = this.host.uncleanRecovery?.awaitsAbsentBrokers === true;
+    return replicas.every((id) => empty.includes(id) || !(awaitsAbsent || brokers.isAlive(id)));
+  }
+
+  /** The partition's leader or ISR has changed. */
+  imageChanged(row: PartitionRow): void {
+    this.knownEmpty.delete(row);
+    this.check(row);
+  }
+
+  /** Forgets a change once the metadata image shows its outcome, or the controller has rejected it. */
+  private check(row: PartitionRow): void {
+    const known = this.joining.get(row);
+    if (known === undefined) return;
+    const { leadership, partitionEpoch } = known;
+    const isRefused = leadership?.isChanging === false && leadership.partitionEpoch === partitionEpoch;
+    if (isRefused || this.metadata.partitions.partitionEpoch(row) > partitionEpoch) this.forget(row);
+  }
+
+  forget(row: PartitionRow): void {
+    this.knownEmpty.delete(row);
+    const known = this.joining.get(row);
+    if (known === undefined) return;
+    known.leadership = null;
+    this.joining.delete(row);
+  }
+
+  /** Runs in `Slices`. */
+  *checkAll(): Generator<void> {
+    for (const row of this.joining.keys()) {
+      this.check(row);
+      yield;
+    }
+  }
+}

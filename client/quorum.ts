@@ -1,4 +1,4 @@
-import { membersOf, type QuorumMember } from '#engine/base/quorum-members.ts';
+import { membersOf, type QuorumMember } from '#engine/metadata/quorum-members.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { ControllerProperty } from '#engine/protocol/generated/describe-quorum-response.js';
 import type { ResponseOf } from './api.ts';

@@ -2,8 +2,8 @@
 import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { throwIfError } from '#client/errors.ts';
-import { readerId } from '#engine/base/fetch-reader.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { readerId } from '#engine/protocol/fetch-reader.ts';
 import { emptyBytes } from '#engine/protocol/types.ts';
 
 interface FetchPosition extends TopicPartition {

@@ -1,5 +1,5 @@
-import type { SourceCompaction } from '../base/compaction-state.ts';
 import type { FileRegion } from '../base/disk.ts';
+import type { SourceCompaction } from '../protocol/compaction-state.ts';
 import type { AbortedTransactionEntry } from '../protocol/views/fetch-response-writer.ts';
 
 /** A partition's records for a response. They must not be used after `release`, which is called once. */

@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import { type FetchReader, isSameReader } from '../base/fetch-reader.ts';
+import { type FetchReader, isSameReader } from '../protocol/fetch-reader.ts';
 import type { Access } from '../security/access.ts';
 import { FetchPartition, FetchTopic, type RequestedPosition } from './fetch-partition.ts';
 

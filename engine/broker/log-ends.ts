@@ -1,7 +1,7 @@
 import type { NodeId } from '../base/brands.ts';
 import { countdown } from '../base/countdown.ts';
-import { readerId } from '../base/fetch-reader.ts';
 import { errorCode } from '../protocol/errors.ts';
+import { readerId } from '../protocol/fetch-reader.ts';
 import { apiKey, encode, highestVersion, lowestVersion } from '../protocol/generated/list-offsets-request.js';
 import { decode } from '../protocol/generated/list-offsets-response.js';
 import { askOwners, locatePartition, type OwnerItem } from './ask-owners.ts';

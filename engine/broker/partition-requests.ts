@@ -1,8 +1,8 @@
 import type { NodeId, PartitionRow } from '../base/brands.ts';
-import type { LogVerdict, SummaryEnds } from '../base/log-summary.ts';
 import type { UncleanEpochs } from '../protocol/generated/list-offsets-response.js';
 import type { MirroredLogChange, RestoreBatchesRequest } from '../protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog, RestoreBatchesResponse } from '../protocol/generated/write-txn-markers-response.js';
+import type { LogVerdict, SummaryEnds } from '../protocol/log-summary.ts';
 import type { WakeListCursor, WakeListPage } from '../protocol/wake-list.ts';
 
 /** Infrequent requests to the shard that owns a partition, as plain data, because they may go to another thread. */

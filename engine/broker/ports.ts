@@ -1,6 +1,6 @@
-import type { FetchReader } from '../base/fetch-reader.ts';
-import { type ProduceDetail, ProduceDetails, produceEntry, produceEntryWords } from '../base/produce-entry.ts';
 import { putTime } from '../base/words.ts';
+import type { FetchReader } from '../protocol/fetch-reader.ts';
+import { type ProduceDetail, ProduceDetails, produceEntry, produceEntryWords } from '../protocol/produce-entry.ts';
 import type { FetchSession } from './fetch-session.ts';
 
 /** The batches of one Produce request, and their results. */
@@ -11,7 +11,7 @@ export abstract class ProduceCall {
   readonly chunk: number;
   readonly acks: number;
   readonly timeoutMs: number;
-  /** `produceEntryWords` words for each of the `count` entries (engine/base/produce-entry.ts). */
+  /** `produceEntryWords` words for each of the `count` entries (engine/protocol/produce-entry.ts). */
   readonly words: number[] = [];
   /** The thread that owns each entry's partition. */
   readonly shards: number[] = [];

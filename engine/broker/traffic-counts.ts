@@ -1,8 +1,8 @@
 import type { PartitionRow, TopicId } from '../base/brands.ts';
-import { produceEntry, produceEntryWords } from '../base/produce-entry.ts';
 import type { PartitionTable } from '../metadata/columns/partition-table.ts';
 import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
 import type { ClientTraffic, PartitionTraffic } from '../protocol/load-report.ts';
+import { produceEntry, produceEntryWords } from '../protocol/produce-entry.ts';
 import type { FetchPartition } from './fetch-partition.ts';
 import type { Request } from './request.ts';
 

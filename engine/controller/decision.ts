@@ -1,10 +1,10 @@
 import type { NodeId, Offset } from '../base/brands.ts';
 import type { Digests } from '../base/digests.ts';
-import type { QuorumProgress } from '../base/quorum-members.ts';
 import type { Random } from '../base/random.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import type { WrittenView } from '../metadata/image/image-view.ts';
 import type { BrokerState, SupportedRange } from '../metadata/image/states.ts';
+import type { QuorumProgress } from '../metadata/quorum-members.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import type { Principal } from '../security/principal.ts';
 import type { MutationQuota } from './admission.ts';

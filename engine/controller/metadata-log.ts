@@ -1,5 +1,5 @@
 import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
-import type { QuorumProgress } from '../base/quorum-members.ts';
+import type { QuorumProgress } from '../metadata/quorum-members.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 

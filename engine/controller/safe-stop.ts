@@ -2,11 +2,11 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId, Uuid } from '../base/brands.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
-import { membersOf, type QuorumMember, type QuorumProgress, votersIn } from '../base/quorum-members.ts';
-import { isNeededInSync, type ReplicatedPartition, risksOfStop, type StopRisk } from '../base/stop-risks.ts';
 import type { PartitionShape } from '../metadata/image/partition-state.ts';
 import { controllerRecord } from '../metadata/image/snapshot-records.ts';
 import type { BrokerState, ControllerState } from '../metadata/image/states.ts';
+import { membersOf, type QuorumMember, type QuorumProgress, votersIn } from '../metadata/quorum-members.ts';
+import { isNeededInSync, type ReplicatedPartition, risksOfStop, type StopRisk } from '../metadata/stop-risks.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { OwnStopRequest } from '../protocol/generated/broker-heartbeat-request.js';
 import type { StopVerdict } from '../protocol/generated/broker-heartbeat-response.js';

@@ -1,10 +1,10 @@
 import { countdown } from '../base/countdown.ts';
-import type { Waiter } from '../base/topic-machine.ts';
 import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { DeletableGroupResult } from '../protocol/generated/delete-groups-response.js';
 import type { DescribedGroup, DescribedGroupMember } from '../protocol/generated/describe-groups-response.js';
 import type { ListedGroup } from '../protocol/generated/list-groups-response.js';
+import type { Waiter } from '../protocol/topic-machine.ts';
 import { emptyBytes, type Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember } from './classic-member.ts';

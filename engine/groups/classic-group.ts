@@ -1,8 +1,8 @@
 import { assert } from '../base/assert.ts';
 import { Deadline } from '../base/deadlines.ts';
-import type { Waiter } from '../base/topic-machine.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { GroupMetadataValue } from '../protocol/generated/group-metadata-value.js';
+import type { Waiter } from '../protocol/topic-machine.ts';
 import type { Init } from '../protocol/types.ts';
 import type { ClassicMember, MemberProtocol } from './classic-member.ts';
 import type { ConsumerGroupState } from './consumer/consumer-group.ts';

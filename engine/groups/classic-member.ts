@@ -1,6 +1,6 @@
 import { Deadline } from '../base/deadlines.ts';
-import type { Waiter } from '../base/topic-machine.ts';
 import type { JoinGroupResponseMember } from '../protocol/generated/join-group-response.js';
+import type { Waiter } from '../protocol/topic-machine.ts';
 import { emptyBytes, type Init } from '../protocol/types.ts';
 
 export interface MemberProtocol {

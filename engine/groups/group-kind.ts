@@ -1,6 +1,6 @@
-import type { Waiter } from '../base/topic-machine.ts';
 import type { GroupCall } from '../protocol/group-calls.ts';
 import type { Reader } from '../protocol/reader.ts';
+import type { Waiter } from '../protocol/topic-machine.ts';
 import type { Writer } from '../protocol/writer.ts';
 import type { BatchedGroup, BatchedType } from './batched-group.ts';
 import type { GroupContext, GroupResult } from './types.ts';

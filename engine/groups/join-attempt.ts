@@ -1,6 +1,6 @@
-import type { Waiter } from '../base/topic-machine.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { GroupCaller } from '../protocol/group-calls.ts';
+import type { Waiter } from '../protocol/topic-machine.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import type { ClassicMember, MemberProtocol } from './classic-member.ts';
 import { respondToJoin } from './rebalance.ts';

@@ -1,9 +1,9 @@
 import { groupLimits } from '../base/coordinator-limits.ts';
-import type { Waiter } from '../base/topic-machine.ts';
 import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { JoinGroupRequest } from '../protocol/generated/join-group-request.js';
 import type { GroupCaller } from '../protocol/group-calls.ts';
+import type { Waiter } from '../protocol/topic-machine.ts';
 import { isWritable } from '../protocol/utf8.ts';
 import { bytesOf, ClassicGroup } from './classic-group.ts';
 import type { ClassicMember, MemberProtocol } from './classic-member.ts';

@@ -1,11 +1,11 @@
 import { groupLimits } from '../base/coordinator-limits.ts';
-import type { Waiter } from '../base/topic-machine.ts';
 import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { HeartbeatRequest } from '../protocol/generated/heartbeat-request.js';
 import type { LeaveGroupRequest, MemberIdentity } from '../protocol/generated/leave-group-request.js';
 import type { MemberResponse } from '../protocol/generated/leave-group-response.js';
 import type { SyncGroupRequest } from '../protocol/generated/sync-group-request.js';
+import type { Waiter } from '../protocol/topic-machine.ts';
 import { emptyBytes, type Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import {

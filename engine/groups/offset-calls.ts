@@ -1,5 +1,4 @@
 import { zeroUuid } from '../base/brands.ts';
-import type { Waiter } from '../base/topic-machine.ts';
 import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { OffsetCommitRequest, OffsetCommitRequestPartition } from '../protocol/generated/offset-commit-request.js';
@@ -12,6 +11,7 @@ import type {
   OffsetFetchResponseTopics,
 } from '../protocol/generated/offset-fetch-response.js';
 import type { GroupCall } from '../protocol/group-calls.ts';
+import type { Waiter } from '../protocol/topic-machine.ts';
 import type { Init } from '../protocol/types.ts';
 import { isWritable } from '../protocol/utf8.ts';
 import type { OffsetCommitCall } from './batched-group.ts';

@@ -1,9 +1,9 @@
 import { groupLimits } from '../base/coordinator-limits.ts';
 import { Deadline } from '../base/deadlines.ts';
-import type { Waiter } from '../base/topic-machine.ts';
 import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { JoinGroupResponse } from '../protocol/generated/join-group-response.js';
+import type { Waiter } from '../protocol/topic-machine.ts';
 import { emptyBytes, type Init } from '../protocol/types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import { ClassicMember, type Membership } from './classic-member.ts';

@@ -1,8 +1,8 @@
 import type { Deadlines } from '../base/deadlines.ts';
 import type { Logger } from '../base/logger.ts';
-import type { MachineEffect, MachineProducer, Moment, Waiter } from '../base/topic-machine.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
 import type { GroupApi, GroupCaller, GroupReplies } from '../protocol/group-calls.ts';
+import type { MachineEffect, MachineProducer, Moment, Waiter } from '../protocol/topic-machine.ts';
 import type { BatchedGroup } from './batched-group.ts';
 import type { ClassicGroup, GroupUsage } from './classic-group.ts';
 import type { AssignedPartitions, AssignmentTask } from './consumer/assign/types.ts';

@@ -1,5 +1,5 @@
 import { isDurable } from '../base/log-config.ts';
-import type { LogSummary } from '../base/log-summary.ts';
+import type { LogSummary } from '../protocol/log-summary.ts';
 import type { LogFailure } from './common/log-error.ts';
 import type { EpochStart } from './epochs/epoch-checkpoint.ts';
 import type { EpochEndOffset } from './epochs/leader-epochs.ts';

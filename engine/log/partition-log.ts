@@ -1,6 +1,6 @@
 import type { FileRegion } from '../base/disk.ts';
 import type { LogConfig } from '../base/log-config.ts';
-import type { LogSummary } from '../base/log-summary.ts';
+import type { LogSummary } from '../protocol/log-summary.ts';
 import { Appender } from './append/appender.ts';
 import { createFirstSegment, needsFirstSegment } from './append/first-segment.ts';
 import { Flusher } from './append/flusher.ts';

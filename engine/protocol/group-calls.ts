@@ -1,6 +1,5 @@
 /** Calls to the thread that stores a group: the messages of the group APIs, for one group or partition at a time. */
 
-import type { MachineProducer } from '../base/topic-machine.ts';
 import type { DescribedGroup as DescribedConsumerGroup } from './generated/consumer-group-describe-response.js';
 import type { ConsumerGroupHeartbeatRequest } from './generated/consumer-group-heartbeat-request.js';
 import type { ConsumerGroupHeartbeatResponse } from './generated/consumer-group-heartbeat-response.js';
@@ -23,6 +22,7 @@ import type { SyncGroupRequest } from './generated/sync-group-request.js';
 import type { SyncGroupResponse } from './generated/sync-group-response.js';
 import type { ShareGroupCall, ShareGroupReplies } from './share-group-calls.ts';
 import type { StreamsCall, StreamsReplies } from './streams-calls.ts';
+import type { MachineProducer } from './topic-machine.ts';
 import type { Init } from './types.ts';
 
 /** The calling client and its API version. */

@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
-import type { ForkSearch } from '../base/fork-search.ts';
 import type { Random } from '../base/random.ts';
+import type { ForkSearch } from '../forks/fork-search.ts';
 import { RaftLeadership } from './leadership.ts';
 import { awaitedVoters, fenceLostEpochs, LogEnds } from './log-loss.ts';
 import { type LogLoss, type LossEvent, nextLoss } from './loss-states.ts';

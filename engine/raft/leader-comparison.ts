@@ -4,7 +4,7 @@
  * or appends anything. It refuses a leader that lacks its committed records, because it may have their only copy.
  */
 import { type LeaderEpoch, zeroUuid } from '../base/brands.ts';
-import { type BatchMatch, compareBatches, ForkSearch } from '../base/fork-search.ts';
+import { type BatchMatch, compareBatches, ForkSearch } from '../forks/fork-search.ts';
 import type { Follower, RaftCore } from './core.ts';
 import type { ComparedSample, FetchRequest, FetchResponse, OffsetAndEpoch, RaftResponse, ReplicaKey } from './types.ts';
 

@@ -1,5 +1,5 @@
 import type { LeaderEpoch, Offset, TimestampMs } from '../base/brands.ts';
-import type { BatchIdentity } from '../base/fork-search.ts';
+import type { BatchIdentity } from '../forks/fork-search.ts';
 import type { LogSample, OffsetAndEpoch, SnapshotSample } from './types.ts';
 
 const maxRecentCount = 256;

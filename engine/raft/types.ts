@@ -1,5 +1,5 @@
 import type { DirectoryId, LeaderEpoch, NodeId, Offset, TimestampMs } from '../base/brands.ts';
-import type { BatchIdentity, EpochSample } from '../base/fork-search.ts';
+import type { BatchIdentity, EpochSample } from '../forks/fork-search.ts';
 import type { LogLoss, LossCause } from './loss-states.ts';
 
 /**

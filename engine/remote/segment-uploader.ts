@@ -1,7 +1,6 @@
 import { type ByteStream, readAll, StoreError } from '../base/object-store.ts';
 import { pause } from '../base/pause.ts';
 import { RateLimiter } from '../base/rate-limiter.ts';
-import { markedSegmentId } from '../base/segment-mark.ts';
 import { Semaphore } from '../base/semaphore.ts';
 import { formatEpochs } from '../log/epochs/epoch-checkpoint.ts';
 import type { SealedSegment } from '../log/retention/sealed-segments.ts';
@@ -11,6 +10,7 @@ import { epochsBetween } from './lineage.ts';
 import { changeEvent } from './metadata-records.ts';
 import type { OwnerLink } from './owner-link.ts';
 import type { Remover } from './remover.ts';
+import { markedSegmentId } from './segment-mark.ts';
 import { type RemoteSegment, segmentState, withState } from './segment-metadata.ts';
 import * as services from './shard-services.ts';
 import { nameOf, type TierParts } from './tier-parts.ts';

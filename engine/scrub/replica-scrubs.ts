@@ -2,13 +2,13 @@
 
 import { countdown } from '../base/countdown.ts';
 import { DiskError } from '../base/disk.ts';
-import { readerId } from '../base/fetch-reader.ts';
 import { pause } from '../base/pause.ts';
 import type { Slices } from '../base/slices.ts';
 import type { PartitionItem } from '../broker/partition-requests.ts';
 import { LogError } from '../log/common/log-error.ts';
 import type { ScrubbedSegment, VerifySegment } from '../log/scrub/verification.ts';
 import type { OffsetSpan } from '../log/segments/corrupt-ranges.ts';
+import { readerId } from '../protocol/fetch-reader.ts';
 import type { FetchRequest } from '../protocol/generated/fetch-request.js';
 import type { FetchResponse } from '../protocol/generated/fetch-response.js';
 import type { FetchStrayRequest } from '../protocol/generated/offset-for-leader-epoch-request.js';

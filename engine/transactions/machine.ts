@@ -2,9 +2,9 @@ import { assert } from '../base/assert.ts';
 import { transactionLimits as limits } from '../base/coordinator-limits.ts';
 import { Deadline, Deadlines } from '../base/deadlines.ts';
 import type { Logger } from '../base/logger.ts';
-import type { MachineEffect, Moment, TopicMachine, Waiter } from '../base/topic-machine.ts';
 import { appendErrorOf } from '../protocol/append-errors.ts';
 import { errorCode } from '../protocol/errors.ts';
+import type { MachineEffect, Moment, TopicMachine, Waiter } from '../protocol/topic-machine.ts';
 import type {
   TransactionApi,
   TransactionCall,

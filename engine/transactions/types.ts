@@ -1,4 +1,4 @@
-import type { Waiter } from '../base/topic-machine.ts';
+import type { Waiter } from '../protocol/topic-machine.ts';
 import type { TransactionCall } from '../protocol/transaction-calls.ts';
 import type { Transaction } from './transaction.ts';
 

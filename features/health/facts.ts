@@ -3,7 +3,7 @@ import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { describeControllerProperties, describeMembers } from '#client/quorum.ts';
 import { registeredBrokers } from '#client/registered-brokers.ts';
-import type { QuorumMember } from '#engine/base/quorum-members.ts';
+import type { QuorumMember } from '#engine/metadata/quorum-members.ts';
 import { CommandError } from '../common/command-error.ts';
 import { disksOf } from './disks.ts';
 import { describeMaintenance } from './maintenance.ts';

@@ -1,5 +1,5 @@
 /** Finds voters that fail together, because they run on one machine. */
-import { type QuorumMember, votersIn } from '#engine/base/quorum-members.ts';
+import { type QuorumMember, votersIn } from '#engine/metadata/quorum-members.ts';
 import type { ControllerProperty } from '#engine/protocol/generated/describe-quorum-response.js';
 import type { Diagnostic } from '../common/diagnostic.ts';
 import { printable } from '../common/text/printable.ts';

@@ -1,6 +1,6 @@
 /** Warns about unavailable voters, since one more failure may then cost the quorum its majority. */
 
-import { type LostVoter, lostVoters, type QuorumMember, votersIn } from '#engine/base/quorum-members.ts';
+import { type LostVoter, lostVoters, type QuorumMember, votersIn } from '#engine/metadata/quorum-members.ts';
 import type { Diagnostic } from '../common/diagnostic.ts';
 import type { HealthFinding } from './finding.ts';
 

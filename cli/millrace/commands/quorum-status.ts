@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { parseAddresses } from '#client/addresses.ts';
 import type { Client } from '#client/client.ts';
 import { describeMembers } from '#client/quorum.ts';
-import type { QuorumMember } from '#engine/base/quorum-members.ts';
+import type { QuorumMember } from '#engine/metadata/quorum-members.ts';
 import { CommandError, SettingsError } from '#features/common/command-error.ts';
 import type { Diagnostic } from '#features/common/diagnostic.ts';
 import type { CommonOptions, Context } from '../context.ts';

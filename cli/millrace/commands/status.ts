@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { addressText } from '#client/addresses.ts';
 import type { Client } from '#client/client.ts';
 import { throwIfError } from '#client/errors.ts';
-import { lostVoters, type QuorumMember } from '#engine/base/quorum-members.ts';
+import { lostVoters, type QuorumMember } from '#engine/metadata/quorum-members.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { checksFor, withFacts } from '#features/health/checks.ts';
 import { type HealthFacts, healthFacts } from '#features/health/facts.ts';

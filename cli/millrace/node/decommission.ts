@@ -1,7 +1,7 @@
 /** `millrace node drain`: reassigns a node's partitions, and can then decommission the node. */
 
 import { KafkaError, throwIfError } from '#client/errors.ts';
-import { votersIn } from '#engine/base/quorum-members.ts';
+import { votersIn } from '#engine/metadata/quorum-members.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { drainBroker } from '#features/balance/nodes/drain.ts';

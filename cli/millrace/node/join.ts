@@ -1,8 +1,8 @@
 /** `millrace node add` and `replace`: joins a node with empty disks to the cluster. */
 
 import { resolve } from 'node:path';
-import { votersIn } from '#engine/base/quorum-members.ts';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { votersIn } from '#engine/metadata/quorum-members.ts';
 import { fillBroker } from '#features/balance/nodes/drain.ts';
 import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
 import { partitionsText } from '#features/balance/nodes/safety.ts';

@@ -1,7 +1,7 @@
 /** `millrace node restart`: a rolling restart or upgrade. Nodes restart one at a time, each once it is safe to stop. */
 
-import { isCaughtUp, votersIn } from '#engine/base/quorum-members.ts';
-import { quorumRisks } from '#engine/base/stop-risks.ts';
+import { isCaughtUp, votersIn } from '#engine/metadata/quorum-members.ts';
+import { quorumRisks } from '#engine/metadata/stop-risks.ts';
 import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
 import {
   hostOf,

@@ -1,7 +1,7 @@
 /** Adds and removes voters (KIP-853). */
 
 import { KafkaError } from '#client/errors.ts';
-import { isCaughtUp, lostVoters, type QuorumMember, votersIn } from '#engine/base/quorum-members.ts';
+import { isCaughtUp, lostVoters, type QuorumMember, votersIn } from '#engine/metadata/quorum-members.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { NodeOperation } from '#features/balance/nodes/node-operation.ts';
 import { readSetting } from '#features/balance/nodes/steps.ts';

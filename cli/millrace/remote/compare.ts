@@ -1,8 +1,8 @@
 // Compares remote log metadata with the bucket while the cluster keeps uploading and deleting.
 import { listAll, type ObjectInfo, type UnfinishedUpload } from '#engine/base/object-store.ts';
-import { hasSegmentMark } from '#engine/base/segment-mark.ts';
 import type { SegmentName, SegmentStore } from '#engine/base/segment-store.ts';
 import type { Catalog } from '#engine/remote/catalog.ts';
+import { hasSegmentMark } from '#engine/remote/segment-mark.ts';
 import { type RemoteSegment, segmentState, tieredKey } from '#engine/remote/segment-metadata.ts';
 import type { Gap } from './gaps.ts';
 

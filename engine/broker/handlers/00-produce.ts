@@ -1,9 +1,9 @@
 import type { TopicRow } from '../../base/brands.ts';
 import { compressionCodec } from '../../base/codec.ts';
-import type { ProduceDetail } from '../../base/produce-entry.ts';
 import type { ApiRow } from '../../protocol/api-table.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import type { ProduceDetail } from '../../protocol/produce-entry.ts';
 import {
   batchCodec,
   batchIsTransactional,

@@ -1,7 +1,7 @@
-import type { FetchReader } from '../../base/fetch-reader.ts';
 import { limits } from '../../base/limits.ts';
 import type { ApiRow } from '../../protocol/api-table.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import type { FetchReader } from '../../protocol/fetch-reader.ts';
 import { clusterName } from '../../security/acl-codes.ts';
 import type { ApiHandler, ListenerContext } from '../api.ts';
 import { notLeaderError } from '../ask-owners.ts';

@@ -1,8 +1,8 @@
 import type { PartitionRow } from '../../base/brands.ts';
-import { readerId } from '../../base/fetch-reader.ts';
 import { turnLimits } from '../../base/turn-limits.ts';
 import type { ListedKind, ListedOffset } from '../../metadata/columns/listed-offsets.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { readerId } from '../../protocol/fetch-reader.ts';
 import type { ListOffsetsPartition, ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import { inParts } from '../../protocol/message-in-parts.ts';
 import { askOwners, locatePartition, type OwnerItem } from '../ask-owners.ts';

@@ -1,5 +1,4 @@
 import { type TopicId, type TopicRow, zeroUuid } from '../../base/brands.ts';
-import type { MachineProducer } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type {
   OffsetCommitRequest,
@@ -12,6 +11,7 @@ import type {
   OffsetCommitResponseTopic,
 } from '../../protocol/generated/offset-commit-response.js';
 import type { GroupReplies } from '../../protocol/group-calls.ts';
+import type { MachineProducer } from '../../protocol/topic-machine.ts';
 import type { Init } from '../../protocol/types.ts';
 import { callGroup } from '../ask-groups.ts';
 import type { HandlerOf } from '../handler.ts';

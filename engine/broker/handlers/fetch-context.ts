@@ -1,7 +1,8 @@
 /** Reads a Fetch request into the partitions to fetch, and maintains its fetch session (KIP-227). */
-import { type FetchReader, readerId } from '../../base/fetch-reader.ts';
+
 import { rackHash } from '../../metadata/queries/rack-hash.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { type FetchReader, readerId } from '../../protocol/fetch-reader.ts';
 import { decodeInterned } from '../../protocol/utf8.ts';
 import { uuidFromBytes } from '../../protocol/uuid.ts';
 import { FetchRequestView } from '../../protocol/views/fetch-request-view.ts';

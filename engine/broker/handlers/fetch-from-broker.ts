@@ -1,4 +1,4 @@
-import { type FetchReader, readerId } from '../../base/fetch-reader.ts';
+import { type FetchReader, readerId } from '../../protocol/fetch-reader.ts';
 import { clusterName } from '../../security/acl-codes.ts';
 import type { Request } from '../request.ts';
 

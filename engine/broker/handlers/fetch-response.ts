@@ -1,9 +1,9 @@
 /** Encodes a Fetch response and records its metrics. */
 
-import type { FetchReader } from '../../base/fetch-reader.ts';
 import { logLimits } from '../../base/limits.ts';
 import type { Releases } from '../../base/transport.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import type { FetchReader } from '../../protocol/fetch-reader.ts';
 import { FetchResponseWriter } from '../../protocol/views/fetch-response-writer.ts';
 import type { Writer } from '../../protocol/writer.ts';
 import type { FetchedRecords, FetchPartition } from '../fetch-partition.ts';

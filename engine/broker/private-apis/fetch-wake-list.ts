@@ -1,7 +1,7 @@
 import type { NodeId } from '../../base/brands.ts';
 import { countdown } from '../../base/countdown.ts';
-import { type LogVerdict, logVerdict } from '../../base/log-summary.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
+import { type LogVerdict, logVerdict } from '../../protocol/log-summary.ts';
 import {
   type CompareLogsRequest,
   type FetchWakeListRequest,

@@ -1,9 +1,9 @@
-import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { HeartbeatRequest } from '../../protocol/generated/heartbeat-request.js';
 import type { LeaveGroupRequest, MemberIdentity } from '../../protocol/generated/leave-group-request.js';
 import type { SyncGroupRequest } from '../../protocol/generated/sync-group-request.js';
 import type { GroupCall } from '../../protocol/group-calls.ts';
+import type { Waiter } from '../../protocol/topic-machine.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import { decide } from '../decisions.ts';
 import { consumerProtocolType } from '../subscribed-topics.ts';

@@ -1,8 +1,8 @@
 import { groupLimits } from '../../base/coordinator-limits.ts';
-import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { JoinGroupRequest } from '../../protocol/generated/join-group-request.js';
 import type { GroupCaller } from '../../protocol/group-calls.ts';
+import type { Waiter } from '../../protocol/topic-machine.ts';
 import type { BatchedGroup } from '../batched-group.ts';
 import { bytesOf } from '../classic-group.ts';
 import { decide } from '../decisions.ts';

@@ -1,9 +1,9 @@
-import type { Waiter } from '../../base/topic-machine.ts';
 import type {
   DescribedGroup,
   Member,
   TopicPartitions,
 } from '../../protocol/generated/consumer-group-describe-response.js';
+import type { Waiter } from '../../protocol/topic-machine.ts';
 import type { Init } from '../../protocol/types.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';

@@ -1,9 +1,9 @@
 import { groupLimits } from '../../base/coordinator-limits.ts';
-import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/generated/consumer-group-heartbeat-request.js';
 import type { ConsumerGroupHeartbeatResponse } from '../../protocol/generated/consumer-group-heartbeat-response.js';
 import type { ConsumerHeartbeatCall } from '../../protocol/group-calls.ts';
+import type { Waiter } from '../../protocol/topic-machine.ts';
 import type { Init } from '../../protocol/types.ts';
 import { decide } from '../decisions.ts';
 import { serveGroup } from '../lookup.ts';

@@ -1,6 +1,6 @@
-import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/generated/consumer-group-heartbeat-request.js';
+import type { Waiter } from '../../protocol/topic-machine.ts';
 import { cancelTimers, decide } from '../decisions.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { Cause } from '../rebalances.ts';

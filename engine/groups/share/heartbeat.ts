@@ -1,8 +1,8 @@
 import { groupLimits } from '../../base/coordinator-limits.ts';
-import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ShareGroupHeartbeatRequest } from '../../protocol/generated/share-group-heartbeat-request.js';
 import type { ShareGroupReplies, ShareHeartbeatCall } from '../../protocol/share-group-calls.ts';
+import type { Waiter } from '../../protocol/topic-machine.ts';
 import { isSameList, leavingEpoch, nameOf } from '../consumer/member.ts';
 import { isSameAssignment } from '../consumer/partition-sets.ts';
 import { groupError, isRejection, type Rejection } from '../consumer/rejection.ts';

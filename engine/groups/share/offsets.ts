@@ -1,10 +1,10 @@
-import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type { AlterShareGroupOffsetsRequest } from '../../protocol/generated/alter-share-group-offsets-request.js';
 import type { DeleteShareGroupOffsetsRequest } from '../../protocol/generated/delete-share-group-offsets-request.js';
 import type { DeleteShareGroupOffsetsResponseTopic } from '../../protocol/generated/delete-share-group-offsets-response.js';
 import type { ShareGroupReplies } from '../../protocol/share-group-calls.ts';
 import { offsetOf } from '../../protocol/share-state.ts';
+import type { Waiter } from '../../protocol/topic-machine.ts';
 import type { Init } from '../../protocol/types.ts';
 import { groupError, isRejection, type Rejection } from '../consumer/rejection.ts';
 import { decide } from '../decisions.ts';

@@ -1,6 +1,6 @@
-import type { Waiter } from '../../base/topic-machine.ts';
 import type { DescribedGroup, Member, Subtopology } from '../../protocol/generated/streams-group-describe-response.js';
 import { descriptionStatus, type StreamsDescribeCall } from '../../protocol/streams-calls.ts';
+import type { Waiter } from '../../protocol/topic-machine.ts';
 import type { Init } from '../../protocol/types.ts';
 import { groupOfType, missingGroup } from '../lookup.ts';
 import type { GroupContext } from '../types.ts';

@@ -3,7 +3,6 @@
  * of its topology, so it moves with the coordinator and ends with the group.
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
-import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import {
   decodeStreamsGroupTopologyDescriptionUpdateRequest,
@@ -12,6 +11,7 @@ import {
 } from '../../protocol/generated/streams-group-topology-description-update-request.js';
 import { Reader } from '../../protocol/reader.ts';
 import { nodeType, type StreamsDescriptionCall } from '../../protocol/streams-calls.ts';
+import type { Waiter } from '../../protocol/topic-machine.ts';
 import { Writer } from '../../protocol/writer.ts';
 import { claimedMember } from '../consumer/membership.ts';
 import { groupError, isRejection, type Rejection } from '../consumer/rejection.ts';

@@ -1,6 +1,6 @@
-import type { Waiter } from '../../base/topic-machine.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { StreamsHeartbeatCall, StreamsReplies } from '../../protocol/streams-calls.ts';
+import type { Waiter } from '../../protocol/topic-machine.ts';
 import { nameOf, restartingEpoch } from '../consumer/member.ts';
 import { claimedMember } from '../consumer/membership.ts';
 import { groupError, isRejection, type Rejection } from '../consumer/rejection.ts';

@@ -4,7 +4,7 @@ import {
   type CompactionState,
   isSameCompaction,
   truncatedEpoch,
-} from '../../base/compaction-state.ts';
+} from '../../protocol/compaction-state.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
 import { deletedDirectoryName, randomDirectoryId, strayDirectoryName } from '../files/file-names.ts';

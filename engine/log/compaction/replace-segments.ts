@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
-import { afterCleaning, type CleaningEffect } from '../../base/compaction-state.ts';
 import { DiskError } from '../../base/disk.ts';
+import { afterCleaning, type CleaningEffect } from '../../protocol/compaction-state.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { type Finished, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
 import { finishSwaps, removeSwap } from '../files/directory-files.ts';

@@ -1,4 +1,4 @@
-import { type CleaningEffect, purgeLimit } from '../../base/compaction-state.ts';
+import { type CleaningEffect, purgeLimit } from '../../protocol/compaction-state.ts';
 import { eachInOrder } from '../common/continuation.ts';
 import { isBadSector, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
 import { collectAborted } from '../lookup/aborted-transactions.ts';

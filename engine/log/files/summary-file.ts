@@ -4,7 +4,7 @@
  */
 import type { DirectoryId, TopicId } from '../../base/brands.ts';
 import type { Checksum } from '../../base/codec.ts';
-import type { LogSummary } from '../../base/log-summary.ts';
+import type { LogSummary } from '../../protocol/log-summary.ts';
 import { uuidFromBytes, uuidToBytes } from '../../protocol/uuid.ts';
 
 export const summaryFileName = '.millrace_log_summaries';

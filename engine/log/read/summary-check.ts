@@ -1,5 +1,5 @@
-import type { LogSummary } from '../../base/log-summary.ts';
 import { batchLayout } from '../../protocol/batch-layout.ts';
+import type { LogSummary } from '../../protocol/log-summary.ts';
 import { batchCrc } from '../../protocol/records/batch-view.ts';
 import type { LogState } from '../state/log-state.ts';
 import { lastBatchOf } from '../state/summary.ts';

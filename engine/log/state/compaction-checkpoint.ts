@@ -7,7 +7,7 @@ import {
   isConsistentCompaction,
   neverCompacted,
   truncatedEpoch,
-} from '../../base/compaction-state.ts';
+} from '../../protocol/compaction-state.ts';
 import type { Finished } from '../common/log-error.ts';
 import { compactionFileName } from '../files/file-names.ts';
 import { StateFile } from '../files/state-file.ts';

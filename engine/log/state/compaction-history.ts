@@ -4,7 +4,7 @@ import {
   isSameCompaction,
   truncatedEpoch,
   withoutHistoryFrom,
-} from '../../base/compaction-state.ts';
+} from '../../protocol/compaction-state.ts';
 import type { Finished } from '../common/log-error.ts';
 import { compactionFileName } from '../files/file-names.ts';
 import type { LogState } from './log-state.ts';

@@ -1,4 +1,4 @@
-import { type LogSummary, oldestTime } from '../../base/log-summary.ts';
+import { type LogSummary, oldestTime } from '../../protocol/log-summary.ts';
 import { largestTimestampMs, type Segment } from '../segments/segment.ts';
 import type { LogState } from './log-state.ts';
 

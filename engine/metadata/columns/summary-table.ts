@@ -1,5 +1,5 @@
 import type { PartitionRow } from '../../base/brands.ts';
-import type { LogSummary } from '../../base/log-summary.ts';
+import type { LogSummary } from '../../protocol/log-summary.ts';
 import { SharedTable, type TableDescription } from '../../ring/shared-columns.ts';
 import { summaryColumn as column } from './layout.ts';
 import type { PartitionRuntime } from './partition-runtime.ts';

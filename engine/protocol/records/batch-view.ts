@@ -4,7 +4,7 @@
  */
 
 import type { Checksum } from '../../base/codec.ts';
-import type { BatchIdentity } from '../../base/fork-search.ts';
+import type { BatchIdentity } from '../../forks/fork-search.ts';
 import { batchAttributes, batchHeaderBytes, batchLayout, logOverheadBytes } from '../batch-layout.ts';
 import {
   isSafeInt64,

@@ -1,4 +1,4 @@
-import type { SourceCompaction } from '../../base/compaction-state.ts';
+import type { SourceCompaction } from '../compaction-state.ts';
 import { ProtocolError } from '../protocol-error.ts';
 import { Reader } from '../reader.ts';
 import { emptyBytes } from '../types.ts';

@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
-import type { SourceCompaction } from '../../base/compaction-state.ts';
 import { type FileRange, type Sendable, sendableBytes } from '../../base/transport.ts';
+import type { SourceCompaction } from '../compaction-state.ts';
 import { splicedFromBytes, type Writer } from '../writer.ts';
 import { compactionTag } from './fetch-response-view.ts';
 import { type NodeEndpoint, writeNodeEndpoints } from './produce-response-writer.ts';

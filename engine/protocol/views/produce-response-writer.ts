@@ -1,4 +1,4 @@
-import type { RejectedRecord } from '../../base/produce-entry.ts';
+import type { RejectedRecord } from '../produce-entry.ts';
 import type { Writer } from '../writer.ts';
 
 const flexibleFrom = 9;

@@ -2,7 +2,6 @@ import type { TimestampMs } from '../../base/brands.ts';
 import { compressionCodec } from '../../base/codec.ts';
 import { Fifo } from '../../base/fifo.ts';
 import { batchLimits } from '../../base/limits.ts';
-import type { ProduceDetail } from '../../base/produce-entry.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { type ProducerKey, readProducerKey } from '../../log/producers/producer-key.ts';
@@ -19,6 +18,7 @@ import {
 } from '../../log/validation/validation-types.ts';
 import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import type { ProduceDetail } from '../../protocol/produce-entry.ts';
 import {
   batchCodec,
   batchIsControl,

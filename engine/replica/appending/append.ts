@@ -1,5 +1,5 @@
-import type { ProduceDetail } from '../../base/produce-entry.ts';
 import type { AppendOrigin } from '../../log/producers/producer-state.ts';
+import type { ProduceDetail } from '../../protocol/produce-entry.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 
 /**

@@ -1,8 +1,8 @@
 /** Decides which records a full or hung log directory still accepts (docs/decisions/0057). */
 import { reserveShares } from '../../base/directory-health.ts';
-import type { ProduceDetail } from '../../base/produce-entry.ts';
 import { isSystemTopic } from '../../metadata/image/states.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import type { ProduceDetail } from '../../protocol/produce-entry.ts';
 import { batchIsControl } from '../../protocol/records/batch-view.ts';
 import { hasDelayBits } from '../../protocol/records/delay-marks.ts';
 import { isLegacyBatch } from '../../protocol/records/old-batches.ts';

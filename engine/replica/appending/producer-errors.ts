@@ -1,7 +1,8 @@
 /** The responses to batches that the producer state does not accept. */
-import type { ProduceDetail } from '../../base/produce-entry.ts';
+
 import type { ProducerVerdict } from '../../log/producers/producer-state.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import type { ProduceDetail } from '../../protocol/produce-entry.ts';
 
 export const tooManyProducers: ProduceDetail = {
   message: 'The partition has too many recent producers. Reuse producers, or raise millrace.producer.state.bytes.',

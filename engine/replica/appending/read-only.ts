@@ -1,6 +1,7 @@
 /** How a partition refuses appends while a restore or a mirror writes to it. */
-import type { ProduceDetail } from '../../base/produce-entry.ts';
+
 import { errorCode } from '../../protocol/errors.ts';
+import type { ProduceDetail } from '../../protocol/produce-entry.ts';
 import type { TopicMirror, TopicSettings } from '../common/host.ts';
 import type { Append } from './append.ts';
 

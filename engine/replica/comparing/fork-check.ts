@@ -1,8 +1,8 @@
 /** Runs the fork search on a partition's log and the log of another replica. */
 import type { NodeId } from '../../base/brands.ts';
 import type { Checksum } from '../../base/codec.ts';
-import { type BatchMatch, compareBatches, type EpochSample, ForkSearch } from '../../base/fork-search.ts';
 import { completed, promised } from '../../base/promised.ts';
+import { type BatchMatch, compareBatches, type EpochSample, ForkSearch } from '../../forks/fork-search.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import type { ReadLocation } from '../../log/read/reader.ts';
 import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';

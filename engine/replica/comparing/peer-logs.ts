@@ -1,11 +1,11 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
-import type { SourceCompaction } from '../../base/compaction-state.ts';
-import { readerId } from '../../base/fetch-reader.ts';
-import type { BatchIdentity } from '../../base/fork-search.ts';
 import { Semaphore } from '../../base/semaphore.ts';
+import type { BatchIdentity } from '../../forks/fork-search.ts';
 import type { UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
+import type { SourceCompaction } from '../../protocol/compaction-state.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { readerId } from '../../protocol/fetch-reader.ts';
 import type { FetchRequest } from '../../protocol/generated/fetch-request.js';
 import type { FetchResponse, PartitionData } from '../../protocol/generated/fetch-response.js';
 import type { ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';

@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Checksum } from '../../base/codec.ts';
-import { type CompactionState, neverCompacted, type SourceCompaction } from '../../base/compaction-state.ts';
 import type { Finished } from '../../log/common/log-error.ts';
 import type { StrayReason } from '../../log/recovery/stray-log.ts';
+import { type CompactionState, neverCompacted, type SourceCompaction } from '../../protocol/compaction-state.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { batchPartitionLeaderEpoch } from '../../protocol/records/batch-view.ts';
 import { hasDelayMark } from '../../protocol/records/delay-marks.ts';

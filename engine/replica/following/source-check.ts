@@ -1,13 +1,13 @@
 import type { NodeId } from '../../base/brands.ts';
+import { readProducerKey } from '../../log/producers/producer-key.ts';
+import { batchLayout } from '../../protocol/batch-layout.ts';
 import {
   type CompactionState,
   hasMissedTombstones,
   hasTruncatedHistory,
   isConsistentCompaction,
   neverCompacted,
-} from '../../base/compaction-state.ts';
-import { readProducerKey } from '../../log/producers/producer-key.ts';
-import { batchLayout } from '../../protocol/batch-layout.ts';
+} from '../../protocol/compaction-state.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { batchBaseOffset } from '../../protocol/records/batch-view.ts';
 import { hasBatchHeader } from '../../protocol/records/old-batches.ts';

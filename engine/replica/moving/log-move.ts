@@ -1,5 +1,4 @@
 import type { Checksum } from '../../base/codec.ts';
-import { isSameCompaction } from '../../base/compaction-state.ts';
 import type { Disk } from '../../base/disk.ts';
 import { limits } from '../../base/limits.ts';
 import type { LogConfig } from '../../base/log-config.ts';
@@ -8,6 +7,7 @@ import { type Finished, LogError, type LogFailure } from '../../log/common/log-e
 import { partitionDirectoryName } from '../../log/files/file-names.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import type { ReadLocation } from '../../log/read/reader.ts';
+import { isSameCompaction } from '../../protocol/compaction-state.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 import { beginsBefore, isValidBatch, truncationOffsetFor } from '../common/replicated-batches.ts';
 import type { MovingLog } from '../partition/moving-log.ts';

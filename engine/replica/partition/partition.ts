@@ -1,13 +1,13 @@
 import { assert } from '../../base/assert.ts';
 import type { Disk } from '../../base/disk.ts';
 import type { LogConfig } from '../../base/log-config.ts';
-import type { ProduceDetail } from '../../base/produce-entry.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import type { ValidationConfig } from '../../log/validation/validation-types.ts';
 import type { PartitionRuntime } from '../../metadata/columns/partition-runtime.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { leaderEpochError } from '../../protocol/leader-epoch-error.ts';
+import type { ProduceDetail } from '../../protocol/produce-entry.ts';
 import type { Append } from '../appending/append.ts';
 import { AppendQueue, type AppendTarget } from '../appending/append-queue.ts';
 import { diskError, diskRejection } from '../appending/disk-admission.ts';

@@ -1,6 +1,6 @@
-import { type FetchReader, readsToLogEnd } from '../../base/fetch-reader.ts';
 import { getWide, putWide } from '../../base/words.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { type FetchReader, readsToLogEnd } from '../../protocol/fetch-reader.ts';
 import { consumerError } from '../importing/restore.ts';
 import type { Partition } from '../partition/partition.ts';
 import { diverges, failEntry } from './fetch-entries.ts';

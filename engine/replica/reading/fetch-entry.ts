@@ -1,5 +1,5 @@
-import type { SourceCompaction } from '../../base/compaction-state.ts';
 import { getWide, putWide } from '../../base/words.ts';
+import type { SourceCompaction } from '../../protocol/compaction-state.ts';
 
 /**
  * The layout of one Fetch partition in Int32 words, either in a list chunk sent between threads or in the requesting

@@ -1,6 +1,6 @@
-import type { FetchReader } from '../../base/fetch-reader.ts';
 import { getWide, putWide } from '../../base/words.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import type { FetchReader } from '../../protocol/fetch-reader.ts';
 import type { Partition } from '../partition/partition.ts';
 import { failEntry } from './fetch-entries.ts';
 import { fetchEntry } from './fetch-entry.ts';

@@ -1,10 +1,10 @@
 import type { Timer } from '../../base/clock.ts';
 import type { FileRegion } from '../../base/disk.ts';
-import { type FetchReader, readerId } from '../../base/fetch-reader.ts';
 import { fetcherWriteLimits } from '../../base/io-limits.ts';
 import { turnLimits } from '../../base/turn-limits.ts';
 import { getWide, putWide } from '../../base/words.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { type FetchReader, readerId } from '../../protocol/fetch-reader.ts';
 import { pausedMaxBytes } from '../following/fetcher-session.ts';
 import type { Partition } from '../partition/partition.ts';
 import { evaluateEntry, mayRedirect, readBound } from './evaluate-entry.ts';

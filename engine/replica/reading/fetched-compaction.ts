@@ -1,7 +1,7 @@
 /** Puts a log's compaction state into the Fetch entry of a replica that copies the log. */
 
-import { type FetchReader, readerId } from '../../base/fetch-reader.ts';
 import { getWide } from '../../base/words.ts';
+import { type FetchReader, readerId } from '../../protocol/fetch-reader.ts';
 import type { Partition } from '../partition/partition.ts';
 import { fetchEntry, putCompaction } from './fetch-entry.ts';
 

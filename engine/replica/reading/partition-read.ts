@@ -1,11 +1,11 @@
 import type { FileRegion } from '../../base/disk.ts';
-import { type FetchReader, readsStored } from '../../base/fetch-reader.ts';
 import { logLimits } from '../../base/limits.ts';
 import { getWide } from '../../base/words.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import type { AbortedTransaction } from '../../log/producers/aborted-transaction.ts';
 import type { ReadLocation } from '../../log/read/reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { type FetchReader, readsStored } from '../../protocol/fetch-reader.ts';
 import { pausedMaxBytes } from '../following/fetcher-session.ts';
 import type { Partition } from '../partition/partition.ts';
 import { abortedBytes, writeAborted } from './aborted-list.ts';

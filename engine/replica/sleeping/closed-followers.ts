@@ -1,9 +1,9 @@
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
-import { type LogSummary, logVerdict } from '../../base/log-summary.ts';
 import { maintenanceLimits, sleepLimits, summaryLimits } from '../../base/partition-limits.ts';
 import { isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
 import { endDoubt } from '../../metadata/columns/partition-runtime.ts';
 import { summaryFlag } from '../../metadata/columns/summary-table.ts';
+import { type LogSummary, logVerdict } from '../../protocol/log-summary.ts';
 import type { ReplicaHost } from '../common/host.ts';
 import { identityOf } from '../common/partition-identity.ts';
 import { RowQueue } from '../common/row-queue.ts';

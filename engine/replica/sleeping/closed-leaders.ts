@@ -1,8 +1,8 @@
 import type { LeaderEpoch, NodeId, Offset, PartitionRow } from '../../base/brands.ts';
-import { hasAllOf, type LogVerdict, logVerdict, type SummaryEnds } from '../../base/log-summary.ts';
 import { summaryLimits } from '../../base/partition-limits.ts';
 import { endDoubt } from '../../metadata/columns/partition-runtime.ts';
 import { summaryFlag } from '../../metadata/columns/summary-table.ts';
+import { hasAllOf, type LogVerdict, logVerdict, type SummaryEnds } from '../../protocol/log-summary.ts';
 import type { ReplicaHost } from '../common/host.ts';
 import type { ShardReplicas } from '../manager/shard-replicas.ts';
 import type { Partition } from '../partition/partition.ts';

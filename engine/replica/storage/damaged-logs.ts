@@ -14,13 +14,13 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { type Disk, DiskError } from '../../base/disk.ts';
-import { type LogSummary, oldestTime } from '../../base/log-summary.ts';
 import { type Finished, isBadSector, LogError } from '../../log/common/log-error.ts';
 import { strayDirectoryName } from '../../log/files/file-names.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { areOtherReplicasLost, assignedDirectory } from '../../metadata/columns/assigned-directory.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { type LogSummary, oldestTime } from '../../protocol/log-summary.ts';
 import { directoryId } from '../../protocol/uuid.ts';
 import type { ReplicaHost } from '../common/host.ts';
 import type { LogDirectory } from '../common/log-directory.ts';

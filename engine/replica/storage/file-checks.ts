@@ -1,11 +1,11 @@
 import type { PartitionRow } from '../../base/brands.ts';
 import type { Disk } from '../../base/disk.ts';
-import type { LogSummary } from '../../base/log-summary.ts';
 import { summaryLimits } from '../../base/partition-limits.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { Slices } from '../../base/slices.ts';
 import { fileSuffix, offsetFileName, partitionDirectoryName } from '../../log/files/file-names.ts';
 import { summaryFlag } from '../../metadata/columns/summary-table.ts';
+import type { LogSummary } from '../../protocol/log-summary.ts';
 import { identityOf } from '../common/partition-identity.ts';
 import { RowQueue } from '../common/row-queue.ts';
 import type { ShardReplicas } from '../manager/shard-replicas.ts';

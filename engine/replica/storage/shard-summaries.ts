@@ -2,13 +2,13 @@ import type { PartitionRow } from '../../base/brands.ts';
 import type { Checksum } from '../../base/codec.ts';
 import { countdown } from '../../base/countdown.ts';
 import type { DiskFile } from '../../base/disk.ts';
-import { type LogSummary, withOldestTime } from '../../base/log-summary.ts';
 import { summaryLimits } from '../../base/partition-limits.ts';
 import { TaskQueue } from '../../log/common/continuation.ts';
 import type { Finished } from '../../log/common/log-error.ts';
 import { encodeSummaryEntry, slotBytes, summaryFileName } from '../../log/files/summary-file.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { type SummarySlot, summaryFlag } from '../../metadata/columns/summary-table.ts';
+import { type LogSummary, withOldestTime } from '../../protocol/log-summary.ts';
 import { directoryWord, type LogDirectory } from '../common/log-directory.ts';
 import type { Partition } from '../partition/partition.ts';
 

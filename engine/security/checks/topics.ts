@@ -1,6 +1,6 @@
 import { type TopicId, zeroUuid } from '../../base/brands.ts';
-import { readerId } from '../../base/fetch-reader.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
+import { readerId } from '../../protocol/fetch-reader.ts';
 import type { CreatePartitionsRequest } from '../../protocol/generated/create-partitions-request.js';
 import type { CreatePartitionsResponse } from '../../protocol/generated/create-partitions-response.js';
 import type { CreateTopicsRequest } from '../../protocol/generated/create-topics-request.js';

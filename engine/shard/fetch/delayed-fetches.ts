@@ -1,7 +1,6 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { Deadlines } from '../../base/deadlines.ts';
-import { readsToLogEnd } from '../../base/fetch-reader.ts';
 import { Fifo } from '../../base/fifo.ts';
 import { limits } from '../../base/limits.ts';
 import { handoffLimits } from '../../base/shard-limits.ts';
@@ -9,6 +8,7 @@ import type { FetchPartition } from '../../broker/fetch-partition.ts';
 import type { FetchCall, FetchPort, StartedFetch } from '../../broker/ports.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { readsToLogEnd } from '../../protocol/fetch-reader.ts';
 import { fetchEntryWords } from '../../replica/reading/fetch-entry.ts';
 import { FetchGroup, type PartitionSource } from '../../replica/reading/fetch-group.ts';
 import { descriptorWord } from '../../ring/layout.ts';

@@ -1,5 +1,5 @@
-import type { FetchReader } from '../../base/fetch-reader.ts';
 import { getWide, putWide } from '../../base/words.ts';
+import type { FetchReader } from '../../protocol/fetch-reader.ts';
 
 /** The word indexes of a fetch descriptor's arguments, which follow the common fields. */
 export const fetchArgument = {

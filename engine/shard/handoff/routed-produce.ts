@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
-import { produceEntry, produceEntryWords } from '../../base/produce-entry.ts';
 import { handoffLimits } from '../../base/shard-limits.ts';
 import type { ProduceCall, ProducePort } from '../../broker/ports.ts';
 import type { ShardPlacement, Slot } from '../../metadata/columns/shard-placement.ts';
+import { produceEntry, produceEntryWords } from '../../protocol/produce-entry.ts';
 
 /**
  * Resolves the owner of each Produce batch at send time, and holds the request while any of its partitions is being

@@ -1,9 +1,9 @@
 import type { NodeId } from '../../base/brands.ts';
-import { readerId } from '../../base/fetch-reader.ts';
 import type { CallCodecs } from '../../broker/services.ts';
 import { lookupTimestamp } from '../../log/read/offset-lookup.ts';
 import { apiKey } from '../../protocol/api-table.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { readerId } from '../../protocol/fetch-reader.ts';
 import { encodeListOffsetsRequest, type ListOffsetsRequest } from '../../protocol/generated/list-offsets-request.js';
 import { decodeListOffsetsResponse, type ListOffsetsResponse } from '../../protocol/generated/list-offsets-response.js';
 import { type ReadPosition, unreadTime } from '../../protocol/unread-times.ts';

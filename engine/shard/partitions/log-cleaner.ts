@@ -1,7 +1,6 @@
 import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { countdown } from '../../base/countdown.ts';
-import { mayNeedCleaning } from '../../base/log-summary.ts';
 import type { Logger } from '../../base/logger.ts';
 import { cleanerLimits } from '../../base/partition-limits.ts';
 import type { Random } from '../../base/random.ts';
@@ -9,6 +8,7 @@ import type { Slices } from '../../base/slices.ts';
 import type { CleaningJobs, CleaningReport, CleaningSettings } from '../../log/compaction/cleaning-request.ts';
 import type { CleaningPlan } from '../../log/compaction/plan-cleaning.ts';
 import type { CleanerGauge } from '../../metrics/cell-layout.ts';
+import { mayNeedCleaning } from '../../protocol/log-summary.ts';
 import { heedingHolds } from '../../replica/leading/purge-holds.ts';
 import { visitLogs } from '../../replica/manager/log-visits.ts';
 import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';

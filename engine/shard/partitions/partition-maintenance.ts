@@ -1,11 +1,11 @@
 import type { PartitionRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { countdown } from '../../base/countdown.ts';
-import { mayNeedRetention } from '../../base/log-summary.ts';
 import type { Logger } from '../../base/logger.ts';
 import { maintenanceLimits, openPartitionBudget } from '../../base/partition-limits.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { Slices } from '../../base/slices.ts';
+import { mayNeedRetention } from '../../protocol/log-summary.ts';
 import { visitLogs } from '../../replica/manager/log-visits.ts';
 import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
 import type { Partition } from '../../replica/partition/partition.ts';

@@ -1,7 +1,5 @@
 import { countdown } from '../../base/countdown.ts';
-import { readerId } from '../../base/fetch-reader.ts';
 import { limits } from '../../base/limits.ts';
-import { logVerdict } from '../../base/log-summary.ts';
 import type {
   AlterLogDirItem,
   AlterLogDirResult,
@@ -25,8 +23,10 @@ import type {
 } from '../../broker/partition-requests.ts';
 import { lookupTimestamp, searchesRecord } from '../../log/read/offset-lookup.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { readerId } from '../../protocol/fetch-reader.ts';
 import type { MirroredLog } from '../../protocol/generated/write-txn-markers-response.js';
 import { leaderEpochError } from '../../protocol/leader-epoch-error.ts';
+import { logVerdict } from '../../protocol/log-summary.ts';
 import { mirroredLogError } from '../../protocol/mirror-actions.ts';
 import { restoreError } from '../../protocol/restore-error.ts';
 import { alterMirroredLog, isAppendCheck } from '../../replica/importing/mirrored-log.ts';

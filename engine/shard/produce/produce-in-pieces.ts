@@ -1,8 +1,8 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { limits } from '../../base/limits.ts';
-import { produceEntry, produceEntryWords } from '../../base/produce-entry.ts';
 import type { ProduceCall } from '../../broker/ports.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { produceEntry, produceEntryWords } from '../../protocol/produce-entry.ts';
 import { arenaClass, type ChunkRef } from '../../ring/arena.ts';
 import type { Mesh, MeshLink } from '../../threads/mesh.ts';
 import { oversizeChunk } from '../../threads/oversize.ts';

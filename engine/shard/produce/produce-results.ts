@@ -1,5 +1,5 @@
-import { type ProduceDetail, ProduceDetails, produceEntry, produceEntryWords } from '../../base/produce-entry.ts';
 import { putWide } from '../../base/words.ts';
+import { type ProduceDetail, ProduceDetails, produceEntry, produceEntryWords } from '../../protocol/produce-entry.ts';
 import type { AppendSink } from '../../replica/appending/append.ts';
 import type { MeshLink } from '../../threads/mesh.ts';
 

@@ -1,9 +1,9 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import { limits } from '../../base/limits.ts';
-import { markerKind, type ProduceDetail, produceEntry, produceEntryWords } from '../../base/produce-entry.ts';
 import { getTime, getWide } from '../../base/words.ts';
 import type { ProduceCall, ProducePort } from '../../broker/ports.ts';
 import { errorCode } from '../../protocol/errors.ts';
+import { markerKind, type ProduceDetail, produceEntry, produceEntryWords } from '../../protocol/produce-entry.ts';
 import { Append } from '../../replica/appending/append.ts';
 import { arenaClass, type ChunkRef } from '../../ring/arena.ts';
 import { descriptorWord } from '../../ring/layout.ts';

@@ -1,6 +1,6 @@
 import type { CompressionCodec } from '../../base/codec.ts';
-import type { TopicMachine } from '../../base/topic-machine.ts';
 import type { Reader } from '../../protocol/reader.ts';
+import type { TopicMachine } from '../../protocol/topic-machine.ts';
 
 /** The state machine that sent a message. */
 export interface MessageSource<Call> {

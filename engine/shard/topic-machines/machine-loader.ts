@@ -9,7 +9,6 @@ import {
 import { topicMachineLimits as limits } from '../../base/coordinator-limits.ts';
 import { batchLimits } from '../../base/limits.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { TopicMachine } from '../../base/topic-machine.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import { MissingRecordsError } from '../../log/lookup/gaps.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
@@ -28,6 +27,7 @@ import { isIntactStoredBatch, isLegacyBatch } from '../../protocol/records/old-b
 import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 import { upgradeLegacyBatch } from '../../protocol/records/upgrade-legacy-batch.ts';
+import type { TopicMachine } from '../../protocol/topic-machine.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { FetchWaiter } from '../../replica/partition/fetch-waiters.ts';
 import type { Partition } from '../../replica/partition/partition.ts';

@@ -1,10 +1,10 @@
 import type { ThreadIndex } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Checksum } from '../../base/codec.ts';
-import { markerKind, produceEntry, produceEntryWords } from '../../base/produce-entry.ts';
 import { smallBuffer } from '../../base/small-buffer.ts';
 import { ProduceCall } from '../../broker/ports.ts';
 import type { MarkerItem } from '../../broker/transaction-requests.ts';
+import { markerKind, produceEntry, produceEntryWords } from '../../protocol/produce-entry.ts';
 import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
 import { controlRecordType, endTxnMarkerValue } from '../../protocol/records/control-records.ts';
 import { emptyBytes } from '../../protocol/types.ts';

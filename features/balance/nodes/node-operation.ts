@@ -4,7 +4,7 @@ import type { Client } from '#client/client.ts';
 import { KafkaError } from '#client/errors.ts';
 import { describeMembers } from '#client/quorum.ts';
 import { isRetriable } from '#client/with-retries.ts';
-import type { QuorumMember } from '#engine/base/quorum-members.ts';
+import type { QuorumMember } from '#engine/metadata/quorum-members.ts';
 import { CommandError } from '../../common/command-error.ts';
 import { pause } from '../../common/pause.ts';
 import { timeText } from '../explain.ts';

@@ -1,5 +1,5 @@
 /** Checks whether a node has caught up again. */
-import { PartitionSummary } from '#engine/base/stop-risks.ts';
+import { PartitionSummary } from '#engine/metadata/stop-risks.ts';
 import type { ReplicaPlacement } from '../model.ts';
 
 export function partitionsText(partitions: readonly ReplicaPlacement[]): string {

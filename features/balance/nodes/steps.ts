@@ -3,8 +3,8 @@
 import { alterConfigs } from '#client/alter-configs.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { quorumRequest } from '#client/quorum.ts';
-import { type QuorumMember, votersIn } from '#engine/base/quorum-members.ts';
-import { risksOfStop, type StopRisk } from '#engine/base/stop-risks.ts';
+import { type QuorumMember, votersIn } from '#engine/metadata/quorum-members.ts';
+import { risksOfStop, type StopRisk } from '#engine/metadata/stop-risks.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { CommandError } from '../../common/command-error.ts';
 import { countText } from '../../common/text/count-text.ts';

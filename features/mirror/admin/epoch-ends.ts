@@ -2,9 +2,9 @@ import { byTopic, isError, type Outcome, partitionName } from '#client/call-lead
 import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { KafkaError } from '#client/errors.ts';
-import { readerId } from '#engine/base/fetch-reader.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { readerId } from '#engine/protocol/fetch-reader.ts';
 
 /**
  * The end offset of one leader epoch in each partition of the topics, by partition name; -1 if the leader does not know

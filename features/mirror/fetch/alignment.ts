@@ -3,10 +3,10 @@
  * copy.
  */
 import { KafkaError } from '#client/errors.ts';
-import { readerId } from '#engine/base/fetch-reader.ts';
 import { restoreEpochStep } from '#engine/base/restore.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { readerId } from '#engine/protocol/fetch-reader.ts';
 import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';
 import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
 import type { FailureReason } from '#engine/protocol/mirror-report.ts';

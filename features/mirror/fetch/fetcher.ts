@@ -1,10 +1,10 @@
 /** Fetches some partitions from one broker of the source. The next fetch overlaps with the append of the last one. */
 import { throwIfError } from '#client/errors.ts';
-import { readerId } from '#engine/base/fetch-reader.ts';
 import { fetcherWriteLimits } from '#engine/base/io-limits.ts';
 import { pause } from '#engine/base/pause.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { readerId } from '#engine/protocol/fetch-reader.ts';
 import type { FetchResponse, PartitionData } from '#engine/protocol/generated/fetch-response.js';
 import type { MirroredLogChange } from '#engine/protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import type { Disk } from '#engine/base/disk.ts';
 import type { LogConfig } from '#engine/base/log-config.ts';
-import type { LogSummary } from '#engine/base/log-summary.ts';
 import { completed } from '#engine/base/promised.ts';
 import { Slices } from '#engine/base/slices.ts';
 import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
@@ -21,6 +20,7 @@ import { plainRecordWalk } from '#engine/log/validation/walk-records.ts';
 import { RequiredCapacity } from '#engine/metadata/columns/required-capacity.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
+import type { LogSummary } from '#engine/protocol/log-summary.ts';
 import { Append } from '#engine/replica/appending/append.ts';
 import { alterLogDirectory } from '#engine/replica/manager/alter-log-directory.ts';
 import { ShardReplicas } from '#engine/replica/manager/shard-replicas.ts';

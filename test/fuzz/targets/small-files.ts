@@ -4,7 +4,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { topicsOfVariables } from '#cli/millrace/container/topic-list.ts';
 import type { NewTopic } from '#client/admin.ts';
-import { neverCompacted, withoutHistoryFrom } from '#engine/base/compaction-state.ts';
 import { formatEpochs, parseEpochs } from '#engine/log/epochs/epoch-checkpoint.ts';
 import { type CheckpointedOffset, formatCleanShutdown, parseCleanShutdown } from '#engine/log/files/checkpoints.ts';
 import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
@@ -16,6 +15,7 @@ import { brokerKeys } from '#engine/metadata/config/definitions.ts';
 import { PropertiesError, parseProperties } from '#engine/metadata/config/properties.ts';
 import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import { ConfigError } from '#engine/metadata/config/types.ts';
+import { neverCompacted, withoutHistoryFrom } from '#engine/protocol/compaction-state.ts';
 import { writeInt32 } from '#engine/protocol/records/big-endian.ts';
 import { decodeCommitCheckpoint, encodeCommitCheckpoint, noCommit } from '#engine/quorum/commit-checkpoint.ts';
 import { decodeMetaProperties, encodeMetaProperties, MetaPropertiesError } from '#engine/quorum/meta-properties.ts';

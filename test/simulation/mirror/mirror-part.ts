@@ -3,13 +3,13 @@
  */
 
 import { NoResponse, throwIfError } from '#client/errors.ts';
-import { readerId } from '#engine/base/fetch-reader.ts';
 import { fetcherWriteLimits } from '#engine/base/io-limits.ts';
 import { type MirrorDefinition, mirrorsIn } from '#engine/base/mirror.ts';
 import type { MirrorStore } from '#engine/base/mirror-store.ts';
 import { mirroredTopicIn } from '#engine/coordinator/mirrored-topics.ts';
 import { configResourceType } from '#engine/metadata/config/codes.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { readerId } from '#engine/protocol/fetch-reader.ts';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
 import type { AlterMirroredLogsRequest } from '#engine/protocol/generated/write-txn-markers-request.js';
 import type { MirroredLog, WriteTxnMarkersResponse } from '#engine/protocol/generated/write-txn-markers-response.js';

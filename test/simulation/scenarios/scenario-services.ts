@@ -1,6 +1,5 @@
 import type { Clock } from '#engine/base/clock.ts';
 import type { Logger } from '#engine/base/logger.ts';
-import { produceEntry, produceEntryWords } from '#engine/base/produce-entry.ts';
 import { getTime } from '#engine/base/words.ts';
 import type { FetchPartition } from '#engine/broker/fetch-partition.ts';
 import { LongResponses } from '#engine/broker/long-responses.ts';
@@ -10,6 +9,7 @@ import type { BrokerServices, CallCodecs } from '#engine/broker/services.ts';
 import type { SharedMetadata } from '#engine/metadata/columns/shared-metadata.ts';
 import type { ClusterView } from '#engine/metadata/delta.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { produceEntry, produceEntryWords } from '#engine/protocol/produce-entry.ts';
 import type { Init } from '#engine/protocol/types.ts';
 import { Append } from '#engine/replica/appending/append.ts';
 import type { ShardReplicas } from '#engine/replica/manager/shard-replicas.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import type { Client } from '#client/client.ts';
 import type { TopicPartition } from '#client/cluster.ts';
-import { readerId } from '#engine/base/fetch-reader.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
+import { readerId } from '#engine/protocol/fetch-reader.ts';
 import type { FailureReason, PartitionFailure } from '#engine/protocol/mirror-report.ts';
 import { storedLastOffset } from '#engine/protocol/records/old-batches.ts';
 import { walkStored } from '#engine/protocol/records/split-batches.ts';

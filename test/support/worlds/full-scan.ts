@@ -3,9 +3,9 @@
  * replica, and reports those that the ready list has missed.
  */
 
-import type { FetchReader } from '#engine/base/fetch-reader.ts';
 import type { FetchPartition } from '#engine/broker/fetch-partition.ts';
 import type { FetchCall, FetchPort } from '#engine/broker/ports.ts';
+import type { FetchReader } from '#engine/protocol/fetch-reader.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
 import { evaluateEntry } from '#engine/replica/reading/evaluate-entry.ts';
 import { fetchEntry, fetchEntryWords } from '#engine/replica/reading/fetch-entry.ts';

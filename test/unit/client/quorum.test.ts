@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { describeMembers } from '#client/quorum.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
-import type { QuorumMember } from '#engine/base/quorum-members.ts';
+import type { QuorumMember } from '#engine/metadata/quorum-members.ts';
 import { quorumWarnings } from '#features/health/quorum.ts';
 
 const nowMs = 1_000_000;

@@ -2,7 +2,7 @@
 
 import type { Client } from '#client/client.ts';
 import { mayDescribeCluster } from '#client/permitted.ts';
-import { lostVoters, type QuorumMember } from '#engine/base/quorum-members.ts';
+import { lostVoters, type QuorumMember } from '#engine/metadata/quorum-members.ts';
 import { fullestTopics } from '../../../dead-letters/letters.ts';
 import { checksFor } from '../../../health/checks.ts';
 import { healthFacts, orUnknown } from '../../../health/facts.ts';

@@ -5,12 +5,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Moment } from '#engine/base/topic-machine.ts';
 import { readAssignment, writeAssignment } from '#engine/groups/consumer/classic-protocol.ts';
 import type { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect, GroupMessage } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { GroupCall, GroupReplies } from '#engine/protocol/group-calls.ts';
+import type { Moment } from '#engine/protocol/topic-machine.ts';
 import { type FakeGroupTopics, idOf } from '../../../support/clients/fake-group-topics.ts';
 import { SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { topicsOfPatterns } from './consumer-commands.ts';

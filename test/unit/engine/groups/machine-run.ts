@@ -1,7 +1,7 @@
-import type { Moment } from '#engine/base/topic-machine.ts';
 import type { GroupRecord } from '#engine/groups/group-records.ts';
 import { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupMachineOptions } from '#engine/groups/types.ts';
+import type { Moment } from '#engine/protocol/topic-machine.ts';
 import { consumerConfig, defaultSettings, FakeGroupTopics } from '../../../support/clients/fake-group-topics.ts';
 import { freshSeeds } from '../../../support/samples/seeds.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';

@@ -1,5 +1,5 @@
 /** Hosts a transaction state machine without a real log. The test controls when records are committed. */
-import type { Moment } from '#engine/base/topic-machine.ts';
+import type { Moment } from '#engine/protocol/topic-machine.ts';
 import type { TransactionCall, TransactionMarkers, TransactionReplies } from '#engine/protocol/transaction-calls.ts';
 import { TransactionMachine } from '#engine/transactions/machine.ts';
 import {

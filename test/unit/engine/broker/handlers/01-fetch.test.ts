@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readsToLogEnd } from '#engine/base/fetch-reader.ts';
 import { coordinatorAffinityLimits } from '#engine/base/move-limits.ts';
 import { CoordinatorAffinity } from '#engine/broker/coordinator-affinity.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { readsToLogEnd } from '#engine/protocol/fetch-reader.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { FetchResponse } from '#engine/protocol/generated/fetch-response.js';
 import type { Authorizer } from '#engine/security/authorizer.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { truncatedEpoch } from '#engine/base/compaction-state.ts';
 import { formatCompactionCheckpoint, parseCompactionCheckpoint } from '#engine/log/state/compaction-checkpoint.ts';
+import { truncatedEpoch } from '#engine/protocol/compaction-state.ts';
 import { checksum } from '#native/checksum.ts';
 import { freshRuns } from '../../../../support/samples/seeds.ts';
 

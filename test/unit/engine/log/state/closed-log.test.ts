@@ -1,9 +1,9 @@
 /** What decides whether a log may count as settled when it closes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { neverCompacted } from '#engine/base/compaction-state.ts';
 import { completed } from '#engine/base/promised.ts';
 import { leaderEpochFileName } from '#engine/log/files/file-names.ts';
+import { neverCompacted } from '#engine/protocol/compaction-state.ts';
 import { appendTo } from '../../../../support/worlds/log-fixture.ts';
 import type { DiskOperation } from '../../../../support/worlds/simulated-disk.ts';
 import { type Files, openStored, pathOf, storedLog, without } from '../stored-log.ts';

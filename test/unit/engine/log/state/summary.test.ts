@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { completed } from '#engine/base/promised.ts';
+import { defaultLogConfig } from '#engine/log/common/config.ts';
+import { decodeSummaryEntry, encodeSummaryEntry, slotBytes } from '#engine/log/files/summary-file.ts';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
 import {
   hasAllOf,
   type LogSummary,
@@ -7,11 +11,7 @@ import {
   mayNeedRetention,
   oldestTime,
   withOldestTime,
-} from '#engine/base/log-summary.ts';
-import { completed } from '#engine/base/promised.ts';
-import { defaultLogConfig } from '#engine/log/common/config.ts';
-import { decodeSummaryEntry, encodeSummaryEntry, slotBytes } from '#engine/log/files/summary-file.ts';
-import type { PartitionLog } from '#engine/log/partition-log.ts';
+} from '#engine/protocol/log-summary.ts';
 import { checksum } from '#native/checksum.ts';
 import { until } from '../../../../support/nodes/until.ts';
 import { appendTo, testTopicId } from '../../../../support/worlds/log-fixture.ts';

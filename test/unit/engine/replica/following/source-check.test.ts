@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { neverCompacted } from '#engine/base/compaction-state.ts';
+import { neverCompacted } from '#engine/protocol/compaction-state.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { SourceCheck } from '#engine/replica/following/source-check.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';

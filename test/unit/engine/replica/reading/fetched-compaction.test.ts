@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { neverCompacted } from '#engine/base/compaction-state.ts';
-import { type FetchReader, readerId } from '#engine/base/fetch-reader.ts';
 import { putWide } from '#engine/base/words.ts';
+import { neverCompacted } from '#engine/protocol/compaction-state.ts';
+import { type FetchReader, readerId } from '#engine/protocol/fetch-reader.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
 import { fetchEntry, fetchEntryWords, getCompaction } from '#engine/replica/reading/fetch-entry.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type FetchReader, readerId } from '#engine/base/fetch-reader.ts';
 import { completed } from '#engine/base/promised.ts';
 import { putWide } from '#engine/base/words.ts';
 import { LogError } from '#engine/log/common/log-error.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { type FetchReader, readerId } from '#engine/protocol/fetch-reader.ts';
 import { readAborted } from '#engine/replica/reading/aborted-list.ts';
 import { atLeastOneBatch, fetchEntry, fetchEntryWords } from '#engine/replica/reading/fetch-entry.ts';
 import type { FetchMemory } from '#engine/replica/reading/fetch-memory.ts';

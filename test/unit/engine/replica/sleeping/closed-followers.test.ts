@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logVerdict } from '#engine/base/log-summary.ts';
 import { sleepLimits, summaryLimits } from '#engine/base/partition-limits.ts';
 import { Slices } from '#engine/base/slices.ts';
 import { endDoubt } from '#engine/metadata/columns/partition-runtime.ts';
 import { summaryFlag } from '#engine/metadata/columns/summary-table.ts';
+import { logVerdict } from '#engine/protocol/log-summary.ts';
 import type { ClosedLog } from '#engine/protocol/wake-list.ts';
 import { ClosedFollowers } from '#engine/replica/sleeping/closed-followers.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';

@@ -1,9 +1,9 @@
 /** What replicas do with the summaries of their closed logs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readerId } from '#engine/base/fetch-reader.ts';
 import { summaryLimits } from '#engine/base/partition-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { readerId } from '#engine/protocol/fetch-reader.ts';
 import { ShardSummaries } from '#engine/replica/storage/shard-summaries.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';

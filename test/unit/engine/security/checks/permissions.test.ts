@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
-import { readerId } from '#engine/base/fetch-reader.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { readerId } from '#engine/protocol/fetch-reader.ts';
 import type { AnyCheck } from '#engine/security/checks/check.ts';
 import * as cluster from '#engine/security/checks/cluster.ts';
 import * as consumers from '#engine/security/checks/consumer-groups.ts';

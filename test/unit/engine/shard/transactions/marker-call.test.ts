@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { markerKind, produceEntry, produceEntryWords } from '#engine/base/produce-entry.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { markerKind, produceEntry, produceEntryWords } from '#engine/protocol/produce-entry.ts';
 import { MarkerCall } from '#engine/shard/transactions/marker-call.ts';
 import { checksum } from '#native/checksum.ts';
 import { logFixture, testMarker } from '../../../../support/worlds/log-fixture.ts';

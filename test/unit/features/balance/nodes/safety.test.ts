@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import type { QuorumMember } from '#engine/base/quorum-members.ts';
-import { risksOfStop } from '#engine/base/stop-risks.ts';
+import type { QuorumMember } from '#engine/metadata/quorum-members.ts';
+import { risksOfStop } from '#engine/metadata/stop-risks.ts';
 import { laggingPartitions } from '#features/balance/nodes/safety.ts';
 import { twoVotersWarning } from '#features/health/quorum.ts';
 import { partition } from '../clusters.ts';

@@ -10,7 +10,7 @@ import {
   purgeLimit,
   truncatedEpoch,
   withoutHistoryFrom,
-} from '#engine/base/compaction-state.ts';
+} from '#engine/protocol/compaction-state.ts';
 
 /** The purged tombstone, purged marker, clean and compacted offsets. */
 function stateOf(

@@ -3,8 +3,8 @@
  * copies a log around such an offset would keep a deleted key, or a transaction without an end. Each log therefore
  * knows what compaction has done to it, and passes that on with its records (docs/internals/compaction.md).
  */
-import { assert } from './assert.ts';
-import type { LeaderEpoch } from './brands.ts';
+import { assert } from '../base/assert.ts';
+import type { LeaderEpoch } from '../base/brands.ts';
 
 /** What compaction has done to a log, on this replica or on those that it has copied from. */
 export interface CompactionState {

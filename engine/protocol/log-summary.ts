@@ -1,6 +1,6 @@
 /** What is known of a closed log without opening it (docs/internals/summaries.md). */
-import type { LeaderEpoch, Offset, TimestampMs } from './brands.ts';
-import type { LogConfig } from './log-config.ts';
+import type { LeaderEpoch, Offset, TimestampMs } from '../base/brands.ts';
+import type { LogConfig } from '../base/log-config.ts';
 
 /** The part of a summary that replicas compare. */
 export interface SummaryEnds {

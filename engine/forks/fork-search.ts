@@ -3,8 +3,8 @@
  * emptied use epochs again, so that two logs can *fork*: they have different records at one offset and epoch. The
  * metadata log and partitions both find forks with this search (docs/internals/recovery.md).
  */
-import { assert } from './assert.ts';
-import type { LeaderEpoch } from './brands.ts';
+import { assert } from '../base/assert.ts';
+import type { LeaderEpoch } from '../base/brands.ts';
 
 /** What tells a batch apart from another one at its offset. */
 export interface BatchIdentity {

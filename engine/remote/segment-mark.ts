@@ -1,7 +1,7 @@
 // A remote segment's ID encodes the cluster that created it, so that `millrace remote check` never mistakes another
 // cluster's objects for orphans. The topic ID is not enough, because a restore preserves it.
-import { restoreEpochStep } from './restore.ts';
-import { textHash } from './text-hash.ts';
+import { restoreEpochStep } from '../base/restore.ts';
+import { textHash } from '../base/text-hash.ts';
 
 const digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 /** The mark takes 5 of the 22 characters, which leaves 92 random bits. */

@@ -1,6 +1,6 @@
 /** The replicas of the metadata log, as the active controller sees them. */
-import { zeroUuid } from './brands.ts';
-import { metadataLogLimits } from './metadata-limits.ts';
+import { zeroUuid } from '../base/brands.ts';
+import { metadataLogLimits } from '../base/metadata-limits.ts';
 
 export interface QuorumMember {
   readonly id: number;

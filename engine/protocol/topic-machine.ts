@@ -1,4 +1,4 @@
-import type { TopicId } from './brands.ts';
+import type { TopicId } from '../base/brands.ts';
 
 /** The host's ID for a waiting caller. The host may have dropped the caller by the time of the response. */
 export type Waiter = number;

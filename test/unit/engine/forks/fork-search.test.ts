@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type BatchMatch, compareBatches, ForkSearch } from '#engine/base/fork-search.ts';
+import { type BatchMatch, compareBatches, ForkSearch } from '#engine/forks/fork-search.ts';
 
 /** Searches a log with the epochs 1 to 20, of which the first and the last batch are samples, from its end. */
 function searchWith(matches: readonly BatchMatch[]) {

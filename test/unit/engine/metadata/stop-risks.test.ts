@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { QuorumMember } from '#engine/base/quorum-members.ts';
-import { quorumRisks } from '#engine/base/stop-risks.ts';
+import type { QuorumMember } from '#engine/metadata/quorum-members.ts';
+import { quorumRisks } from '#engine/metadata/stop-risks.ts';
 
 test('a voter that fetches but lags far behind cannot take the place of one that stops', () => {
   const voter = (id: number, role: QuorumMember['role'], lag = 0) => ({

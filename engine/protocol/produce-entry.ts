@@ -1,4 +1,4 @@
-import { batchLimits } from './limits.ts';
+import { batchLimits } from '../base/limits.ts';
 
 /**
  * The layout of one Produce partition in Int32 words, in a descriptor, a list chunk or the requesting thread's memory.

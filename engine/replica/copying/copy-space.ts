@@ -5,7 +5,6 @@
 import type { Disk } from '../../base/disk.ts';
 import type { ReplicaHost } from '../common/host.ts';
 import type { Partition } from '../partition/partition.ts';
-import { checkSpace } from '../storage/damaged-logs.ts';
 
 /** `busy`: it may fit once the running copies have deleted their old ones. */
 export type CopySpace = 'reserved' | 'busy' | 'lacking';
@@ -77,4 +76,19 @@ export async function reserveCopy(partition: Partition, sizeBytes: number): Prom
   running.reserved.delete(partition);
   running.publish();
   return neededBytes > ownBytes ? 'busy' : 'lacking';
+}
+
+/** Headroom for indexes and newly arriving records, as a fraction of the repair's size. */
+const spareShare = 0.1;
+
+/** Whether the disk has room for `bytes` more. Reports false if the free space cannot be measured. */
+export function checkSpace(
+  { volumeSpace }: ReplicaHost,
+  disk: Disk,
+  bytes: number,
+  done: (fits: boolean) => void,
+): void {
+  const neededBytes = bytes * (1 + spareShare) + (disk.health?.reserveBytes ?? 0);
+  if (volumeSpace === undefined) done(true);
+  else volumeSpace(disk.root, (space) => done(space !== undefined && space.usableBytes >= neededBytes));
 }

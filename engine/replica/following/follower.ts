@@ -19,11 +19,12 @@ import {
   truncationOffsetFor,
 } from '../common/replicated-batches.ts';
 import { reasonToKeep } from '../comparing/unclean-history.ts';
+import { confirmEnd } from '../copying/confirm-end.ts';
 import { setLogAside } from '../copying/old-copies.ts';
 import type { FetchWaiter } from '../partition/fetch-waiters.ts';
 import type { Partition } from '../partition/partition.ts';
+import { truncationFailed } from '../partition/resignation.ts';
 import { checkpointLogStart, publishTruncation, restartLog } from '../partition/restart-log.ts';
-import { confirmEnd, truncationFailed } from '../storage/damaged-logs.ts';
 import { SourceCheck } from './source-check.ts';
 
 /**

@@ -11,8 +11,8 @@ import { RecordCursor } from '../../protocol/records/record-cursor.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 import type { Partition } from '../partition/partition.ts';
 import { quiesce } from '../partition/quiesce.ts';
+import { truncationFailed } from '../partition/resignation.ts';
 import { publishTruncation } from '../partition/restart-log.ts';
-import { truncationFailed } from '../storage/damaged-logs.ts';
 
 /** How long to wait for a log to become quiescent. */
 const holdMs = 1000;

@@ -15,6 +15,7 @@ import { LogRetirement } from '../common/log-retirement.ts';
 import { NameLocks } from '../common/name-locks.ts';
 import { identityOf } from '../common/partition-identity.ts';
 import { RowQueue } from '../common/row-queue.ts';
+import { DamagedReplicas } from '../copying/damaged-replicas.ts';
 import { LogMoves } from '../moving/log-moves.ts';
 import { Partition } from '../partition/partition.ts';
 import { usedByReplicasMs } from '../partition/partition-usage.ts';
@@ -52,7 +53,7 @@ export class ShardReplicas implements PartitionSource {
   readonly moves: LogMoves;
   readonly handoff: ReplicaHandoff;
   private readonly storage: ReplicaStorage;
-  private readonly damaged: DamagedLogs;
+  private readonly damaged: DamagedReplicas;
   /** Dropped partitions whose logs are closing, and the callbacks to run once all have closed. */
   private readonly closing = new Set<Partition>();
   private closeWaiters: (() => void)[] = [];
@@ -72,12 +73,14 @@ export class ShardReplicas implements PartitionSource {
     this.choice = new DirectoryChoice({ nodeId, metadata, directories, isCordoned: (root) => host.isCordoned(root) });
     this.summaries = new ShardSummaries(metadata, directories, host.checksum);
     const { runtime } = metadata;
-    this.damaged = new DamagedLogs({ nodeId, metadata, host, retirement });
+    const damaged = new DamagedLogs({ nodeId, metadata, host });
+    const foundBytes = (partition: Partition) => damaged.foundBytes.get(partition);
+    this.damaged = new DamagedReplicas({ nodeId, metadata, host, retirement, foundBytes });
     this.storage = new ReplicaStorage(this, options, {
       partitions: this.partitions,
       closedHere: this.closedHere,
       retirement,
-      damaged: this.damaged,
+      damaged,
       isClosing: () => this.isClosing,
       replicateAgainIfDamaged: (row) => this.replicateAgainIfDamaged(row),
     });

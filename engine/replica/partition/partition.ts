@@ -19,7 +19,6 @@ import { PartitionDelays } from '../delays/partition-delays.ts';
 import type { Assignment, Leadership } from '../leading/leadership.ts';
 import { ReplicationThrottle } from '../leading/throttle.ts';
 import type { DeletionDone } from '../leading/waiting-deletions.ts';
-import { resignInconsistent } from '../storage/damaged-logs.ts';
 import { FetchWaiters } from './fetch-waiters.ts';
 import { Gate } from './gate.ts';
 import type { MovingLog } from './moving-log.ts';
@@ -27,6 +26,7 @@ import { type InheritedState, PartitionReplication, type ReplicaRole } from './p
 import { PartitionUsage } from './partition-usage.ts';
 import { PublishedLog } from './published-log.ts';
 import { ReadFailures } from './read-failures.ts';
+import { resignInconsistent } from './resignation.ts';
 import { SleepState } from './sleep-state.ts';
 
 /**
@@ -131,7 +131,7 @@ export class Partition implements AppendTarget {
     return this.delayedRecords;
   }
 
-  /** Its files have lost records, so it is offline until it is replicated again (damaged-logs.ts). */
+  /** Its files have lost records, so it is offline until it is replicated again (damaged-replicas.ts). */
   get isDamaged(): boolean {
     return this.hasLostRecords;
   }

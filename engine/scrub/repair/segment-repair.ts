@@ -10,8 +10,9 @@ import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { writeInt32, writeInt64 } from '../../protocol/records/big-endian.ts';
 import { type Corruption, lostMarkerDetail } from '../../protocol/scrub-report.ts';
+import { checkSpace } from '../../replica/copying/copy-space.ts';
 import type { Partition } from '../../replica/partition/partition.ts';
-import { checkSpace, resignDamaged } from '../../replica/storage/damaged-logs.ts';
+import { resignDamaged } from '../../replica/partition/resignation.ts';
 import { correctedRange, maxCorrectedBytes } from './corrected-range.ts';
 import { emptyBatchFor, withRestoredHeader } from './made-batches.ts';
 import {

@@ -5,11 +5,11 @@ import type { Logger } from '../../base/logger.ts';
 import type { AllocateFrame } from '../../protocol/frame-assembler.ts';
 import type { ReplicationQuota } from '../../replica/common/host.ts';
 import { hasUncertainTail } from '../../replica/comparing/unclean-history.ts';
+import { confirmEnd } from '../../replica/copying/confirm-end.ts';
 import { Fetcher, type FetcherSettings, stalledAfterMs } from '../../replica/following/fetcher.ts';
 import { FollowedPartition } from '../../replica/following/follower.ts';
 import type { Followers } from '../../replica/manager/shard-replicas-options.ts';
 import type { Partition } from '../../replica/partition/partition.ts';
-import { confirmEnd } from '../../replica/storage/damaged-logs.ts';
 import { BrokerConnection, type BrokerConnectionOptions } from './broker-connection.ts';
 import { FetcherAssignments } from './fetcher-assignments.ts';
 

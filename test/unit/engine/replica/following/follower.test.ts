@@ -8,7 +8,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { setLogAside } from '#engine/replica/copying/old-copies.ts';
 import { FollowedPartition } from '#engine/replica/following/follower.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
-import { truncationFailed } from '#engine/replica/storage/damaged-logs.ts';
+import { truncationFailed } from '#engine/replica/partition/resignation.ts';
 import { checksum } from '#native/checksum.ts';
 import { leaderRecords } from '../../../../support/samples/leader-records.ts';
 import { parseOffsetCheckpoint } from '../../../../support/samples/offset-checkpoint.ts';

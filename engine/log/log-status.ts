@@ -31,9 +31,9 @@ export class LogStatus {
     return this.state.isClosed;
   }
 
-  /** See `LogState.isRestarting`. */
+  /** See `LogEnd.isRestarting`. */
   get isRestarting(): boolean {
-    return this.state.isRestarting;
+    return this.state.end.isRestarting;
   }
 
   /** Path of the partition's directory in its log directory. */
@@ -122,7 +122,7 @@ export class LogStatus {
 
   /** Whether recovery has removed a corrupt or incomplete batch. */
   get hadBrokenEnd(): boolean {
-    return this.state.hadBrokenEnd;
+    return this.state.end.wasBroken;
   }
 
   /** Whether stray logs from a power failure wait until this replica is in sync. */
@@ -162,12 +162,12 @@ export class LogStatus {
 
   /** The bytes that this process has appended. */
   get appendedBytes(): number {
-    return this.state.appendedBytes;
+    return this.state.activity.appendedBytes;
   }
 
   /** It changes when retention, cleaning or a repair changes the log's size. */
   get removalCount(): number {
-    return this.state.removalCount;
+    return this.state.activity.removalCount;
   }
 
   get hasOpenTransaction(): boolean {

@@ -36,7 +36,6 @@ import { truncateLog, truncateWholeLog } from './recovery/truncation.ts';
 import { advanceLogStart, applyRetention, retainedTimestampMs, retentionDueMs } from './retention/retention.ts';
 import { SealedSegments } from './retention/sealed-segments.ts';
 import { LogRepair } from './scrub/log-repair.ts';
-import { largestTimestampMs } from './segments/segment.ts';
 import type { LogObserver, LogState } from './state/log-state.ts';
 import type { TailRange } from './tail/log-tail.ts';
 
@@ -242,7 +241,8 @@ export class PartitionLog extends LogStatus {
   lastSegmentTime(done: LogDone<number>): void {
     const segment = this.state.segments.findLast(({ sizeBytes }) => sizeBytes > 0);
     if (segment === undefined) done(null, -1);
-    else loadLargestTimestamp(this.state, segment, (error) => done(error, Math.floor(largestTimestampMs(segment))));
+    else
+      loadLargestTimestamp(this.state, segment, (error) => done(error, Math.floor(segment.times.largestTimestampMs())));
   }
 
   /** Undoes `assignEpoch` while the epoch has no batch, so that restored batches with older epochs can be staged. */
@@ -341,7 +341,8 @@ export class PartitionLog extends LogStatus {
   isFlushDue(nowMs: number): boolean {
     const state = this.state;
     return (
-      state.offsets.flushedOffset < state.offsets.logEndOffset && nowMs - state.lastFlushMs >= state.config.flushMs
+      state.offsets.flushedOffset < state.offsets.logEndOffset &&
+      nowMs - state.activity.lastFlushMs >= state.config.flushMs
     );
   }
 
@@ -475,7 +476,7 @@ export class PartitionLog extends LogStatus {
     this.#withLocks((finish) => {
       const violation = state.violation();
       if (violation !== null) return finish(violation);
-      if (!keepsRecords) state.forgetEnd();
+      if (!keepsRecords) state.end.forget();
       state.enter('changing');
       return task((error) => {
         if (error === null) state.enter('open');

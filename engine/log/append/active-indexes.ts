@@ -23,7 +23,7 @@ export function countActiveIndexes({ activeSegment, loadedIndexes, environment }
 export function writeActiveIndexes(state: LogState, done: Finished) {
   const segment = state.activeSegment;
   if (segment === null || state.isClosed || state.failure !== null || !countActiveIndexes(state)) return done(null);
-  segment.hasUnflushedIndexes = true;
+  segment.indexState.noteWrite(false);
   return persistIndexes(state, segment, false, (error) => {
     if (error === null) state.loadedIndexes.trackActive(segment, state.environment.checksum);
     done(error);

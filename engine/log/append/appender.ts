@@ -100,18 +100,14 @@ export class Appender {
     // Legacy batches have no leader epoch, so the epoch cache would be wrong for them.
     if (header.isOld) state.epochs.clear();
     else if (epoch !== state.epochs.latestEpoch) beginEpoch(state, epoch, baseOffset);
-    const indexes = segment.indexes!;
     const aborted = state.producers.apply(header.bytes, header.at);
-    if (aborted !== null) {
-      indexes.transactions.append(aborted);
-      segment.mayHaveAborts = true;
-    }
+    if (aborted !== null) segment.indexState.addAbort(aborted);
     const interval = state.config.indexIntervalBytes;
-    segment.indexBatch(indexes, segment.stagedBytes, length, lastOffset, maxTimestampMs, interval);
-    state.disk.health?.take(segment.stagedBytes, length);
-    segment.stagedBytes += length;
+    segment.indexBatch(segment.indexes!, segment.size.stagedBytes, length, lastOffset, maxTimestampMs, interval);
+    state.disk.health?.take(segment.size.stagedBytes, length);
+    segment.size.stage(length);
     state.offsets.stage(lastOffset + 1);
-    state.noteLastBatch(lastOffset + 1, batchCrc(header.bytes, header.at));
+    state.end.noteLastBatch(lastOffset + 1, batchCrc(header.bytes, header.at));
     batches.add(bytes, at, length);
     state.check();
   }
@@ -153,9 +149,9 @@ export class Appender {
     if (segment.mustRollFor(length, lastOffset, maxTimestampMs, nowMs, state.config)) {
       segment = rollSegment(state, Math.max(state.offsets.stagedEndOffset, lastOffset - maxOffsetDelta), nowMs);
     }
-    segment.writtenMs = nowMs;
+    segment.times.noteWrite(nowMs);
     if (writes.at(-1)?.segment !== segment)
-      writes.push({ segment, positionBytes: segment.stagedBytes, batches: new ByteRanges() });
+      writes.push({ segment, positionBytes: segment.size.stagedBytes, batches: new ByteRanges() });
     return writes.at(-1)!;
   }
 
@@ -204,10 +200,10 @@ export class Appender {
     if (segment.sizeBytes === 0) state.files.noteNames(true);
     for (const { bytes, at, length } of batches.ranges) {
       state.tail.add(segment, state.offsets.logEndOffset, bytes, at, length);
-      segment.sizeBytes += length;
+      segment.size.write(length);
       state.offsets.write(storedLastOffset(bytes, at) + 1);
     }
-    state.count(batches.totalBytes);
+    state.noteAppend(batches.totalBytes);
     const violation = state.violation();
     if (violation !== null) this.#fail(violation);
     else if (++this.#writeIndex < writes.length) this.#writeNext();

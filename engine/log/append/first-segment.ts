@@ -30,7 +30,7 @@ export function createFirstSegment(state: LogState, done: Finished): void {
     (error) => {
       if (error === null) {
         state.offsets.flush(baseOffset);
-        state.setRestarting(false);
+        state.end.completeRestart();
       }
       done(error);
     },

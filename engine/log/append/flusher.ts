@@ -144,8 +144,9 @@ export class Flusher {
         // Set only once the index files' directory entries are durable, because the recovery point may be published at
         // any time.
         assert(target <= state.offsets.logEndOffset, 'only written records can be durable');
-        for (const segment of sealed) segment.isFlushed = true;
-        state.noteFlush(target, state.environment.clock.wallMs());
+        for (const segment of sealed) segment.markFlushed();
+        state.offsets.flush(target);
+        state.activity.noteFlush(state.environment.clock.wallMs());
       }
       done(error ?? state.violation(), rest.length > 0);
     });
@@ -181,9 +182,8 @@ function syncRecords(state: LogState, disk: Disk, segment: Segment, done: Finish
  * added to `sealed`.
  */
 function flushSegment(state: LogState, disk: Disk, segment: Segment, sealed: Segment[], done: Finished) {
-  if (segment === state.activeSegment && state.isAsClosed) return done(null);
-  if (segment === state.activeSegment || segment.sizeBytes < segment.stagedBytes)
-    return syncRecords(state, disk, segment, done);
+  if (segment === state.activeSegment && state.end.isAsClosed) return done(null);
+  if (segment === state.activeSegment || !segment.size.isWritten()) return syncRecords(state, disk, segment, done);
   inOrder(
     [
       (next) => syncRecords(state, disk, segment, next),

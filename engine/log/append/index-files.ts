@@ -3,14 +3,9 @@ import { eachInOrder, inOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import type { EntryTable } from '../indexes/entry-table.ts';
-import type { Segment, SegmentIndexes } from '../segments/segment.ts';
-import { type NamedTable, sparseTables } from '../segments/segment.ts';
+import type { Segment } from '../segments/segment.ts';
+import { type NamedTable, sparseTables } from '../segments/segment-indexes.ts';
 import type { LogState } from '../state/log-state.ts';
-
-/** Whether there are entries that are not in the files yet. */
-export function hasTail({ offsets, times, transactions }: SegmentIndexes): boolean {
-  return [offsets, times, transactions].some(({ table }) => table.persistedCount < table.count);
-}
 
 /**
  * Writes the entries that a segment's index files do not have yet. `.index` and `.timeindex` always exist, even if
@@ -18,10 +13,10 @@ export function hasTail({ offsets, times, transactions }: SegmentIndexes): boole
  */
 export function persistIndexes(state: LogState, segment: Segment, durable: boolean, done: Finished, disk = state.disk) {
   const indexes = segment.indexes;
-  if (durable) segment.hasUnflushedIndexes = false;
+  if (durable) segment.indexState.noteWrite(true);
   if (indexes === null) return durable ? syncIndexes(disk, segment, done) : done(null);
   const tables = sparseTables(indexes);
-  if (segment.mayHaveAborts || indexes.transactions.table.count > 0)
+  if (segment.indexState.mayHaveAborts || indexes.transactions.table.count > 0)
     tables.push([fileSuffix.transactionIndex, indexes.transactions.table]);
   // Syncing a file without new entries must not create it, because a removed index would then not be rebuilt.
   const isOneOperation = durable && tables.every(([, table]) => !isPersisted(table));
@@ -81,7 +76,7 @@ function persistTable(disk: Disk, segment: Segment, named: NamedTable, durable: 
 /** Syncs index files whose entries were written and then evicted from memory before they were durable. */
 function syncIndexes(disk: Disk, segment: Segment, done: Finished): void {
   const suffixes: string[] = [fileSuffix.offsetIndex, fileSuffix.timeIndex];
-  if (segment.mayHaveAborts) suffixes.push(fileSuffix.transactionIndex);
+  if (segment.indexState.mayHaveAborts) suffixes.push(fileSuffix.transactionIndex);
   eachInOrder(
     suffixes,
     (suffix, next) => {

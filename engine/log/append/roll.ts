@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
-import { emptyIndexes, Segment } from '../segments/segment.ts';
+import { createSegment, type Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /**
@@ -13,7 +13,7 @@ export function rollSegment(state: LogState, baseOffset: number, nowMs: number):
   assert(baseOffset > (sealed?.baseOffset ?? -1), 'a segment must begin after the one before');
   assert(baseOffset >= state.offsets.stagedEndOffset, 'a segment must begin at the end of the log, or later');
   if (sealed !== null) {
-    sealed.sealTimeIndex(sealed.indexes!);
+    sealed.times.seal(sealed.indexes!.times);
     state.producers.advanceTo(baseOffset);
     state.snapshots.take(state.producers, baseOffset);
   }
@@ -25,10 +25,9 @@ export function rollSegment(state: LogState, baseOffset: number, nowMs: number):
 /** An empty segment. */
 export function newSegment(state: LogState, baseOffset: number, nowMs: number): Segment {
   const path = state.files.path(offsetFileName(baseOffset, fileSuffix.log));
-  const segment = new Segment(state.directory, state.disk.file(path), baseOffset, nowMs);
-  segment.indexes = emptyIndexes(baseOffset);
-  segment.appendedBefore = state.appendedBytes;
-  segment.rollJitterMs = rollJitterMs(state);
+  const segment = createSegment(state.directory, state.disk.file(path), baseOffset, nowMs, rollJitterMs(state));
+  segment.indexState.begin(baseOffset);
+  segment.size.beginAfter(state.activity.appendedBytes);
   state.files.noteNames(true);
   return segment;
 }

@@ -9,13 +9,14 @@ import { eachConcurrently, eachInOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
 import { fileSuffix, leaderEpochFileName, offsetFileName } from '../files/file-names.ts';
 import type { PendingSnapshot } from '../producers/producer-snapshots.ts';
+import { hasTail } from '../segments/segment-indexes.ts';
 import type { LogState } from '../state/log-state.ts';
-import { hasTail, persistIndexes } from './index-files.ts';
+import { persistIndexes } from './index-files.ts';
 
 /** Adds the last index entry and takes a producer snapshot at the end of the log, for the next start. */
 export function captureEndState(state: LogState): void {
   const active = state.activeSegment!;
-  active.indexes?.times.maybeAppend(active.maxTimestampMs, active.offsetOfMaxTimestamp);
+  if (active.indexes !== null) active.times.addTo(active.indexes.times);
   if (state.producers.mapEndOffset <= state.offsets.logEndOffset)
     state.snapshots.take(state.producers, state.offsets.logEndOffset);
 }
@@ -26,7 +27,7 @@ export function captureEndState(state: LogState): void {
  */
 export function writeIndexTails(state: LogState, done: Finished): void {
   const unwritten = state.segments.filter(
-    ({ indexes, hasUnflushedIndexes }) => hasUnflushedIndexes || (indexes !== null && hasTail(indexes)),
+    ({ indexes, indexState }) => indexState.hasUnflushedEntries || (indexes !== null && hasTail(indexes)),
   );
   if (unwritten.length > 0) state.files.noteNames(true);
   eachInOrder(state.segments, (each, next) => persistIndexes(state, each, unwritten.includes(each), next), done);

@@ -4,7 +4,8 @@ import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch
 import { fileSuffix, offsetFileName, segmentSuffixes } from '../files/file-names.ts';
 import type { EntryTable } from '../indexes/entry-table.ts';
 import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
-import { emptyIndexes, Segment, type SegmentIndexes } from '../segments/segment.ts';
+import { createSegment, type Segment } from '../segments/segment.ts';
+import { emptyIndexes, type SegmentIndexes } from '../segments/segment-indexes.ts';
 import { asPromise } from './batch-reader.ts';
 import { CleaningError } from './cleaning-error.ts';
 
@@ -39,7 +40,7 @@ export class CleanedWriter {
     this.#baseOffset = baseOffset;
     this.#indexIntervalBytes = indexIntervalBytes;
     this.#file = disk.file(this.#path(fileSuffix.log));
-    this.#segment = new Segment(directory, this.#file, baseOffset, 0);
+    this.#segment = createSegment(directory, this.#file, baseOffset, 0);
     this.#indexes = emptyIndexes(baseOffset);
   }
 
@@ -69,8 +70,8 @@ export class CleanedWriter {
   /** Syncs the files' contents, but not their directory entries. */
   async finish(): Promise<WrittenSegment> {
     const { offsets, times, transactions } = this.#indexes;
-    const { maxTimestampMs, offsetOfMaxTimestamp } = this.#segment;
-    times.maybeAppend(maxTimestampMs, offsetOfMaxTimestamp);
+    const { maxTimestampMs, offsetOfMaxTimestamp } = this.#segment.times;
+    this.#segment.times.seal(times);
     await this.#flush();
     await asPromise<void>((done) => this.#disk.sync(this.#file, done));
     await this.#closeFile();

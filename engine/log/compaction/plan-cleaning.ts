@@ -2,7 +2,7 @@ import { eachInOrder } from '../common/continuation.ts';
 import type { Finished, LogDone } from '../common/log-error.ts';
 import { loadFirstTimestamp } from '../lookup/index-loader.ts';
 import { confirmLargestTimestamp } from '../lookup/segment-age.ts';
-import { largestTimestampMs, type Segment, segmentIndexFor } from '../segments/segment.ts';
+import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /** How dirty a log is, and how far it may be cleaned. */
@@ -56,7 +56,7 @@ function loadTimes(state: LogState, dirty: readonly Segment[], nowMs: number, do
     dirty,
     (segment, next) => {
       const loadFirst: Finished = (error) => {
-        const isKnown = !needsFirst || segment.firstTimestampMs >= 0 || segment.sizeBytes === 0;
+        const isKnown = !needsFirst || segment.times.firstTimestampMs >= 0 || segment.sizeBytes === 0;
         if (error !== null || isKnown) next(error);
         else loadFirstTimestamp(state, segment, next);
       };
@@ -76,7 +76,7 @@ function planOf(
 ): CleaningPlan {
   const { minCompactionLagMs, maxCompactionLagMs, minCleanableDirtyRatio } = state.config;
   const young = dirty.find(
-    (segment) => minCompactionLagMs > 0 && largestTimestampMs(segment) > nowMs - minCompactionLagMs,
+    (segment) => minCompactionLagMs > 0 && segment.times.largestTimestampMs() > nowMs - minCompactionLagMs,
   );
   const youngOffset = young?.baseOffset ?? Number.POSITIVE_INFINITY;
   const bound = Math.min(state.lastStableOffset, state.recoveryPoint, youngOffset, state.activeSegment!.baseOffset);
@@ -90,12 +90,12 @@ function planOf(
     if (isDirty && segment.baseOffset < firstUncleanableOffset) cleanableBytes += segment.sizeBytes;
   });
   const oldestMs = Math.min(
-    ...dirty.map((segment) => segment.firstTimestampMs).filter((timestampMs) => timestampMs > 0),
+    ...dirty.map((segment) => segment.times.firstTimestampMs).filter((timestampMs) => timestampMs > 0),
   );
   const isOld = oldestMs < nowMs - maxCompactionLagMs;
   const dirtyRatio = cleanableBytes === 0 ? 0 : cleanableBytes / (cleanBytes + cleanableBytes);
   const isDue = dirtyRatio > minCleanableDirtyRatio || (isOld && cleanableBytes > 0);
-  const ripeMs = young === undefined ? Number.POSITIVE_INFINITY : largestTimestampMs(young) + minCompactionLagMs;
+  const ripeMs = young === undefined ? Number.POSITIVE_INFINITY : young.times.largestTimestampMs() + minCompactionLagMs;
   const freedMs = state.offsets.keptOffset < bound ? nowMs + keptCheckIntervalMs : Number.POSITIVE_INFINITY;
   // A flush in progress makes more segments cleanable without a new record.
   const flushedMs = state.recoveryPoint < state.activeSegment!.baseOffset ? nowMs : Number.POSITIVE_INFINITY;

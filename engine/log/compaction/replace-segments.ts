@@ -7,7 +7,8 @@ import { finishSwaps, removeSwap } from '../files/directory-files.ts';
 import { fileSuffix, offsetFileName, segmentSuffixes } from '../files/file-names.ts';
 import { maxTransactionBytes } from '../lookup/index-loader.ts';
 import { retireSegments } from '../retention/segment-deletion.ts';
-import { emptyIndexes, Segment, sparseTables } from '../segments/segment.ts';
+import { createSegment, type Segment } from '../segments/segment.ts';
+import { emptyIndexes, sparseTables } from '../segments/segment-indexes.ts';
 import { compactionOf, storeCompactionState } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
 import type { CleanedSegment, ReplaceVerdict } from './cleaning-request.ts';
@@ -74,7 +75,7 @@ function swap(
         );
       }
       if (error !== null) return ended(error);
-      state.count(0, 1);
+      state.noteRemoval();
       // A file that vanishes from now on is repaired like any other file of the log.
       const names = suffixes.map((suffix) => offsetFileName(segment.baseOffset, suffix));
       const retire = (next: Finished) => retireSegments(state, state.replaceSegments(first, count, segment), next);
@@ -99,14 +100,11 @@ function isAnySourcePresent({ segments }: LogState, { sources }: CleanedSegment)
 function segmentOf(state: LogState, cleaned: CleanedSegment): Segment {
   const name = offsetFileName(cleaned.baseOffset, fileSuffix.log) + fileSuffix.cleaned;
   const nowMs = state.environment.clock.wallMs();
-  const segment = new Segment(state.directory, state.disk.file(state.files.path(name)), cleaned.baseOffset, nowMs);
-  segment.sizeBytes = cleaned.sizeBytes;
-  segment.stagedBytes = cleaned.sizeBytes;
-  segment.warmFromBytes = cleaned.sizeBytes;
-  segment.maxTimestampMs = cleaned.maxTimestampMs;
-  segment.offsetOfMaxTimestamp = cleaned.offsetOfMaxTimestamp;
-  segment.mayHaveAborts = cleaned.hasAborts;
-  segment.isFlushed = true;
+  const segment = createSegment(state.directory, state.disk.file(state.files.path(name)), cleaned.baseOffset, nowMs);
+  segment.size.found(cleaned.sizeBytes);
+  segment.times.noteBatch(cleaned.maxTimestampMs, cleaned.offsetOfMaxTimestamp);
+  segment.indexState.found(cleaned.hasAborts);
+  segment.markFlushed();
   return segment;
 }
 
@@ -114,7 +112,7 @@ function segmentOf(state: LogState, cleaned: CleanedSegment): Segment {
 function loadCleaned(state: LogState, segment: Segment, done: Finished): void {
   const indexes = emptyIndexes(segment.baseOffset);
   const tables = sparseTables(indexes);
-  if (segment.mayHaveAborts) tables.push([fileSuffix.transactionIndex, indexes.transactions.table]);
+  if (segment.indexState.mayHaveAborts) tables.push([fileSuffix.transactionIndex, indexes.transactions.table]);
   eachInOrder(
     tables,
     ([suffix, table], next) => {
@@ -125,7 +123,7 @@ function loadCleaned(state: LogState, segment: Segment, done: Finished): void {
       });
     },
     (error) => {
-      segment.indexes = indexes;
+      segment.indexState.load(indexes);
       const isSane = error !== null || (indexes.offsets.isSane(segment.sizeBytes) && indexes.times.isSane());
       done(isSane ? error : new LogError('corrupt', `the indexes of ${segment.file.path} are not what was written`));
     },

@@ -30,13 +30,13 @@ export function closeLog(state: LogState, done: Finished) {
 export function closeFiles(state: LogState, done: Finished) {
   // All segments are marked first, so that no read uses one whose file is about to be closed.
   for (const segment of state.segments) {
-    segment.isGone = true;
+    segment.markGone();
     state.loadedIndexes.forget(segment);
   }
   eachInOrder(
     state.segments,
     (segment, next) => {
-      segment.indexes = null;
+      segment.indexState.unload();
       segment.whenFree(() => state.disk.close(segment.file, next));
     },
     (error) => {

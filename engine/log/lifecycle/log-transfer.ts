@@ -4,29 +4,17 @@
 
 import { assert } from '../../base/assert.ts';
 import { countActiveIndexes } from '../append/active-indexes.ts';
-import { hasTail } from '../append/index-files.ts';
 import type { Finished } from '../common/log-error.ts';
+import type { PlainData } from '../common/plain-data.ts';
 import type { EpochStart } from '../epochs/epoch-checkpoint.ts';
 import type { PartitionFiles } from '../files/partition-files.ts';
-import type { TableData } from '../indexes/entry-table.ts';
 import { ProducerSnapshotEncoder } from '../producers/producer-snapshot.ts';
 import type { ProducersData } from '../producers/producer-state.ts';
-import { emptyIndexes, Segment } from '../segments/segment.ts';
+import { importSegment, type SegmentData } from '../segments/segment.ts';
 import type { OffsetValues } from '../state/log-offsets.ts';
 import type { LogState } from '../state/log-state.ts';
 import { closeFiles } from './close.ts';
 
-const logFields = [
-  'lastFlushMs',
-  'appendedBytes',
-  'removalCount',
-  'hadBrokenEnd',
-  'isAsClosed',
-  'isRestarting',
-  'lastBatchChecksum',
-  'lastBatchEndOffset',
-  'removalDueMs',
-] as const;
 const stateFiles = [
   'expectedEnd',
   'uncleanEpochs',
@@ -36,40 +24,11 @@ const stateFiles = [
   'compaction',
 ] as const;
 
-const segmentFields = [
-  'sizeBytes',
-  'stagedBytes',
-  'maxTimestampMs',
-  'offsetOfMaxTimestamp',
-  'timeCheck',
-  'knownEndOffset',
-  'mayBeDeleted',
-  'wasGapReported',
-  'firstTimestampMs',
-  'writtenMs',
-  'rollJitterMs',
-  'isTimeless',
-  'bytesSinceIndexEntry',
-  'warmFromBytes',
-  'appendedBefore',
-  'mayHaveAborts',
-  'isFlushed',
-  'hasUnflushedIndexes',
-] as const;
-
-interface SegmentData {
-  readonly baseOffset: number;
-  readonly createdMs: number;
-  readonly path: string;
-  readonly fields: Pick<Segment, (typeof segmentFields)[number]>;
-  /** Null if the indexes are to be loaded from disk on demand. */
-  readonly indexes: Readonly<Record<'offsets' | 'times' | 'transactions', TableData>> | null;
-}
-
 type EncodedSnapshot = { readonly endOffset: number; readonly bytes: Uint8Array };
 
 export interface LogData {
-  readonly fields: Pick<LogState, (typeof logFields)[number]>;
+  readonly end: PlainData<LogState['end']>;
+  readonly activity: PlainData<LogState['activity']>;
   readonly offsets: OffsetValues;
   readonly files: Pick<PartitionFiles, 'status' | 'areNamesDirty'>;
   readonly values: { readonly [Name in (typeof stateFiles)[number]]: LogState[Name]['value'] };
@@ -90,11 +49,12 @@ export function exportLog(state: LogState, closed: Finished): LogData {
     return { endOffset, bytes: producers.finish(state.environment.checksum) };
   });
   const data: LogData = {
-    fields: pick(state, logFields),
+    end: state.end.export(),
+    activity: state.activity.export(),
     offsets: { ...state.offsets },
-    files: pick(state.files, ['status', 'areNamesDirty']),
+    files: { status: state.files.status, areNamesDirty: state.files.areNamesDirty },
     values: Object.fromEntries(stateFiles.map((name) => [name, state[name].value])) as LogData['values'],
-    segments: state.segments.map((segment) => exportSegment(segment, segment === state.activeSegment)),
+    segments: state.segments.map((segment) => segment.export(segment === state.activeSegment)),
     epochs: { entries: state.epochs.entries(), isDirty: state.epochs.isDirty },
     producers: state.producers.export(),
     snapshots: { offsets: state.snapshots.offsets, pending },
@@ -107,12 +67,14 @@ export function exportLog(state: LogState, closed: Finished): LogData {
 /** Fills the state of a log that has not been opened. */
 export function importLog(state: LogState, data: LogData): void {
   assert(state.segments.length === 0, 'a log is imported into an empty state');
-  Object.assign(state, data.fields);
+  state.end.import(data.end);
+  state.activity.import(data.activity);
   state.offsets.resume(data.offsets);
   state.files.found(data.files.status);
   state.files.noteNames(data.files.areNamesDirty);
   for (const name of stateFiles) state[name].adopt(data.values[name] as never);
-  for (const segment of data.segments) state.replaceSegments(state.segments.length, 0, importSegment(state, segment));
+  for (const segment of data.segments)
+    state.replaceSegments(state.segments.length, 0, importSegment(state.disk, state.directory, segment));
   countActiveIndexes(state);
   state.epochs.replaceWith(data.epochs.entries, data.epochs.isDirty);
   state.producers.import(data.producers);
@@ -121,36 +83,4 @@ export function importLog(state: LogState, data: LogData): void {
     producers: new ProducerSnapshotEncoder(bytes),
   }));
   state.snapshots.add(data.snapshots.offsets, pending);
-}
-
-function exportSegment(segment: Segment, isActive: boolean): SegmentData {
-  const { baseOffset, createdMs, file, indexes } = segment;
-  const areNeeded = indexes !== null && (isActive || !segment.isFlushed || hasTail(indexes));
-  return {
-    baseOffset,
-    createdMs,
-    path: file.path,
-    fields: pick(segment, segmentFields),
-    indexes: areNeeded
-      ? {
-          offsets: indexes.offsets.table.export(),
-          times: indexes.times.table.export(),
-          transactions: indexes.transactions.table.export(),
-        }
-      : null,
-  };
-}
-
-function importSegment(state: LogState, { baseOffset, createdMs, path, fields, indexes }: SegmentData): Segment {
-  const segment = Object.assign(new Segment(state.directory, state.disk.file(path), baseOffset, createdMs), fields);
-  if (indexes === null) return segment;
-  segment.indexes = emptyIndexes(baseOffset);
-  segment.indexes.offsets.table.import(indexes.offsets);
-  segment.indexes.times.table.import(indexes.times);
-  segment.indexes.transactions.table.import(indexes.transactions);
-  return segment;
-}
-
-function pick<From, Key extends keyof From>(from: From, keys: readonly Key[]): Pick<From, Key> {
-  return Object.fromEntries(keys.map((key) => [key, from[key]])) as Pick<From, Key>;
 }

@@ -45,7 +45,7 @@ export function inheritState(state: LogState, from: LogState): void {
 /** Renames the log's directory. Runs with `writes` and `flushes` held. */
 export function renameDirectory(state: LogState, directory: string, done: Finished): void {
   state.files.rename(directory, (error) => {
-    for (const segment of state.segments) segment.directory = state.directory;
+    for (const segment of state.segments) segment.moveTo(state.directory);
     done(error);
   });
 }

@@ -6,7 +6,7 @@ import type { LogState } from '../state/log-state.ts';
 import { loadIndexes } from './index-loader.ts';
 
 export function mayHaveAborts({ segments }: LogState): boolean {
-  for (let i = 0; i < segments.length; i++) if (segments[i].mayHaveAborts) return true;
+  for (let i = 0; i < segments.length; i++) if (segments[i].indexState.mayHaveAborts) return true;
   return false;
 }
 
@@ -26,7 +26,7 @@ export function collectAborted(
   repeat((again) => {
     const segment = segments[index++];
     if (segment === undefined) return done(null, found);
-    if (!segment.mayHaveAborts) return again();
+    if (!segment.indexState.mayHaveAborts) return again();
     return loadIndexes(state, segment, (error) => {
       if (error !== null) return done(error, found);
       const isComplete = segment.indexes?.transactions.collect(fetchOffset, upperBound, found) ?? false;

@@ -9,14 +9,8 @@ import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import type { OffsetIndex } from '../indexes/offset-index.ts';
 import { TimeIndex, timeIndexEntryBytes } from '../indexes/time-index.ts';
 import { type BatchVisitor, scanBatches, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
-import {
-  emptyIndexes,
-  type NamedTable,
-  type Segment,
-  type SegmentIndexes,
-  segmentIndexFor,
-  sparseTables,
-} from '../segments/segment.ts';
+import { type Segment, segmentIndexFor } from '../segments/segment.ts';
+import { emptyIndexes, type NamedTable, type SegmentIndexes, sparseTables } from '../segments/segment-indexes.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /**
@@ -77,7 +71,7 @@ function noteEndOffset({ segments }: LogState, segment: Segment, { offsets, time
   const endOffset = segments[segmentIndexFor(segments, segment.baseOffset) + 1]?.baseOffset ?? 0;
   const note = (index: OffsetIndex | TimeIndex): void => {
     const lastOffset = index.table.count > 0 ? index.offsetAt(index.table.count - 1) : endOffset;
-    if (lastOffset < endOffset) segment.knownEndOffset = Math.max(segment.knownEndOffset, lastOffset + 1);
+    if (lastOffset < endOffset) segment.expectEnd(Math.max(segment.knownEndOffset, lastOffset + 1));
   };
   // An index that was preallocated or zeroed has its only entry at position 0.
   if (offsets.isSane(Number.POSITIVE_INFINITY) && offsets.positionFor(endOffset) > 0) note(offsets);
@@ -115,7 +109,7 @@ function keepAsEvidence(state: LogState, segment: Segment, loaded: SegmentIndexe
 }
 
 function loadTransactions(state: LogState, segment: Segment, loaded: SegmentIndexes, next: Finished) {
-  if (!segment.mayHaveAborts) return next(null);
+  if (!segment.indexState.mayHaveAborts) return next(null);
   state.disk.readFile(segment.path(fileSuffix.transactionIndex), maxTransactionBytes(segment), (error, bytes) => {
     if (error !== null && !isUnusableFile(error)) return next(error);
     const { transactions } = loaded;
@@ -123,7 +117,7 @@ function loadTransactions(state: LogState, segment: Segment, loaded: SegmentInde
     const isWhole = error === null && bytes.length % transactions.table.entryBytes === 0;
     if (isWhole && bytes.length === 0 && segment.isFlushed) {
       // A truncation may also leave an empty file, so the markers decide. They are verified once.
-      segment.mayHaveAborts = false;
+      segment.indexState.ruleOutAborts();
       state.suspect(-1);
     }
     if (isWhole && transactions.isSane(segment.baseOffset)) return next(null);
@@ -146,7 +140,7 @@ export function maxTransactionBytes(segment: Segment): number {
 function rebuild(state: LogState, segment: Segment, loaded: SegmentIndexes, done: Finished): void {
   state.environment.logger.warn({ segment: segment.file.path }, 'index rebuilt from the segment');
   const fresh: SegmentIndexes = { ...emptyIndexes(segment.baseOffset), transactions: loaded.transactions };
-  segment.bytesSinceIndexEntry = 0;
+  segment.indexState.resumeAfter(0);
   const request = scanRequest(segment, 0, logLimits.scanChunkBytes);
   const interval = state.config.indexIntervalBytes;
   const visit: BatchVisitor = (bytes, at, length, positionBytes) => {
@@ -162,16 +156,16 @@ function rebuild(state: LogState, segment: Segment, loaded: SegmentIndexes, done
   };
   scanOrFail(state.disk, request, visit, (error) => {
     if (error !== null) return done(error);
-    segment.sealTimeIndex(fresh);
+    segment.times.seal(fresh.times);
     return replaceIndexFiles(state, segment, fresh, (failure) => done(failure ?? install(state, segment, fresh)));
   });
 }
 
 /** Sealing writes a time index entry, so a sealed segment must have one if any record has a timestamp. */
 function areSane(state: LogState, segment: Segment, loaded: SegmentIndexes): boolean {
-  const mayLackTimes = segment === state.activeSegment || segment.sizeBytes === 0 || segment.isTimeless;
+  const mayLackTimes = segment === state.activeSegment || segment.sizeBytes === 0 || segment.times.isTimeless;
   const { offsets, times } = loaded;
-  const hasTimes = times.table.count > 0 && (!times.isZeroed || segment.maxTimestampMs === 0);
+  const hasTimes = times.table.count > 0 && (!times.isZeroed || segment.times.maxTimestampMs === 0);
   const isEmpty = times.table.count === 0;
   return (hasTimes || (isEmpty && mayLackTimes)) && offsets.isSane(segment.sizeBytes) && times.isSane();
 }
@@ -197,10 +191,8 @@ function replaceIndexFiles(state: LogState, segment: Segment, fresh: SegmentInde
 function install(state: LogState, segment: Segment, loaded: SegmentIndexes): null {
   // Another lookup may have loaded the indexes meanwhile.
   if (segment.indexes !== null) state.loadedIndexes.forget(segment);
-  segment.indexes = loaded;
-  const times = loaded.times;
-  const last = times.table.count - 1;
-  if (last >= 0) segment.noteTimestamp(times.timestampAt(last), times.offsetAt(last));
+  segment.indexState.load(loaded);
+  segment.times.noteIndex(loaded.times);
   if (segment !== state.activeSegment && !segment.isGone) state.loadedIndexes.note(segment, state.environment.checksum);
   return null;
 }
@@ -211,7 +203,7 @@ export function loadFirstTimestamp(state: LogState, segment: Segment, done: (err
   state.disk.read(segment.file, 0, start, false, (error, read) => {
     if (error === null && hasBatchHeader(start, 0, read)) {
       const header = new StoredHeader().open(start, 0, segment.baseOffset);
-      segment.firstTimestampMs = batchMaxTimestamp(header.bytes, header.at);
+      segment.times.noteFirstBatch(batchMaxTimestamp(header.bytes, header.at));
     }
     done(error);
   });
@@ -222,7 +214,7 @@ export function loadFirstTimestamp(state: LogState, segment: Segment, done: (err
  * sealed.
  */
 export function loadMaxTimestamp(state: LogState, segment: Segment, done: Finished) {
-  if (segment.maxTimestampMs >= 0 || segment.indexes !== null || segment.sizeBytes === 0) return done(null);
+  if (segment.times.maxTimestampMs >= 0 || segment.indexes !== null || segment.sizeBytes === 0) return done(null);
   if (segment.isGone) return done(new LogError('gone', `${segment.file.path} is gone`));
   return readMaxTimestamp(state, segment, segment.held(done));
 }
@@ -244,8 +236,7 @@ function readMaxTimestamp(state: LogState, segment: Segment, done: Finished) {
         if (read < timeIndexEntryBytes || !times.isSane() || times.isZeroed) {
           return loadIndexes(state, segment, done);
         }
-        segment.maxTimestampMs = times.timestampAt(0);
-        segment.offsetOfMaxTimestamp = times.offsetAt(0);
+        segment.times.noteIndex(times);
         return done(null);
       });
     });

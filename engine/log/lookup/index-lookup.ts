@@ -83,7 +83,7 @@ export function readWholeIndex(state: LogState, segment: Segment, index: PagedIn
       if (page === null || !pages.matches(number, page, state.environment.checksum)) {
         // Without its file, the index is rebuilt when it is next needed.
         state.loadedIndexes.forget(segment);
-        segment.indexes = null;
+        segment.indexState.unload();
         const corrupt = new LogError('corrupt', `${path} has changed, and will be rebuilt`);
         return state.disk.remove(path, (removeError) => done(removeError ?? corrupt, whole));
       }

@@ -5,7 +5,7 @@ import { inOrder } from '../common/continuation.ts';
 import { type Finished, isUnusableFile, LogError } from '../common/log-error.ts';
 import { fileSuffix, offsetFileName, partitionMetadataFileName } from '../files/file-names.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
-import { largestTimestampMs, type Segment } from '../segments/segment.ts';
+import type { Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { missingRecords } from './gaps.ts';
 import { loadIndexes, loadMaxTimestamp } from './index-loader.ts';
@@ -18,14 +18,14 @@ import { findPosition } from './index-lookup.ts';
  */
 export function loadCreationTime(state: LogState, done: Finished) {
   const segment = state.activeSegment;
-  if (segment === null || segment.sizeBytes === 0 || segment.firstTimestampMs >= 0) return done(null);
+  if (segment === null || segment.sizeBytes === 0 || segment.times.firstTimestampMs >= 0) return done(null);
   const { baseOffset } = segment;
   const hasSnapshot = state.snapshots.offsets.includes(baseOffset);
   const name = hasSnapshot ? offsetFileName(baseOffset, fileSuffix.snapshot) : partitionMetadataFileName;
   return state.disk.modifiedMs(state.files.path(name), (error, modifiedMs) => {
     // The log can do without either file, and so without its time.
     if (error !== null) return done(isUnusableFile(error) ? null : error);
-    if (modifiedMs > 0) segment.createdMs = Math.min(segment.createdMs, modifiedMs);
+    if (modifiedMs > 0) segment.times.noteExistence(modifiedMs);
     return done(null);
   });
 }
@@ -33,10 +33,10 @@ export function loadCreationTime(state: LogState, done: Finished) {
 /** Loads the values that `largestTimestampMs` needs. They may come from the time index, which has no checksum. */
 export function loadLargestTimestamp(state: LogState, segment: Segment, done: Finished) {
   loadMaxTimestamp(state, segment, (error) => {
-    if (error !== null || segment.maxTimestampMs >= 0 || segment.writtenMs >= 0) return done(error);
+    if (error !== null || segment.times.maxTimestampMs >= 0 || segment.times.writtenMs >= 0) return done(error);
     return state.disk.modifiedMs(segment.file.path, (statError, modifiedMs) => {
       // The segment may have been written to meanwhile.
-      segment.writtenMs = Math.max(segment.writtenMs, modifiedMs);
+      segment.times.noteWrite(Math.max(segment.times.writtenMs, modifiedMs));
       done(statError);
     });
   });
@@ -48,22 +48,21 @@ export function loadLargestTimestamp(state: LogState, segment: Segment, done: Fi
  */
 export function confirmLargestTimestamp(state: LogState, segment: Segment, untilMs: number, done: Finished) {
   const confirm = (next: Finished) => {
-    if (segment.timeCheck === 'confirmed') return next(null);
-    if (segment.sizeBytes > 0 && largestTimestampMs(segment) > untilMs) return next(null);
+    if (segment.times.check === 'confirmed') return next(null);
+    if (segment.sizeBytes > 0 && segment.times.largestTimestampMs() > untilMs) return next(null);
     if (state.maintenance.corruption?.of(segment).length)
       return next(new LogError('corrupt', `${segment.file.path} awaits repair`));
     return loadIndexes(state, segment, (error) => {
       if (error !== null) return next(error);
-      const { indexes, offsetOfMaxTimestamp } = segment;
-      return findPosition(state, segment, indexes!.offsets, offsetOfMaxTimestamp, (fromBytes) =>
+      return findPosition(state, segment, segment.indexes!.offsets, segment.times.offsetOfMaxTimestamp, (fromBytes) =>
         confirmFrom(state, segment, fromBytes, next),
       );
     });
   };
   inOrder([(next) => loadLargestTimestamp(state, segment, next), confirm], (error) => {
-    if (error !== null && segment.timeCheck !== 'confirmed') {
-      if (segment.timeCheck === 'unchecked') state.reportDamage(segment.baseOffset, error);
-      segment.timeCheck = 'failed';
+    if (error !== null && segment.times.check !== 'confirmed') {
+      if (segment.times.check === 'unchecked') state.reportDamage(segment.baseOffset, error);
+      segment.times.endCheck('failed');
     }
     done(error);
   });
@@ -71,14 +70,14 @@ export function confirmLargestTimestamp(state: LogState, segment: Segment, until
 
 /** If a batch has exactly the indexed timestamp, the entry is intact, and so no earlier batch has a greater one. */
 function confirmFrom(state: LogState, segment: Segment, fromBytes: number, done: Finished): void {
-  const indexedMs = segment.maxTimestampMs;
+  const indexedMs = segment.times.maxTimestampMs;
   let isFound = false;
   let endOffset = segment.baseOffset;
   const visit: BatchVisitor = (bytes, at) => {
     const timestampMs = batchMaxTimestamp(bytes, at);
     endOffset = batchLastOffset(bytes, at) + 1;
     isFound ||= timestampMs === indexedMs;
-    segment.noteTimestamp(timestampMs, endOffset - 1);
+    segment.times.noteBatch(timestampMs, endOffset - 1);
     return true;
   };
   const request = scanRequest(segment, fromBytes, logLimits.scanChunkBytes, state.environment.checksum);
@@ -89,8 +88,8 @@ function confirmFrom(state: LogState, segment: Segment, fromBytes: number, done:
     }
     const error = scanError ?? missingRecords(state, segment, endOffset);
     if (error !== null) return done(error);
-    segment.timeCheck = 'confirmed';
-    if (segment.maxTimestampMs > indexedMs && segment !== state.activeSegment) state.suspect(segment.baseOffset);
+    segment.times.endCheck('confirmed');
+    if (segment.times.maxTimestampMs > indexedMs && segment !== state.activeSegment) state.suspect(segment.baseOffset);
     return done(null);
   });
 }

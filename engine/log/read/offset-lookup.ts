@@ -116,10 +116,10 @@ function findLatest(state: LogState, skipsDeleted: boolean, done: LogDone<Latest
 
 function latestOf(state: LogState, segment: Segment, done: LogDone<Latest>) {
   loadMaxTimestamp(state, segment, (error) => {
-    const { maxTimestampMs: timestampMs, offsetOfMaxTimestamp: offset, indexes } = segment;
+    const { maxTimestampMs: timestampMs, offsetOfMaxTimestamp: offset } = segment.times;
     // The known maximum covers all staged batches, which must not be visible before they are written.
-    const isWritten = segment.sizeBytes === segment.stagedBytes;
-    if (error !== null || isWritten || indexes === null) return done(error, { segment, timestampMs, offset });
+    if (error !== null || segment.size.isWritten() || segment.indexes === null)
+      return done(error, { segment, timestampMs, offset });
     return latestWritten(state, segment, done);
   });
 }
@@ -187,9 +187,10 @@ function lookUpTimestamp(state: LogState, timestampMs: number, done: LogDone<Off
       if (error !== null) return done(error, noSuchOffset);
       if (segment.isGone) return done(new LogError('gone', segment.file.path), noSuchOffset);
       // Without its time index, a missing segment may have had any timestamp.
-      const missing = segment.sizeBytes === 0 && segment.maxTimestampMs < 0 ? missingRecords(state, segment, 0) : null;
+      const missing =
+        segment.sizeBytes === 0 && segment.times.maxTimestampMs < 0 ? missingRecords(state, segment, 0) : null;
       if (missing !== null) return done(missing, noSuchOffset);
-      if (segment.maxTimestampMs < timestampMs) return again();
+      if (segment.times.maxTimestampMs < timestampMs) return again();
       return findInSegment(state, segment, timestampMs, (findError, found) => {
         if (findError !== null || found !== null) return done(findError, found ?? noSuchOffset);
         return checkEnd(state, segment, (endError) => (endError === null ? again() : done(endError, noSuchOffset)));
@@ -200,7 +201,8 @@ function lookUpTimestamp(state: LogState, timestampMs: number, done: LogDone<Off
 
 /** Fails if the batch with the segment's greatest timestamp was lost with the end of its file. */
 function checkEnd(state: LogState, segment: Segment, done: Finished) {
-  const { indexes, offsetOfMaxTimestamp: offset } = segment;
+  const { indexes } = segment;
+  const offset = segment.times.offsetOfMaxTimestamp;
   const missing = offset < state.offsets.logStartOffset ? null : missingRecords(state, segment, offset);
   if (missing === null || indexes === null || segment.isGone) return done(null);
   return findBatch(state, segment, indexes.offsets, offset, (error, batch) =>

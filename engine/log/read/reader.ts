@@ -86,7 +86,8 @@ export class LogReader {
     }
     const recent = this.selectTail(offset, maxBytes, bound, minOneBatch);
     // In a log that has been quiet, the file is searched, which notices a damaged header before sendfile sends it.
-    const isFresh = recent !== null && state.environment.clock.wallMs() - recent.segment.writtenMs <= 2 * tailExpiryMs;
+    const isFresh =
+      recent !== null && state.environment.clock.wallMs() - recent.segment.times.writtenMs <= 2 * tailExpiryMs;
     if (isFresh) return done(null, locationOf(recent, offset, maxBytes, bound));
     const { positions } = state;
     const search = { offset, maxBytes, bound, minOneBatch, done };
@@ -247,7 +248,7 @@ export class LogReader {
         if (missing !== null) return done(missing, nothing);
         // This log's cleaner has not made the gap, so the other replicas are asked about it.
         if (offset >= state.offsets.cleanedOffset && !segment.wasGapReported) {
-          segment.wasGapReported = true;
+          segment.noteGapReport();
           state.suspect(segment.baseOffset);
         }
         return this.#search(search, next);
@@ -325,7 +326,6 @@ function locationOf(range: TailRange, fetchOffset: number, maxBytes: number, upT
 
 /** Whether the bytes are among the last that this process wrote to the log. The disk takes that only as a hint. */
 export function isRecent(state: LogState, segment: Segment, positionBytes: number): boolean {
-  if (positionBytes < segment.warmFromBytes) return false;
-  const writtenBefore = segment.appendedBefore + positionBytes - segment.warmFromBytes;
-  return state.appendedBytes - writtenBefore <= logLimits.recentBytes;
+  const appendedBytes = segment.size.appendedAt(positionBytes);
+  return appendedBytes >= 0 && state.activity.appendedBytes - appendedBytes <= logLimits.recentBytes;
 }

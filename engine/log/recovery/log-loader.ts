@@ -149,7 +149,10 @@ export class LogLoader {
     const isWhole = this.#recoveredFrom === Number.POSITIVE_INFINITY && !this.#epochsAreLost;
     const hasSameFiles =
       state.snapshots.offsets.length === snapshots.length && state.segments.length >= segments.length;
-    if (this.#options.cleanShutdown && isTidy && isWhole && hasSameFiles) state.foundAsClosed();
+    if (this.#options.cleanShutdown && isTidy && isWhole && hasSameFiles) {
+      state.end.foundAsClosed();
+      state.files.noteNames(false);
+    }
     done(null);
   }
 
@@ -233,15 +236,11 @@ export class LogLoader {
       this.#files.segments,
       (baseOffset, next) => {
         const segment = newSegment(state, baseOffset, nowMs);
-        segment.indexes = null;
-        segment.timeCheck = 'unchecked';
-        segment.mayHaveAborts = this.#files.names.has(offsetFileName(baseOffset, fileSuffix.transactionIndex));
+        segment.found(this.#files.names.has(offsetFileName(baseOffset, fileSuffix.transactionIndex)));
         state.replaceSegments(state.segments.length, 0, segment);
         state.disk.size(segment.file.path, (error, sizeBytes) => {
           if (error !== null) return next(error);
-          segment.sizeBytes = Math.max(0, sizeBytes);
-          segment.stagedBytes = segment.sizeBytes;
-          segment.warmFromBytes = segment.sizeBytes;
+          segment.size.found(Math.max(0, sizeBytes));
           return next(null);
         });
       },
@@ -312,7 +311,7 @@ export class LogLoader {
     // Unless compaction has merged it into the segment before, the offsets of an orphaned index are missing there.
     for (const offset of this.#files.orphans) {
       const at = segmentIndexFor(segments, offset);
-      if (at >= first && at + 1 < segments.length) segments[at].knownEndOffset = offset + 1;
+      if (at >= first && at + 1 < segments.length) segments[at].expectEnd(offset + 1);
     }
     const { names } = this.#files;
     const isOurs = this.#writer === 'node' || names.has(compactionFileName);
@@ -347,7 +346,8 @@ export class LogLoader {
       const count = state.segments.length;
       for (let i = 0; i + 1 < count; i++) {
         const segment = state.segments[i];
-        segment.isFlushed ||= segment.baseOffset < this.#recoveredFrom && state.segments[i + 1].baseOffset <= recovered;
+        if (segment.baseOffset < this.#recoveredFrom && state.segments[i + 1].baseOffset <= recovered)
+          segment.markFlushed();
       }
       return done(null);
     }

@@ -52,7 +52,7 @@ function checkStart(state: LogState, evidence: SegmentEvidence): void {
   const startOffset = evidence.isStartInDoubt ? state.offsets.logStartOffset : recordedStart(state);
   if (startOffset >= (state.segments[0]?.baseOffset ?? 0) || mayHaveDeletedFirst(state, evidence)) return;
   addMissing(state, startOffset, evidence);
-  state.segments[0].mayBeDeleted = evidence.isStartInDoubt;
+  state.segments[0].expectEnd(state.segments[0].knownEndOffset, evidence.isStartInDoubt);
 }
 
 /** The first leader epoch begins at the log start offset, and its file may be more recent than the checkpoint. */
@@ -91,11 +91,9 @@ function isMissing(state: LogState, baseOffset: number, evidence: SegmentEvidenc
 function addMissing(state: LogState, baseOffset: number, { names }: SegmentEvidence): void {
   const at = segmentIndexFor(state.segments, baseOffset) + 1;
   const segment = newSegment(state, baseOffset, state.environment.clock.wallMs());
-  segment.indexes = null;
-  segment.isFlushed = true;
-  segment.timeCheck = 'unchecked';
-  segment.mayHaveAborts = names.has(offsetFileName(baseOffset, fileSuffix.transactionIndex));
-  segment.knownEndOffset = state.segments[at].baseOffset;
+  segment.found(names.has(offsetFileName(baseOffset, fileSuffix.transactionIndex)));
+  segment.markFlushed();
+  segment.expectEnd(state.segments[at].baseOffset);
   state.replaceSegments(at, 0, segment);
 }
 
@@ -120,7 +118,7 @@ function reportEmpty(state: LogState, done: Finished): void {
  */
 export function findVanishedFiles(state: LogState, done: () => void) {
   const written = state.segments.filter(({ sizeBytes }) => sizeBytes > 0);
-  const withAborts = new Set(written.filter(({ mayHaveAborts, isFlushed }) => mayHaveAborts && isFlushed));
+  const withAborts = new Set(written.filter(({ indexState, isFlushed }) => indexState.mayHaveAborts && isFlushed));
   if (written.length === 0 || state.isClosed || state.maintenance.cleaning !== null) return done();
   state.disk.list(state.directory, (error, entries) => {
     if (error !== null && error.code !== 'ENOENT') {

@@ -92,7 +92,7 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
     state.snapshots.take(state.producers, segment.baseOffset);
   }
   // A segment that was not recovered already has its aborted transactions in its index file.
-  const isIndexed = segment.mayHaveAborts && segment.indexes === null;
+  const isIndexed = segment.indexState.mayHaveAborts && segment.indexes === null;
   const found = new TransactionIndex();
   const restoreEnds = endsOfRestores(state);
   const request = scanRequest(segment, segment.indexes?.offsets.positionFor(from) ?? 0, logLimits.scanChunkBytes);
@@ -131,8 +131,7 @@ function recordAborted(state: LogState, segment: Segment, found: TransactionInde
   if (count === 0) return done(null);
   return loadIndexes(state, segment, (error) => {
     if (error !== null) return done(error);
-    segment.mayHaveAborts = true;
-    for (let i = 0; i < count; i++) segment.indexes!.transactions.appendNewer(found.at(i));
+    for (let i = 0; i < count; i++) segment.indexState.restoreAbort(found.at(i));
     return segment === state.activeSegment ? done(null) : persistIndexes(state, segment, false, done);
   });
 }

@@ -16,7 +16,7 @@ import { removeSegmentFiles } from '../files/directory-files.ts';
 import { fileSuffix } from '../files/file-names.ts';
 import { loadFirstTimestamp, loadIndexes, loadKnownEndOffset } from '../lookup/index-loader.ts';
 import { type BatchVisitor, type ScanOutcome, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
-import { emptyIndexes, type Segment } from '../segments/segment.ts';
+import type { Segment } from '../segments/segment.ts';
 import { TolerantReader } from '../segments/tolerant-reader.ts';
 import type { LogState } from '../state/log-state.ts';
 import { findIntactBatch, isIndexedBeyond, warnIfBroken } from './loss-evidence.ts';
@@ -84,7 +84,7 @@ export function recoverSegments(
       const isShort =
         recovery.hasOtherReplicas &&
         (state.offsets.logEndOffset < segment.knownEndOffset || isUnflushedTail(segment, state.segments[at]));
-      segment.knownEndOffset = 0;
+      segment.expectEnd(0);
       if (!isWhole || isShort || !continuesWith(state, at, writer)) return removeFrom(recovery, at, done);
       return persistSealedIndexes(state, segment, (putError) => (putError === null ? again() : done(putError)));
     };
@@ -177,14 +177,7 @@ export function removeDurably(state: LogState, segments: Segment[], done: Finish
 /** Reports whether the segment was intact. */
 function recoverSegment(recovery: Recovery, segment: Segment, done: LogDone<boolean>): void {
   const { state, reader } = recovery;
-  const indexes = emptyIndexes(segment.baseOffset);
-  segment.indexes = indexes;
-  segment.isFlushed = false;
-  // Replaying the producer state finds the remaining aborted transactions again; those that were compacted away are
-  // gone.
-  segment.mayHaveAborts = false;
-  segment.bytesSinceIndexEntry = 0;
-  segment.maxTimestampMs = -1;
+  const indexes = segment.beginRecovery();
   let endOffset = segment.baseOffset;
   let lastBatchAt = 0;
   let lastGap = 0;
@@ -198,14 +191,14 @@ function recoverSegment(recovery: Recovery, segment: Segment, done: LogDone<bool
     const interval = state.config.indexIntervalBytes;
     segment.indexBatch(indexes, positionBytes, length, lastOffset, batchMaxTimestamp(bytes, at), interval);
     endOffset = lastOffset + 1;
-    state.noteLastBatch(endOffset, batchCrc(bytes, at));
+    state.end.noteLastBatch(endOffset, batchCrc(bytes, at));
     return true;
   };
   const request = scanRequest(segment, 0, logLimits.recoveryChunkBytes, state.environment.checksum);
   scanBatches(reader, request, visit, (error, endBytes, outcome) => {
     const finish = () => {
       state.offsets.recover(endOffset);
-      if (segment !== state.activeSegment) segment.sealTimeIndex(indexes);
+      if (segment !== state.activeSegment) segment.times.seal(indexes.times);
       inOrder(
         [
           (next) => checkIndex(recovery, segment, endBytes, next),
@@ -265,9 +258,8 @@ function truncateSegment(recovery: Recovery, segment: Segment, endBytes: number,
       { segment: segment.file.path, outcome, endBytes, lostBytes: segment.sizeBytes - endBytes },
       'log truncated at the first corrupt or incomplete batch',
     );
-    state.noteBrokenEnd();
-    segment.sizeBytes = endBytes;
-    segment.stagedBytes = endBytes;
+    state.end.foundBroken();
+    segment.size.truncate(endBytes);
     state.disk.truncate(segment.file, endBytes, next);
   };
   // Sync the truncation, or after a crash the truncated records could reappear behind their replacements.
@@ -326,8 +318,8 @@ export function findEnd(state: LogState, highWatermark: number, done: LogDone<bo
       lastBytes = positionBytes;
       minEndOffset = Math.max(minEndOffset, endOffset);
       endOffset = batchLastOffset(bytes, at) + 1;
-      segment.noteTimestamp(batchMaxTimestamp(bytes, at), endOffset - 1);
-      state.noteLastBatch(endOffset, batchCrc(bytes, at));
+      segment.times.noteBatch(batchMaxTimestamp(bytes, at), endOffset - 1);
+      state.end.noteLastBatch(endOffset, batchCrc(bytes, at));
       return true;
     };
     const request = scanRequest(segment, fromBytes, logLimits.scanChunkBytes);
@@ -336,7 +328,7 @@ export function findEnd(state: LogState, highWatermark: number, done: LogDone<bo
       // No later batch can confirm the last batch's offsets, so use the snapshot and checkpoint written at close.
       const isClosedThere = state.snapshots.offsets.at(-1) === highWatermark && highWatermark > minEndOffset;
       state.offsets.recover(isClosedThere ? Math.min(endOffset, highWatermark) : endOffset);
-      segment.bytesSinceIndexEntry = endBytes - fromBytes;
+      segment.indexState.resumeAfter(endBytes - fromBytes);
       if (segment.sizeBytes === 0) return done(null, true);
       return loadFirstTimestamp(state, segment, (readError) => {
         const isConfirmed = [highWatermark, state.snapshots.offsets.at(-1)].includes(state.offsets.logEndOffset);

@@ -12,7 +12,8 @@ import { fileSuffix } from '../files/file-names.ts';
 import { loadFirstTimestamp, loadIndexes } from '../lookup/index-loader.ts';
 import { findEntry, findPosition } from '../lookup/index-lookup.ts';
 import { type BatchVisitor, scanBatches, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
-import type { Segment, SegmentIndexes } from '../segments/segment.ts';
+import type { Segment } from '../segments/segment.ts';
+import type { SegmentIndexes } from '../segments/segment-indexes.ts';
 import { TolerantReader } from '../segments/tolerant-reader.ts';
 import { storeTruncation } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
@@ -58,7 +59,7 @@ function removeFrom(state: LogState, offset: number, done: Finished, stray: Stra
   state.tail.clear();
   const keep = state.segments.findLastIndex((segment) => segment.baseOffset <= offset) + 1;
   const removed = state.replaceSegments(keep, state.segments.length);
-  for (const segment of removed) segment.isGone = true;
+  for (const segment of removed) segment.markGone();
   const last = state.segments[keep - 1];
   return state.holdStableOffset(
     [
@@ -105,12 +106,12 @@ export function clearLog(state: LogState, offset: number, baseOffset: number, do
 
 function removeAll(state: LogState, offset: number, baseOffset: number, done: Finished, stray: Stray) {
   const removed = state.replaceSegments(0, state.segments.length);
-  for (const segment of removed) segment.isGone = true;
+  for (const segment of removed) segment.markGone();
   const snapshots = state.snapshots.forget(() => true);
   state.forgetPositions();
   state.epochs.clear();
   state.producers.clear(offset);
-  state.setRestarting(baseOffset > state.offsets.logEndOffset && !state.startsAtSnapshot);
+  state.end.restart(baseOffset > state.offsets.logEndOffset && !state.startsAtSnapshot);
   state.offsets.restartAt(offset);
   // If a file already shows the offset, it stays, so that the offset is on disk at every moment.
   const kept =
@@ -137,9 +138,9 @@ function syncRemovals(state: LogState, done: Finished) {
 }
 
 function closeSegment(state: LogState, segment: Segment, done: Finished) {
-  segment.isGone = true;
+  segment.markGone();
   state.loadedIndexes.forget(segment);
-  segment.indexes = null;
+  segment.indexState.unload();
   segment.whenFree(() => state.disk.close(segment.file, done));
 }
 
@@ -280,20 +281,19 @@ function truncateIndex(state: LogState, path: string, index: SegmentIndex, offse
 function refreshTimestamps(state: LogState, segment: Segment, done: Finished) {
   const { offsets, times } = segment.indexes!;
   const lastTime = times.table.count - 1;
-  segment.maxTimestampMs = lastTime < 0 ? -1 : times.timestampAt(lastTime);
-  segment.offsetOfMaxTimestamp = lastTime < 0 ? -1 : times.offsetAt(lastTime);
+  segment.times.forgetBatches();
+  segment.times.noteIndex(times);
   const lastEntry = offsets.table.count - 1;
   const fromOffset = lastTime < 0 ? segment.baseOffset : times.offsetAt(lastTime);
   const lastPosition = lastEntry < 0 ? 0 : offsets.positionAt(lastEntry);
   const fromBytes = Math.min(offsets.positionFor(fromOffset), lastPosition);
-  segment.firstTimestampMs = -1;
   const request = scanRequest(segment, fromBytes, logLimits.scanChunkBytes);
   const visit: BatchVisitor = (bytes, at) => {
-    segment.noteTimestamp(batchMaxTimestamp(bytes, at), batchLastOffset(bytes, at));
+    segment.times.noteBatch(batchMaxTimestamp(bytes, at), batchLastOffset(bytes, at));
     return true;
   };
   scanBatches(state.disk, request, visit, (error) => {
-    segment.bytesSinceIndexEntry = segment.sizeBytes - lastPosition;
+    segment.indexState.resumeAfter(segment.sizeBytes - lastPosition);
     return error !== null || segment.sizeBytes === 0 ? done(error) : loadFirstTimestamp(state, segment, done);
   });
 }

@@ -5,7 +5,7 @@ import { writeEpochs, writeSnapshots } from '../append/state-files.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { closedError, type Finished, type LogDone } from '../common/log-error.ts';
 import { confirmLargestTimestamp } from '../lookup/segment-age.ts';
-import { largestTimestampMs, type Segment } from '../segments/segment.ts';
+import type { Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { deleteSegments } from './segment-deletion.ts';
 
@@ -69,7 +69,7 @@ function deleteOldSegments(state: LogState, nowMs: number, done: LogDone<number>
 function deleteDue(state: LogState, nowMs: number, done: LogDone<number>) {
   if (state.violation() !== null) return done(state.failure, 0);
   const count = countDeletable(state, nowMs);
-  const isAll = state.segments.slice(count).every(({ stagedBytes }) => stagedBytes === 0);
+  const isAll = state.segments.slice(count).every(({ size }) => size.stagedBytes === 0);
   const needsRoll = (count > 0 && isAll) || isActiveOverdue(state, nowMs);
   if (!needsRoll) return deleteFirst(state, nowMs, done);
   return rollBeforeDeletingAll(state, nowMs, (beginError) => {
@@ -85,7 +85,9 @@ function isActiveOverdue(state: LogState, nowMs: number): boolean {
   if (state.offsets.highWatermark < state.offsets.logEndOffset || countDeletable(state, nowMs) < segments.length - 1)
     return false;
   const { localRetentionMs, localRetentionBytes } = config;
-  return localRetentionBytes === 0 || (localRetentionMs >= 0 && nowMs - largestTimestampMs(active) > localRetentionMs);
+  return (
+    localRetentionBytes === 0 || (localRetentionMs >= 0 && nowMs - active.times.largestTimestampMs() > localRetentionMs)
+  );
 }
 
 function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
@@ -101,9 +103,9 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
   assert(isSafe || !isUploadEnabled(state.config), 'local retention must not pass the highest tiered offset');
   state.maintenance.noteDeletion(deletionReason(state, count - 1, nowMs));
   const deletable = state.replaceSegments(0, count);
-  state.count(0, 1);
+  state.noteRemoval();
   // All are marked first, so that no lookup uses a position in a segment that is about to be renamed.
-  for (const segment of deletable) segment.isGone = true;
+  for (const segment of deletable) segment.markGone();
   if (!isUploadEnabled(state.config)) advanceLogStart(state, state.segments[0].baseOffset);
   if (state.violation() !== null) return done(state.failure, 0);
   return recordLogStart(state, () => deleteSegments(state, deletable, (error) => done(error, count)));
@@ -142,7 +144,7 @@ function recordLogStart(state: LogState, done: () => void): void {
 function rollBeforeDeletingAll(state: LogState, nowMs: number, done: Finished) {
   if (!state.writes.tryAcquire()) return done(null);
   const active = state.activeSegment!;
-  const { file } = active.stagedBytes === 0 ? active : rollSegment(state, state.offsets.logEndOffset, nowMs);
+  const { file } = active.size.stagedBytes === 0 ? active : rollSegment(state, state.offsets.logEndOffset, nowMs);
   return inOrder(
     [
       // The records are about to be deleted, so only a snapshot can preserve the producer state.
@@ -170,7 +172,8 @@ function loadOldest(state: LogState, nowMs: number, done: () => void) {
     (segment, next) => {
       if (isYoung) return next(null);
       return confirmLargestTimestamp(state, segment, nowMs - retentionMs, (error) => {
-        isYoung = nowMs - (error === null ? largestTimestampMs(segment) : segment.maxTimestampMs) <= retentionMs;
+        isYoung =
+          nowMs - (error === null ? segment.times.largestTimestampMs() : segment.times.maxTimestampMs) <= retentionMs;
         next(null);
       });
     },
@@ -185,10 +188,10 @@ function loadOldest(state: LogState, nowMs: number, done: () => void) {
 function hasExpired(state: LogState, index: number, limitMs: number): boolean {
   for (let at = index; at < state.segments.length; at++) {
     const segment = state.segments[at];
-    if (segment.timeCheck === 'unchecked') return false;
-    if (segment.timeCheck === 'confirmed')
-      return largestTimestampMs(segment) < limitMs && (at === index || segment.sizeBytes > 0);
-    if (segment.maxTimestampMs >= limitMs) return false;
+    if (segment.times.check === 'unchecked') return false;
+    if (segment.times.check === 'confirmed')
+      return segment.times.largestTimestampMs() < limitMs && (at === index || segment.sizeBytes > 0);
+    if (segment.times.maxTimestampMs >= limitMs) return false;
     if (isUploadEnabled(state.config)) return true;
   }
   return false;
@@ -201,14 +204,14 @@ function hasExpired(state: LogState, index: number, limitMs: number): boolean {
 export function retentionDueMs(state: LogState): number {
   const { retentionMs } = localRetention(state);
   const oldest = state.segments[0];
-  const latestMs = Math.min(Number.MAX_SAFE_INTEGER, state.removalDueMs);
+  const latestMs = Math.min(Number.MAX_SAFE_INTEGER, state.activity.removalDueMs);
   if (retentionMs < 0 || oldest === undefined) return latestMs;
-  return Math.min(latestMs, largestTimestampMs(oldest) + retentionMs);
+  return Math.min(latestMs, oldest.times.largestTimestampMs() + retentionMs);
 }
 
 /** The timestamp that time-based retention waits for; -1 without such retention. */
 export function retainedTimestampMs(state: LogState): number {
-  return localRetention(state).retentionMs < 0 ? -1 : (state.segments[0]?.maxTimestampMs ?? -1);
+  return localRetention(state).retentionMs < 0 ? -1 : (state.segments[0]?.times.maxTimestampMs ?? -1);
 }
 
 function countDeletable(state: LogState, nowMs: number): number {
@@ -243,5 +246,5 @@ function countDeletable(state: LogState, nowMs: number): number {
 
 /** A segment is kept if it has staged writes, or is active and empty. */
 function isInUse(state: LogState, segment: Segment): boolean {
-  return segment.sizeBytes < segment.stagedBytes || (segment === state.activeSegment && segment.sizeBytes === 0);
+  return !segment.size.isWritten() || (segment === state.activeSegment && segment.sizeBytes === 0);
 }

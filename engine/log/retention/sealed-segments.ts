@@ -10,7 +10,7 @@ import { confirmLargestTimestamp } from '../lookup/segment-age.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '../producers/producer-snapshot.ts';
 import { ProducerState } from '../producers/producer-state.ts';
 import { scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
-import { largestTimestampMs, type Segment, segmentIndexFor } from '../segments/segment.ts';
+import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 
 export interface SegmentBounds {
@@ -103,7 +103,7 @@ export class SealedSegments {
    */
   private isCopyDue(segment: Segment, nowMs: number): boolean {
     const { copyLagMs, copyLagBytes } = this.state.config;
-    const ageMs = nowMs - largestTimestampMs(segment);
+    const ageMs = nowMs - segment.times.largestTimestampMs();
     if (copyLagMs >= 0 && (ageMs < 0 || ageMs >= copyLagMs)) return true;
     return copyLagBytes >= 0 && this.backlog.localOnlyBytes - segment.sizeBytes >= copyLagBytes;
   }
@@ -126,7 +126,7 @@ function describe(state: LogState, segment: Segment, nextOffset: number, done: L
             producerSnapshot,
             root: state.disk.root,
             path: segment.path(fileSuffix.log),
-            maxTimestampMs: largestTimestampMs(segment),
+            maxTimestampMs: segment.times.largestTimestampMs(),
             offsetIndex,
             timeIndex,
             transactionIndex: aborts.count === 0 ? null : aborts.tailBytes().slice(),

@@ -32,7 +32,7 @@ export function deleteSegments(state: LogState, deletable: readonly Segment[], d
     segment.whenFree(() => state.disk.rename(path, path + fileSuffix.deleted, notingFailure(next)));
   };
   const close = (segment: Segment, next: Finished) => {
-    segment.indexes = null;
+    segment.indexState.unload();
     state.disk.close(segment.file, notingFailure(next));
   };
   const removeRest = (group: readonly Segment[], next: Finished) =>
@@ -57,9 +57,9 @@ export function deleteSegments(state: LogState, deletable: readonly Segment[], d
   );
 }
 
-function auxiliaryNames({ baseOffset, mayHaveAborts }: Segment): string[] {
+function auxiliaryNames({ baseOffset, indexState }: Segment): string[] {
   return auxiliarySuffixes
-    .filter((suffix) => mayHaveAborts || suffix !== fileSuffix.transactionIndex)
+    .filter((suffix) => indexState.mayHaveAborts || suffix !== fileSuffix.transactionIndex)
     .map((suffix) => offsetFileName(baseOffset, suffix));
 }
 
@@ -84,7 +84,7 @@ function isAbsent(error: LogFailure): boolean {
 
 /** Retires segments that one new segment has replaced. That one keeps the producer snapshot of the first. */
 export function retireSegments(state: LogState, segments: readonly Segment[], done: Finished) {
-  for (const segment of segments) segment.isGone = true;
+  for (const segment of segments) segment.markGone();
   forgetSnapshots(state, segments.slice(1));
   const retire = (segment: Segment, next: Finished, index: number) => {
     state.loadedIndexes.forget(segment);
@@ -113,7 +113,7 @@ function renameFiles(state: LogState, segment: Segment, andSnapshot: boolean, do
   };
   eachInOrder(suffixes, rename, () =>
     state.disk.close(segment.file, (closeError) => {
-      segment.indexes = null;
+      segment.indexState.unload();
       removeLater(state, [renamed]);
       done(failure ?? closeError);
     }),
@@ -126,11 +126,10 @@ function renameFiles(state: LogState, segment: Segment, andSnapshot: boolean, do
  */
 function removeLater(state: LogState, groups: readonly (readonly string[])[]) {
   const { clock, logger } = state.environment;
-  const dueMs = clock.wallMs() + state.config.fileDeleteDelayMs;
-  state.planRemoval(dueMs);
+  const endRemoval = state.activity.planFileRemoval(clock.wallMs() + state.config.fileDeleteDelayMs);
   const removed: Finished = (error) => {
     if (error !== null) logger.warn({ error: error.message }, 'deleted segment not removed yet');
-    else if (state.removalDueMs === dueMs) state.planRemoval(Number.POSITIVE_INFINITY);
+    else endRemoval();
   };
   clock.schedule(state.config.fileDeleteDelayMs, () =>
     eachInOrder(groups, (names, next) => state.disk.removeFiles(state.directory, names, next, true), removed),

@@ -95,9 +95,9 @@ export class LogRepair {
 
   /** A verification has accepted the segment's transaction index. If that has no file, readers need not expect one. */
   async confirmAborts(segment: Segment): Promise<void> {
-    const isExpected = () => segment.mayHaveAborts && segment.indexes === null;
+    const isExpected = () => segment.indexState.mayHaveAborts && segment.indexes === null;
     if (isExpected() && !(await this.hasFile(segment, fileSuffix.transactionIndex)) && isExpected())
-      segment.mayHaveAborts = false;
+      segment.indexState.ruleOutAborts();
   }
 
   isCurrent(segment: Segment): boolean {

@@ -64,7 +64,7 @@ export class LoadedIndexes {
       if (this.sealed.bytes <= share.sealed * this.maxBytes || oldest === segment) break;
       if (!arePersisted(oldest)) continue;
       this.forget(oldest);
-      oldest.indexes = null;
+      oldest.indexState.unload();
     }
     this.evictPages();
   }

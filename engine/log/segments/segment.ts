@@ -1,35 +1,9 @@
-import type { DiskFile } from '../../base/disk.ts';
+import type { Disk, DiskFile } from '../../base/disk.ts';
 import type { LogConfig } from '../../base/log-config.ts';
-import { fileSuffix, offsetFileName } from '../files/file-names.ts';
-import type { EntryTable } from '../indexes/entry-table.ts';
-import { OffsetIndex } from '../indexes/offset-index.ts';
-import { TimeIndex } from '../indexes/time-index.ts';
-import { TransactionIndex } from '../indexes/transaction-index.ts';
-
-/** The three indexes of a segment; the active segment always has them, and sealed ones load them when needed. */
-export interface SegmentIndexes {
-  readonly offsets: OffsetIndex;
-  readonly times: TimeIndex;
-  readonly transactions: TransactionIndex;
-}
-
-export function emptyIndexes(baseOffset: number): SegmentIndexes {
-  return {
-    offsets: new OffsetIndex(baseOffset),
-    times: new TimeIndex(baseOffset),
-    transactions: new TransactionIndex(),
-  };
-}
-
-export type NamedTable = readonly [suffix: string, table: EntryTable];
-
-/** The offset and time index, which every segment has, and which can be rebuilt from its batches. */
-export function sparseTables({ offsets, times }: SegmentIndexes): NamedTable[] {
-  return [
-    [fileSuffix.offsetIndex, offsets.table],
-    [fileSuffix.timeIndex, times.table],
-  ];
-}
+import { offsetFileName } from '../files/file-names.ts';
+import { IndexState, type SegmentIndexes } from './segment-indexes.ts';
+import { SegmentSize } from './segment-size.ts';
+import { SegmentTimes } from './segment-times.ts';
 
 type RollLimits = Pick<
   LogConfig,
@@ -44,61 +18,83 @@ function maxSegmentMs(limits: RollLimits): number {
 /** Indexes store offsets as int32, relative to the segment's base offset. */
 export const maxOffsetDelta = 0x7fff_ffff;
 
-/** One `.log` file and its state. */
-export class Segment {
+/**
+ * One `.log` file: its life cycle, and the owners of its size, times and indexes. Other modules get it as `Segment`, so
+ * they change it only through the operations of those owners.
+ */
+class LogSegment {
   readonly baseOffset: number;
   directory: string;
   readonly file: DiskFile;
-  /** Bytes that readers may see. */
-  sizeBytes = 0;
-  /** Bytes including a write in flight. */
-  stagedBytes = 0;
-  indexes: SegmentIndexes | null = null;
-  /** Greatest timestamp of a batch, and the last offset of that batch; -1 while unknown or empty. */
-  maxTimestampMs = -1;
-  offsetOfMaxTimestamp = -1;
-  /** Whether batches have confirmed that `maxTimestampMs` is not too low. They need not if this process wrote them. */
-  timeCheck: 'unchecked' | 'confirmed' | 'failed' = 'confirmed';
+  readonly size: Readonly<SegmentSize> = new SegmentSize();
+  readonly times: Readonly<SegmentTimes>;
+  readonly indexState: Readonly<IndexState> = new IndexState();
+
+  /** The sealed segment's data, indexes and directory entries are durable. */
+  isFlushed = false;
+  /** The segment was deleted, replaced, truncated or closed: reads that were located here get `gone`. */
+  isGone = false;
+  /** How many lookups are reading its files now. */
+  #holds = 0;
+  #whenFree: (() => void)[] | null = null;
+
   /** The sealed segment once had records up to this offset, as its indexes show; 0 if unknown. */
   knownEndOffset = 0;
   /** The first segment is missing, and without the leader epochs only other replicas can tell whether it was deleted. */
   mayBeDeleted = false;
   /** A reader has met a gap after the last batch, and has asked for it to be checked. */
   wasGapReported = false;
-  /** Max timestamp of the segment's first batch, from which segment.ms counts; -1 while unknown. */
-  firstTimestampMs = -1;
-  /** The wall-clock time at which this process created or opened the segment, unless `loadCreationTime` knows better. */
-  createdMs: number;
-  /** The wall-clock time of this process's last append; if -1, the file's modification time is used. */
-  writtenMs = -1;
-  /** The jitter subtracted from segment.ms. */
-  rollJitterMs = 0;
-  /** No batch has a timestamp, so an empty time index is correct. */
-  isTimeless = false;
-  bytesSinceIndexEntry = 0;
-  /** Bytes before this position were written before this process opened the log. */
-  warmFromBytes = 0;
-  /**
-   * The bytes that this process had appended to the log before this segment, used to judge how recent a position is.
-   */
-  appendedBefore = 0;
-  /** False if this segment's index certainly has no aborted transaction. */
-  mayHaveAborts = false;
-  /** The segment was deleted or truncated: reads that were located here get `gone`. */
-  isGone = false;
-  /** The sealed segment's data, indexes and directory entries are durable. */
-  isFlushed = false;
-  /** Index entries were written while the segment was active, and are not durable yet. */
-  hasUnflushedIndexes = false;
-  /** How many lookups are reading its files now. */
-  #holds = 0;
-  #whenFree: (() => void)[] = [];
 
-  constructor(directory: string, file: DiskFile, baseOffset: number, createdMs: number) {
+  constructor(directory: string, file: DiskFile, baseOffset: number, createdMs: number, rollJitterMs: number) {
     this.directory = directory;
     this.file = file;
     this.baseOffset = baseOffset;
-    this.createdMs = createdMs;
+    this.times = new SegmentTimes(createdMs, rollJitterMs);
+  }
+
+  /** Bytes that readers may see. */
+  get sizeBytes(): number {
+    return this.size.writtenBytes;
+  }
+
+  /** Null unless they are in memory. */
+  get indexes(): SegmentIndexes | null {
+    return this.indexState.loaded;
+  }
+
+  /** An earlier process has written the segment, so its indexes and timestamps are known only from its files. */
+  found(hasTransactionIndex: boolean): void {
+    this.indexState.found(hasTransactionIndex);
+    this.times.requireCheck();
+  }
+
+  /** Recovery reads every batch again, and the replay of the producers then finds the aborts. Returns empty indexes. */
+  beginRecovery(): SegmentIndexes {
+    this.isFlushed = false;
+    this.times.forgetBatches();
+    return this.indexState.begin(this.baseOffset);
+  }
+
+  markFlushed(): void {
+    this.isFlushed = true;
+  }
+
+  markGone(): void {
+    this.isGone = true;
+  }
+
+  /** The log's directory was renamed. */
+  moveTo(directory: string): void {
+    this.directory = directory;
+  }
+
+  expectEnd(offset: number, mayBeDeleted = this.mayBeDeleted): void {
+    this.knownEndOffset = offset;
+    this.mayBeDeleted = mayBeDeleted;
+  }
+
+  noteGapReport(): void {
+    this.wasGapReported = true;
   }
 
   /**
@@ -110,17 +106,17 @@ export class Segment {
     this.#holds++;
     return (...response) => {
       this.#holds--;
-      if (this.#holds === 0) for (const run of this.#whenFree.splice(0)) run();
+      if (this.#holds === 0) for (const run of this.#whenFree?.splice(0) ?? []) run();
       done(...response);
     };
   }
 
   /**
-   * Calls `run`, possibly at once, when no lookup holds the segment. Set `isGone` first, so that no new lookups start.
+   * Calls `run`, possibly at once, when no lookup holds the segment. Call `markGone` first, so that no new lookups start.
    */
   whenFree(run: () => void): void {
     if (this.#holds === 0) run();
-    else this.#whenFree.push(run);
+    else this.#whenFree = [...(this.#whenFree ?? []), run];
   }
 
   /**
@@ -128,17 +124,13 @@ export class Segment {
    * find it gone, and cannot mistake new records for the truncated ones.
    */
   truncateTo(sizeBytes: number): Segment {
-    this.isGone = true;
-    const left = new Segment(this.directory, this.file, this.baseOffset, this.createdMs);
-    left.indexes = this.indexes;
-    left.timeCheck = 'unchecked';
-    left.sizeBytes = sizeBytes;
-    left.stagedBytes = sizeBytes;
-    left.rollJitterMs = this.rollJitterMs;
-    left.warmFromBytes = Math.min(this.warmFromBytes, sizeBytes);
-    left.appendedBefore = this.appendedBefore;
-    left.mayHaveAborts = this.mayHaveAborts;
-    left.hasUnflushedIndexes = this.hasUnflushedIndexes;
+    this.markGone();
+    const { createdMs, rollJitterMs } = this.times;
+    const left = new LogSegment(this.directory, this.file, this.baseOffset, createdMs, rollJitterMs);
+    left.size.import(this.size);
+    left.size.truncate(sizeBytes);
+    left.times.requireCheck();
+    left.indexState.continueFrom(this.indexState);
     return left;
   }
 
@@ -155,27 +147,11 @@ export class Segment {
     maxTimestampMs: number,
     indexIntervalBytes: number,
   ): void {
-    if (positionBytes === 0) this.firstTimestampMs = maxTimestampMs;
-    this.noteTimestamp(maxTimestampMs, lastOffset);
-    if (this.bytesSinceIndexEntry > indexIntervalBytes) {
-      loaded.offsets.append(lastOffset, positionBytes);
-      loaded.times.maybeAppend(this.maxTimestampMs, this.offsetOfMaxTimestamp);
-      this.bytesSinceIndexEntry = 0;
-    }
-    this.bytesSinceIndexEntry += sizeBytes;
-  }
-
-  /** Raises the greatest timestamp to that of the batch with this last offset. */
-  noteTimestamp(timestampMs: number, lastOffset: number): void {
-    if (timestampMs <= this.maxTimestampMs) return;
-    this.maxTimestampMs = timestampMs;
-    this.offsetOfMaxTimestamp = lastOffset;
-  }
-
-  /** Ends the time index with the max timestamp, once all batches are indexed in `loaded`. */
-  sealTimeIndex(loaded: SegmentIndexes): void {
-    loaded.times.maybeAppend(this.maxTimestampMs, this.offsetOfMaxTimestamp);
-    this.isTimeless = this.maxTimestampMs < 0;
+    if (positionBytes === 0) this.times.noteFirstBatch(maxTimestampMs);
+    this.times.noteBatch(maxTimestampMs, lastOffset);
+    if (!this.indexState.countBatch(sizeBytes, indexIntervalBytes)) return;
+    loaded.offsets.append(lastOffset, positionBytes);
+    this.times.addTo(loaded.times);
   }
 
   /** Whether a new segment must begin before a batch, by Kafka's rules. */
@@ -187,14 +163,48 @@ export class Segment {
     limits: RollLimits,
   ): boolean {
     if (lastOffset - this.baseOffset > maxOffsetDelta) return true;
-    if (this.stagedBytes === 0) return false;
-    if (this.stagedBytes > limits.segmentBytes - batchBytes) return true;
-    const waitedMs = this.firstTimestampMs >= 0 ? maxTimestampMs - this.firstTimestampMs : nowMs - this.createdMs;
-    if (waitedMs > maxSegmentMs(limits) - this.rollJitterMs) return true;
+    if (this.size.stagedBytes === 0) return false;
+    if (this.size.stagedBytes > limits.segmentBytes - batchBytes) return true;
+    if (this.times.isRollDue(maxTimestampMs, nowMs, maxSegmentMs(limits))) return true;
     const loaded = this.indexes;
     if (loaded === null) return false;
     return loaded.offsets.isFull(limits.segmentIndexBytes) || loaded.times.isFull(limits.segmentIndexBytes);
   }
+
+  /** The segment as plain data, for `importSegment` on another thread. */
+  export(isActive: boolean) {
+    const { baseOffset, isFlushed, knownEndOffset, mayBeDeleted, wasGapReported } = this;
+    return {
+      baseOffset,
+      path: this.file.path,
+      size: this.size.export(),
+      times: this.times.export(),
+      indexState: this.indexState.export(isActive || !isFlushed),
+      fields: { isFlushed, knownEndOffset, mayBeDeleted, wasGapReported },
+    };
+  }
+}
+
+export type Segment = Readonly<LogSegment>;
+export type SegmentData = ReturnType<Segment['export']>;
+
+/** An empty segment, whose indexes are not loaded. */
+export function createSegment(
+  directory: string,
+  file: DiskFile,
+  baseOffset: number,
+  nowMs: number,
+  rollJitterMs = 0,
+): Segment {
+  return new LogSegment(directory, file, baseOffset, nowMs, rollJitterMs);
+}
+
+export function importSegment(disk: Disk, directory: string, data: SegmentData): Segment {
+  const segment = createSegment(directory, disk.file(data.path), data.baseOffset, data.times.createdMs);
+  segment.size.import(data.size);
+  segment.times.import(data.times);
+  segment.indexState.import(data.baseOffset, data.indexState);
+  return Object.assign(segment, data.fields);
 }
 
 /** Index of the last segment whose base offset is at or before `offset`, or -1. */
@@ -208,14 +218,4 @@ export function segmentIndexFor(segments: readonly Segment[], offset: number): n
     else high = middle - 1;
   }
   return high;
-}
-
-/**
- * The time from which a segment's age counts: its greatest timestamp or, if no record has one, the last write to it.
- */
-export function largestTimestampMs({ maxTimestampMs, writtenMs, createdMs }: Segment): number {
-  // A corrupt time index, or nanoseconds in a batch that Apache Kafka has accepted, can give a time beyond 2^53, which
-  // summaries, manifests and the responses to a mirror cannot hold.
-  if (maxTimestampMs >= 0) return Math.min(maxTimestampMs, Number.MAX_SAFE_INTEGER);
-  return writtenMs >= 0 ? writtenMs : createdMs;
 }

@@ -8,7 +8,8 @@ import type { LeaderEpochs } from '../epochs/leader-epochs.ts';
 import type { EntryTable } from '../indexes/entry-table.ts';
 import type { ProducerSnapshots } from '../producers/producer-snapshots.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
-import type { Segment, SegmentIndexes } from '../segments/segment.ts';
+import type { Segment } from '../segments/segment.ts';
+import type { SegmentIndexes } from '../segments/segment-indexes.ts';
 import type { LogOffsets } from './log-offsets.ts';
 
 /** The parts of `LogState` that must agree. */
@@ -48,7 +49,7 @@ function checkEnd({ offsets: { logStartOffset, stagedEndOffset }, segments }: Lo
   const active = segments[segments.length - 1];
   if (active.isGone) return 'the active segment is in use';
   if (!(active.baseOffset <= stagedEndOffset)) return 'base offset of the active segment <= staged end offset';
-  if (!(active.sizeBytes <= active.stagedBytes)) return 'written bytes <= staged bytes';
+  if (!(active.sizeBytes <= active.size.stagedBytes)) return 'written bytes <= staged bytes';
   return null;
 }
 
@@ -56,7 +57,8 @@ function checkSegments({ segments, offsets, config }: LogParts): string | null {
   if (!config.isTiered && segments[0]?.baseOffset > offsets.logStartOffset)
     return 'the first segment contains the log start offset, unless the log is tiered';
   for (let at = 0; at < segments.length; at++) {
-    const { baseOffset, sizeBytes, stagedBytes, warmFromBytes, isGone, isFlushed, indexes } = segments[at];
+    const { baseOffset, sizeBytes, isGone, isFlushed, indexes } = segments[at];
+    const { stagedBytes, warmFromBytes } = segments[at].size;
     const isActive = at === segments.length - 1;
     const endOffset = isActive ? offsets.stagedEndOffset : segments[at + 1].baseOffset;
     if (!isActive && baseOffset >= endOffset) return 'base offsets ascend';

@@ -23,6 +23,8 @@ import { LogTail } from '../tail/log-tail.ts';
 import { positionsOnly, TailCache } from '../tail/tail-cache.ts';
 import { CompactionFile, emptyCheckpoint } from './compaction-checkpoint.ts';
 import { violatedInvariant } from './invariants.ts';
+import { LogActivity } from './log-activity.ts';
+import { LogEnd } from './log-end.ts';
 import type { LogEnvironment } from './log-environment.ts';
 import { newOffsets } from './log-offsets.ts';
 import { Maintenance } from './maintenance.ts';
@@ -70,6 +72,8 @@ class State {
   observer: LogObserver | undefined = undefined;
 
   readonly offsets = newOffsets();
+  readonly end: Readonly<LogEnd> = new LogEnd();
+  readonly activity: Readonly<LogActivity>;
   readonly maintenance: Readonly<Maintenance> = new Maintenance();
   readonly snapshots: Readonly<ProducerSnapshots> = new ProducerSnapshots();
   readonly files: Readonly<PartitionFiles>;
@@ -88,23 +92,6 @@ class State {
   readonly positions = new ResumePositions();
   readonly tail: LogTail;
   readonly loadedIndexes: LoadedIndexes;
-  /** Recovery has removed a corrupt or incomplete batch from the end of the log. */
-  hadBrokenEnd = false;
-  /** The segments are as a flush and a close have left them, so a log that is only read closes without another flush. */
-  isAsClosed = false;
-  /** The log has restarted at a later offset, which no file shows yet. It stays so if its first segment is not created. */
-  isRestarting = false;
-  /** The CRC of the batch that was last staged or loaded, and the offset after it; -1 if the log has changed since. */
-  lastBatchChecksum = 0;
-  lastBatchEndOffset = -1;
-  /** The wall-clock time at which the last `.deleted` files are removed; infinite once none is left. */
-  removalDueMs = Number.POSITIVE_INFINITY;
-  /** The wall-clock time of the last flush. */
-  lastFlushMs: number;
-  /** Bytes that this process has appended. */
-  appendedBytes = 0;
-  /** How often segments were removed or replaced while appends could continue. */
-  removalCount = 0;
   /** While producers are replayed, the open transactions are unknown, so the last stable offset stays at this one. */
   heldStableOffset = Number.POSITIVE_INFINITY;
 
@@ -130,7 +117,7 @@ class State {
     this.producers = new ProducerState(logLimits.producersPerPartition, environment.producerBudget);
     this.loadedIndexes = environment.loadedIndexes ?? new LoadedIndexes();
     this.tail = new LogTail(environment.tailCache ?? new TailCache(positionsOnly, environment.clock));
-    this.lastFlushMs = environment.clock.wallMs();
+    this.activity = new LogActivity(environment.clock.wallMs());
   }
 
   get disk(): Disk {
@@ -226,16 +213,6 @@ class State {
     this.check();
   }
 
-  /** An operation is about to remove or replace records. */
-  forgetEnd(): void {
-    this.isAsClosed = false;
-    this.lastBatchEndOffset = -1;
-  }
-
-  setRestarting(isRestarting: boolean): void {
-    this.isRestarting = isRestarting;
-  }
-
   fail(error: LogFailure): void {
     this.failure ??= error;
   }
@@ -260,33 +237,15 @@ class State {
     return (this.segments as Segment[]).splice(first, count, ...added);
   }
 
-  noteBrokenEnd(): void {
-    this.hadBrokenEnd = true;
+  noteAppend(bytes: number): void {
+    this.end.noteChange();
+    this.activity.countAppend(bytes);
   }
 
-  noteLastBatch(endOffset: number, checksum: number): void {
-    this.lastBatchEndOffset = endOffset;
-    this.lastBatchChecksum = checksum | 0;
-  }
-
-  planRemoval(dueMs: number): void {
-    this.removalDueMs = dueMs;
-  }
-
-  foundAsClosed(): void {
-    this.isAsClosed = true;
-    this.files.noteNames(false);
-  }
-
-  count(appendedBytes: number, removalCount = 0): void {
-    this.isAsClosed = false;
-    this.appendedBytes += appendedBytes;
-    this.removalCount += removalCount;
-  }
-
-  noteFlush(offset: number, atMs: number): void {
-    this.offsets.flush(offset);
-    this.lastFlushMs = atMs;
+  /** Segments are removed or replaced while appends can continue. */
+  noteRemoval(): void {
+    this.end.noteChange();
+    this.activity.countRemoval();
   }
 
   /**

@@ -1,5 +1,5 @@
 import { type LogSummary, oldestTime } from '../../protocol/log-summary.ts';
-import { largestTimestampMs, type Segment } from '../segments/segment.ts';
+import type { Segment } from '../segments/segment.ts';
 import type { LogState } from './log-state.ts';
 
 /** Null if the log has work pending, or anything about it is in doubt. Such a log is opened after a restart. */
@@ -31,7 +31,7 @@ export function summaryOf(state: LogState): LogSummary | null {
 
 /** A segment whose records have no timestamps ages from its last write. */
 function timeOf(segment: Segment): number {
-  const timeMs = segment.maxTimestampMs >= 0 ? largestTimestampMs(segment) : segment.writtenMs;
+  const timeMs = segment.times.maxTimestampMs >= 0 ? segment.times.largestTimestampMs() : segment.times.writtenMs;
   return timeMs > 0 ? timeMs : oldestTime.unknown;
 }
 
@@ -40,8 +40,8 @@ export function lastBatchOf(state: LogState): Pick<LogSummary, 'lastEpoch' | 'la
   const { logStartOffset, logEndOffset } = state.offsets;
   if (logStartOffset === logEndOffset) return { lastEpoch: -1, lastChecksum: 0 };
   const lastEpoch = state.epochs.epochForOffset(logEndOffset - 1);
-  const isKnown = state.lastBatchEndOffset === logEndOffset && lastEpoch >= 0 && state.activeSegment!.sizeBytes > 0;
-  return isKnown ? { lastEpoch, lastChecksum: state.lastBatchChecksum } : null;
+  const isKnown = state.end.lastBatchEndOffset === logEndOffset && lastEpoch >= 0 && state.activeSegment!.sizeBytes > 0;
+  return isKnown ? { lastEpoch, lastChecksum: state.end.lastBatchChecksum } : null;
 }
 
 function isSettled(state: LogState): boolean {
@@ -54,8 +54,8 @@ function isSettled(state: LogState): boolean {
   const isInDoubt = state.expectedEnd.value !== null || state.recoveredStrays.value.length > 0;
   // Only a log that ends beyond everything that compaction has relied on needs no check against its source.
   const isCopying = oldCopies.length > 0 || isSettingAside || compaction.compactedOffset > offsets.logEndOffset;
-  const isPlain = !state.config.isTiered && !state.delayFile.value && state.failure === null && !state.isRestarting;
+  const isPlain = !state.config.isTiered && !state.delayFile.value && state.failure === null && !state.end.isRestarting;
   // Only opening the log removes the files that a stopped process has left.
-  const hasDeletedFiles = Number.isFinite(state.removalDueMs);
+  const hasDeletedFiles = Number.isFinite(state.activity.removalDueMs);
   return isCommitted && isPlain && !isDamaged && !isInDoubt && !isCopying && !hasDeletedFiles;
 }

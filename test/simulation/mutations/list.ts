@@ -141,7 +141,7 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'a segment that is being deleted can still be looked up',
     file: 'engine/log/retention/retention.ts',
-    from: 'for (const segment of deletable) segment.isGone = true;',
+    from: 'for (const segment of deletable) segment.markGone();',
     to: '',
     seeds: 400,
   },

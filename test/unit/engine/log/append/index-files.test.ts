@@ -4,7 +4,8 @@ import { DiskError } from '#engine/base/disk.ts';
 import { completed } from '#engine/base/promised.ts';
 import { persistIndexes } from '#engine/log/append/index-files.ts';
 import { pageEntries } from '#engine/log/indexes/index-pages.ts';
-import { emptyIndexes, Segment, sparseTables } from '#engine/log/segments/segment.ts';
+import { createSegment } from '#engine/log/segments/segment.ts';
+import { sparseTables } from '#engine/log/segments/segment-indexes.ts';
 import { appendTo, logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../../support/worlds/simulated-disk.ts';
 import { batchBytes, pathOf, smallSegments } from '../stored-log.ts';
@@ -53,9 +54,9 @@ test('a segment whose indexes could not be written stays above the recovery poin
 test('an index that has been removed is not created again without its entries, so that it is rebuilt', async () => {
   for (const entryCount of [0, 1]) {
     const disk = new SimulatedDisk({ readsDirectories: true, directories: ['topic-0'] });
-    const segment = new Segment('topic-0', disk.file(pathOf(0)), 0, 0);
-    segment.indexes = emptyIndexes(0);
-    if (entryCount > 0) for (const [, table] of sparseTables(segment.indexes)) table.push();
+    const segment = createSegment('topic-0', disk.file(pathOf(0)), 0, 0);
+    const indexes = segment.indexState.begin(0);
+    if (entryCount > 0) for (const [, table] of sparseTables(indexes)) table.push();
     const persist = (durable: boolean) =>
       completed((done) => persistIndexes({ disk } as never, segment, durable, done));
     await persist(false);

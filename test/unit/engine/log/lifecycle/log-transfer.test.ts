@@ -37,11 +37,11 @@ test('every field of a log and of a segment is either transferred or deliberatel
     config: defaultLogConfig,
   });
   const segment = rollSegment(state, 0, 0);
-  const { fields, values, ...parts } = exportLog(state, () => {});
+  const { values, ...parts } = exportLog(state, () => {});
   const { fields: segmentFields, path: _, ...segmentParts } = parts.segments[0]!;
   const named = (transferred: object, leftOut: Record<string, string[]>): string[] =>
     [...Object.keys(transferred), ...Object.values(leftOut).flat()].sort();
-  assert.deepEqual(Object.keys(state).sort(), named({ ...fields, ...values, ...parts }, leftOutOfLog));
+  assert.deepEqual(Object.keys(state).sort(), named({ ...values, ...parts }, leftOutOfLog));
   assert.deepEqual(Object.keys(state.offsets), Object.keys(parts.offsets));
   assert.deepEqual(Object.keys(state.snapshots), Object.keys(parts.snapshots));
   assert.deepEqual(Object.keys(state.files).sort(), named(parts.files, leftOutOfFiles));

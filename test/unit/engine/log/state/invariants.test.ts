@@ -21,7 +21,7 @@ async function exampleState(): Promise<LogState> {
   const transactional = { producerId: 7n, producerEpoch: 0, isTransactional: true, partitionLeaderEpoch: 3 };
   for (const baseSequence of [0, 1]) await appendTo(log, { ...transactional, baseSequence });
   // The active segment counts as written by this process, whose offsets are trusted.
-  stateOf(log).activeSegment!.warmFromBytes = 0;
+  set(stateOf(log).activeSegment!.size, { warmFromBytes: 0 });
   return stateOf(log);
 }
 
@@ -46,21 +46,21 @@ const inConstantTime: Bug[] = [
   ['a log without segments is empty', (state) => state.replaceSegments(0, 3)],
   ['the active segment is in use', ({ segments }) => set(segments[2], { isGone: true })],
   ['base offset of the active segment <= staged end offset', ({ segments }) => set(segments[2], { baseOffset: 13 })],
-  ['written bytes <= staged bytes', ({ segments }) => segments[2].sizeBytes++],
+  ['written bytes <= staged bytes', ({ segments }) => segments[2].size.write(1)],
 ];
 
 const exhaustive: Bug[] = [
   ['the first segment contains the log start offset, unless the log is tiered', (state) => state.replaceSegments(0, 1)],
   ['base offsets ascend', ({ segments }) => set(segments[1], { baseOffset: 8 })],
   ['no segment of the log is gone', ({ segments }) => set(segments[0], { isGone: true })],
-  ['written bytes <= staged bytes', ({ segments }) => segments[0].sizeBytes++],
-  ['only unwritten offsets have staged bytes', ({ segments }) => segments[2].stagedBytes++],
+  ['written bytes <= staged bytes', ({ segments }) => segments[0].size.write(1)],
+  ['only unwritten offsets have staged bytes', ({ segments }) => segments[2].size.stage(1)],
   ['a flushed segment is sealed and written', ({ segments }) => set(segments[2], { isFlushed: true })],
-  ['the indexes of the active segment are loaded', ({ segments }) => set(segments[2], { indexes: null })],
+  ['the indexes of the active segment are loaded', ({ segments }) => segments[2].indexState.unload()],
   ['the offset index ends within its segment', (state) => activeIndexes(state).offsets.append(12, 3 * batchBytes + 1)],
   [
     'the offset index ends within its segment',
-    (state) => activeIndexes(state).offsets.append(11, state.activeSegment!.stagedBytes),
+    (state) => activeIndexes(state).offsets.append(11, state.activeSegment!.size.stagedBytes),
   ],
   ['the time index ends within its segment', (state) => activeIndexes(state).times.maybeAppend(1e12, 12)],
   [

@@ -63,7 +63,7 @@ export async function openPartitionRaftLog(
 }
 
 function endOf(log: PartitionLog): OffsetAndEpoch {
-  return { offset: log.nextOffset, epoch: Math.max(0, log.latestEpoch) };
+  return { offset: log.nextOffset, epoch: Math.max(0, log.epochs.latest) };
 }
 
 /**
@@ -99,7 +99,7 @@ class PartitionRaftLog implements RaftLog {
   endOfEpoch(epoch: LeaderEpoch): OffsetAndEpoch | null {
     const last = this.end();
     if (epoch >= last.epoch) return last;
-    const end = this.#log.endOffsetFor(epoch);
+    const end = this.#log.epochs.endOffsetFor(epoch);
     // Without records in this or an earlier epoch, the log returns its start offset.
     if (end.endOffset < 0 || end.endOffset <= this.#log.logStartOffset) return null;
     return { offset: Math.min(end.endOffset, last.offset), epoch: end.epoch };
@@ -162,10 +162,10 @@ class PartitionRaftLog implements RaftLog {
 
   #locate(from: Offset, upTo: Offset, maxBytes: number, done: BytesDone): void {
     const largestBytes = 2 * metadataLogLimits.batchBytes;
-    this.#log.locate(from, maxBytes, upTo, true, (error: Error | null, location: ReadLocation) => {
+    this.#log.reader.locate(from, maxBytes, upTo, true, (error: Error | null, location: ReadLocation) => {
       if (error !== null || location.status !== 'found') return done(error, noBytes);
       const target = new Uint8Array(Math.min(location.lengthBytes, largestBytes));
-      return this.#log.readInto(location, target, (readError: Error | null, result: ReadResult) => {
+      return this.#log.reader.readInto(location, target, (readError: Error | null, result: ReadResult) => {
         if (readError !== null) return done(readError, noBytes);
         const { requiredBytes, lengthBytes } = result;
         if (lengthBytes === 0 && requiredBytes > target.length && requiredBytes <= largestBytes) {
@@ -186,7 +186,7 @@ class PartitionRaftLog implements RaftLog {
     for (const walk = new BatchWalk(bytes); walk.next(); ) {
       const offset = batchBaseOffset(bytes, walk.at);
       const found = batchPartitionLeaderEpoch(bytes, walk.at);
-      const written = this.#log.epochForOffset(offset);
+      const written = this.#log.epochs.forOffset(offset);
       // The epoch is unknown if the log start offset passed the batch during the read.
       if (written >= 0 && found !== written) {
         const what = `the metadata log is corrupt at offset ${offset}: a batch of epoch ${written} has epoch ${found}`;
@@ -197,7 +197,7 @@ class PartitionRaftLog implements RaftLog {
   }
 
   truncate(offset: Offset, done: RaftLogDone): void {
-    const epoch = Math.max(0, Math.min(this.end().epoch, this.#log.epochForOffset(offset - 1)));
+    const epoch = Math.max(0, Math.min(this.end().epoch, this.#log.epochs.forOffset(offset - 1)));
     this.#runTruncation({ offset, epoch }, (finish) => this.#log.truncateTo(offset, finish), done);
   }
 
@@ -205,7 +205,7 @@ class PartitionRaftLog implements RaftLog {
     const reset = (finish: Finished) =>
       this.#log.truncateFully(end.offset, (error) => {
         if (error === null) {
-          this.#log.assignEpoch(end.epoch);
+          this.#log.epochs.assign(end.epoch);
           // The snapshot is durable.
           this.#checkpoint.set(end);
         }
@@ -250,8 +250,8 @@ class PartitionRaftLog implements RaftLog {
       // Retention deletes segments only below the high watermark, which this log uses for nothing else. Raising it is
       // safe, because a snapshot contains only committed records.
       this.#log.setHighWatermark(offset);
-      this.#log.deleteRecordsBefore(offset);
-      this.#log.applyRetention(this.#clock.wallMs(), (error) => done(error));
+      this.#log.retention.deleteRecordsBefore(offset);
+      this.#log.retention.apply(this.#clock.wallMs(), (error) => done(error));
     });
   }
 

@@ -68,7 +68,7 @@ export class ReplicaScrubs {
 
   describe(request: DescribeSegmentsRequest): Promise<ScrubbedSegment[] | null> {
     return this.visit(request, async (partition) => {
-      const log = partition.log.forRepair();
+      const log = partition.log.repair;
       return log.segmentsFrom(request.fromOffset, segmentsPerResponse).map((segment) => log.describe(segment));
     });
   }
@@ -92,7 +92,7 @@ export class ReplicaScrubs {
       };
       const options = {
         partition,
-        log: partition.log.forRepair(),
+        log: partition.log.repair,
         verify,
         usesPageCache,
         bytesPerSecond,
@@ -106,7 +106,7 @@ export class ReplicaScrubs {
         },
         fetchStray: async (node: number, offset: number) => {
           const { topic, topicId, partition: index } = partition.identity;
-          const leaderEpoch = partition.log.epochForOffset(offset);
+          const leaderEpoch = partition.log.epochs.forOffset(offset);
           const copy = await this.options.fetchStray(node, { topic, topicId, partition: index, offset, leaderEpoch });
           await pace(copy?.batches);
           return copy;

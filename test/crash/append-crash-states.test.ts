@@ -143,7 +143,7 @@ async function checkIndexes(log: PartitionLog, appended: readonly Appended[]): P
       assert.ok(response !== 'out-of-range');
       assert.equal(batchBaseOffset(response.bytes, 0), batch.baseOffset, `offset ${offset}`);
       assert.equal(response.nextOffset, batch.endOffset);
-      assert.equal(log.epochForOffset(offset), batch.epoch, `epoch of ${offset}`);
+      assert.equal(log.epochs.forOffset(offset), batch.epoch, `epoch of ${offset}`);
     }
   }
 }
@@ -166,7 +166,7 @@ async function checkProducers(log: PartitionLog, appended: readonly Appended[]):
   });
   assert.deepEqual(new Map(actual), producers);
   const found = await promised<readonly AbortedTransaction[]>((done) =>
-    log.abortedTransactions(0, log.logEndOffset, done),
+    log.lookup.abortedTransactions(0, log.logEndOffset, done),
   );
   assert.deepEqual(
     found.map((transaction) => [Number(transaction.producerId), transaction.firstOffset, transaction.lastOffset]),

@@ -12,22 +12,28 @@ import { StrayLog } from '../recovery/stray-log.ts';
 import { truncateWholeLog } from '../recovery/truncation.ts';
 import type { CompactionCheckpoint, OldCopy } from '../state/compaction-checkpoint.ts';
 import { compactionOf, storeCompactionState } from '../state/compaction-history.ts';
+import { exclusivelyUnlessClosed } from '../state/log-locks.ts';
 import type { LogState } from '../state/log-state.ts';
-
-type Task = (finish: Finished) => void;
 
 /** A log as one of several copies that are compacted separately. */
 export class CompactedCopy {
   readonly #state: LogState;
-  readonly #exclusively: (task: Task, done: Finished) => void;
 
-  constructor(state: LogState, exclusively: (task: Task, done: Finished) => void) {
+  constructor(state: LogState) {
     this.#state = state;
-    this.#exclusively = exclusively;
   }
 
   get state(): CompactionState {
     return compactionOf(this.#state);
+  }
+
+  get oldCopies(): readonly OldCopy[] {
+    return this.#state.compaction.value.oldCopies;
+  }
+
+  /** See `setAside`. */
+  get isSettingAside(): boolean {
+    return this.#state.compaction.value.isSettingAside;
   }
 
   /** The state for a replica that copies this log. A truncation concerns it only as a purge. */
@@ -76,7 +82,8 @@ export class CompactedCopy {
       const stray = new StrayLog(state, () => 'oldCopy', state.compaction.value.oldCopies.at(-1)!.id);
       truncateWholeLog(state, state.offsets.logStartOffset, next, stray);
     };
-    this.#exclusively(
+    exclusivelyUnlessClosed(
+      state,
       (finish) => inOrder(state.compaction.value.isSettingAside ? [move] : [expect, begin, move], finish),
       done,
     );

@@ -1,14 +1,16 @@
 import { assert } from '../../base/assert.ts';
 import { completed, promised } from '../../base/promised.ts';
+import type { Flusher } from '../append/flusher.ts';
 import { rollSegment } from '../append/roll.ts';
 import { inOrder } from '../common/continuation.ts';
-import { closedError, type Finished, LogError } from '../common/log-error.ts';
+import { type Finished, LogError } from '../common/log-error.ts';
 import { fileSuffix } from '../files/file-names.ts';
 import { endOffsetOf, requiredEndOffset } from '../lookup/gaps.ts';
 import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import { restoreProducersAgain } from '../recovery/producer-replay.ts';
 import type { CorruptRange } from '../segments/corrupt-ranges.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
+import { exclusively, exclusivelyUnlessClosed } from '../state/log-locks.ts';
 import type { LogState } from '../state/log-state.ts';
 import { settleStrays, type UncommittedTest } from './redundant-strays.ts';
 import { type Replacement, readSegment, rewriteSegment, splice } from './rewrite-segment.ts';
@@ -16,25 +18,20 @@ import { parseTransactionIndex } from './transaction-check.ts';
 import type { ScrubbedSegment } from './verification.ts';
 import { readIndexFile } from './verify-segment.ts';
 
-export interface LogLocks {
-  exclusively(task: (finish: Finished) => void, done: Finished): void;
-  flush(done: Finished): void;
-}
-
 /** The log operations for verification and repair. They throw LogError `gone` if their segment has changed. */
 export class LogRepair {
   private readonly state: LogState;
-  private readonly locks: LogLocks;
+  private readonly flusher: Flusher;
 
-  constructor(state: LogState, locks: LogLocks) {
+  constructor(state: LogState, flusher: Flusher) {
     this.state = state;
-    this.locks = locks;
+    this.flusher = flusher;
   }
 
   /** Keeps the log open and uncompacted during `work`. */
   hold<T>(work: () => Promise<T>): Promise<T> {
     return this.state.maintenance.repair(async () => {
-      await completed((done) => this.locks.exclusively((finish) => finish(null), done));
+      await completed((done) => exclusively(this.state, (finish) => finish(null), done));
       return work();
     });
   }
@@ -42,7 +39,7 @@ export class LogRepair {
   /** Deletes the stray logs of a power failure, or warns about them. The replica must be in sync. */
   settleStrays(isUncommitted: UncommittedTest): Promise<void> {
     return this.hold(async () => {
-      await completed((done) => this.locks.flush(done));
+      await completed((done) => this.flusher.flush(done));
       await settleStrays(this.state, isUncommitted);
     });
   }
@@ -50,9 +47,7 @@ export class LogRepair {
   /** See `restoreProducersAgain`. The caller keeps appends away. */
   restoreProducers(): Promise<void> {
     const { state } = this;
-    const task = (finish: Finished): void =>
-      state.isClosed ? finish(closedError(state.directory)) : restoreProducersAgain(state, finish);
-    return completed((done) => this.locks.exclusively(task, done));
+    return completed((done) => exclusivelyUnlessClosed(state, (finish) => restoreProducersAgain(state, finish), done));
   }
 
   /** Returns up to `maxCount` segments, starting with the one that contains `offset`. */
@@ -143,7 +138,7 @@ export class LogRepair {
       }
     };
     await this.change(segment, [roll]);
-    await completed((done) => this.locks.flush(done));
+    await completed((done) => this.flusher.flush(done));
   }
 
   /** The entries of a flushed segment's transaction index. */
@@ -177,6 +172,6 @@ export class LogRepair {
       if (this.isCurrent(segment)) inOrder(steps, finish);
       else finish(new LogError('gone', `${segment.file.path} has changed`));
     };
-    return completed((done) => this.locks.exclusively(task, done));
+    return completed((done) => exclusively(this.state, task, done));
   }
 }

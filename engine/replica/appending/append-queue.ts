@@ -310,7 +310,7 @@ export class AppendQueue {
     const batchBytes = result.batchBytes;
     append.recordCount = result.recordCount;
     append.logAppendTimeMs = validation.isLogAppendTime ? result.maxTimestampMs : -1;
-    const verdict = log.checkProducer(bytes, from, append.origin, append.transactionVersion);
+    const verdict = log.producers.check(bytes, from, append.origin, append.transactionVersion);
     if (verdict !== 'ok') {
       const mayBeRetry = verdict === 'out-of-order-sequence-number' && log.producers.gapFor(bytes, from) !== null;
       if (mayBeRetry) this.awaitSearch(append);
@@ -398,7 +398,7 @@ export class AppendQueue {
         append.fail(errorCode.KAFKA_STORAGE_ERROR);
       } else {
         if (isAtLimit) host.clientLog.warn(fields, 'the search for the original of a retried batch reached its limit');
-        const verdict = target.log.checkProducer(bytes, from, append.origin, append.transactionVersion);
+        const verdict = target.log.producers.check(bytes, from, append.origin, append.transactionVersion);
         // The producer's state was replaced meanwhile, so the client's next retry is checked from the beginning.
         if (verdict === 'ok' || (verdict !== 'duplicate' && target.log.producers.gapFor(bytes, from) !== null))
           this.rejectWithCode(append, errorCode.NOT_ENOUGH_REPLICAS);

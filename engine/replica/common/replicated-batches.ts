@@ -27,7 +27,7 @@ export function isValidBatch(
   end = bytes.length,
 ): boolean {
   if (!isIntactStoredBatch(bytes, at, checksum)) return false;
-  if (isContradicted(bytes, at, log.nextOffset, log.epochForOffset(log.nextOffset - 1), end)) return false;
+  if (isContradicted(bytes, at, log.nextOffset, log.epochs.forOffset(log.nextOffset - 1), end)) return false;
   header.open(bytes, at, log.nextOffset);
   if (!batchOffsetsAreSafe(header.bytes, header.at)) return false;
   return (
@@ -41,7 +41,7 @@ export function followsGap(log: PartitionLog, bytes: Uint8Array, at: number): bo
 
 /** Whether the batch begins at the end of the log, in the epoch of the log's last batch. */
 export function continuesEpoch(log: PartitionLog, bytes: Uint8Array, at: number): boolean {
-  return batchBaseOffset(bytes, at) === log.nextOffset && batchPartitionLeaderEpoch(bytes, at) === log.latestEpoch;
+  return batchBaseOffset(bytes, at) === log.nextOffset && batchPartitionLeaderEpoch(bytes, at) === log.epochs.latest;
 }
 
 /** Whether the batch follows a gap, and `bytes` lacks the next header, which is needed to confirm its base offset. */
@@ -67,7 +67,7 @@ export function beginsBefore(log: PartitionLog, records: Uint8Array, start = 0, 
  * replica does not know that epoch, it truncates to the end of its own previous epoch.
  */
 export function truncationOffsetFor(copy: PartitionLog, epoch: number, endOffset: number): number {
-  const own = copy.endOffsetFor(epoch);
+  const own = copy.epochs.endOffsetFor(epoch);
   const isShared = own.epoch === epoch || own.endOffset < 0;
   if (!isShared) return own.endOffset;
   return own.endOffset < 0 ? endOffset : Math.min(own.endOffset, endOffset);

@@ -113,7 +113,7 @@ export class ForkCheck {
     }
     const { unsharedEpoch: epoch, isFork } = search;
     const { log } = local.partition;
-    const start = epoch === undefined ? undefined : log.epochs.find((each) => each.epoch >= epoch);
+    const start = epoch === undefined ? undefined : log.epochs.entries.find((each) => each.epoch >= epoch);
     if (start === undefined) return { kind: 'none' };
     const offset = Math.max(start.startOffset, log.localLogStartOffset);
     return { kind: isFork ? 'fork' : 'unshared', offset, epoch: start.epoch, peer };
@@ -126,7 +126,7 @@ export class ForkCheck {
     const header = await this.readLocal(offset, 'header');
     if (header === null) return undefined;
     // A corrupt `leader-epoch-checkpoint` may name an epoch that has not begun, and the leader would reject every fetch.
-    const epoch = local.partition.log.epochForOffset(offset);
+    const epoch = local.partition.log.epochs.forOffset(offset);
     if (epoch > local.leaderEpoch && epoch !== batchIdentity(header, 0).epoch) return undefined;
     const theirs = await peers.identityAt(node, local, offset, batchSizeBytes(header, 0));
     if (typeof theirs !== 'number')
@@ -179,12 +179,12 @@ export class ForkCheck {
     const { log } = partition;
     try {
       const found = await promised<ReadLocation>((done) =>
-        log.locate(offset, log.sizeBytes, log.logEndOffset, true, done),
+        log.reader.locate(offset, log.sizeBytes, log.logEndOffset, true, done),
       );
       if (found.status !== 'found' || found.lengthBytes < batchHeaderBytes) return null;
       const read = async (lengthBytes: number): Promise<Uint8Array> => {
         const bytes = new Uint8Array(lengthBytes);
-        await completed((done) => log.readPart(found, 0, bytes, done));
+        await completed((done) => log.reader.readPart(found, 0, bytes, done));
         return bytes;
       };
       const header = await read(batchHeaderBytes);
@@ -205,7 +205,8 @@ function findingOfError(code: number): ForkFinding {
 
 /** The first and the last record of each epoch, among those that both logs can still have on their disks. */
 function samplesOf(log: PartitionLog, peer: PeerRange): Sample[] {
-  const { epochs, logEndOffset, localLogStartOffset } = log;
+  const { logEndOffset, localLogStartOffset } = log;
+  const epochs = log.epochs.entries;
   return epochs.flatMap(({ epoch, startOffset }, at) => {
     const epochEndOffset = epochs[at + 1]?.startOffset ?? logEndOffset;
     const first = Math.max(startOffset, localLogStartOffset, peer.startOffset);

@@ -13,13 +13,13 @@ import type { PeerLogs, PeerRole } from './peer-logs.ts';
 /** Resolves when the epochs are durable. If the disk fails, they last only while the log is open. */
 export function raiseUncleanEpochs(partition: Partition, leaderEpoch: number, raised: Partial<UncleanEpochs>) {
   const { log, host, name } = partition;
-  const known = log.uncleanEpochs;
+  const known = log.evidence.uncleanEpochs;
   // A later epoch comes from a corrupt file or from before a restore, and would never be passed.
   const highest = (kind: keyof UncleanEpochs) => Math.min(leaderEpoch, Math.max(known[kind], raised[kind] ?? -1));
   const epochs = { unclean: highest('unclean'), unverified: highest('unverified') };
   return new Promise<void>((resolve) => {
     if (epochs.unclean === known.unclean && epochs.unverified === known.unverified) return resolve();
-    return log.setUncleanEpochs(epochs, (error) => {
+    return log.evidence.setUncleanEpochs(epochs, (error) => {
       if (error !== null) host.logger.warn({ err: error, partition: name }, 'a checkpoint was not written');
       resolve();
     });
@@ -51,7 +51,7 @@ export async function adoptUncleanEpochs(
 
 /** The high watermark of a log that was just opened comes from a checkpoint, and may be far too low. */
 export function hasUncertainTail({ log, sleepState }: Partition): boolean {
-  return log.appendedBytes === 0 && !sleepState.hasHeardFromLeader && log.highWatermark < log.logEndOffset;
+  return log.activity.appendedBytes === 0 && !sleepState.hasHeardFromLeader && log.highWatermark < log.logEndOffset;
 }
 
 /** Why the records from `offset` on must be kept in a stray log, or null if they were never committed. */
@@ -68,13 +68,13 @@ export function reasonToKeep(
   const brokerEpoch = leader === undefined ? undefined : host.replication.brokers.activeEpoch(leader);
   const hasKeptRunning = recovery?.hasKeptRunning(brokerEpoch) === true;
   // A leader that was restored together with the controllers does not know that it lacks records.
-  const mayBeRestored = log.latestEpoch >= leaderEpoch || recovery?.mayFollowRestored(hasKeptRunning) === true;
+  const mayBeRestored = log.epochs.latest >= leaderEpoch || recovery?.mayFollowRestored(hasKeptRunning) === true;
   // The direct successor of the last leader has every committed record, unless it has restarted too.
-  const isIntactSuccessor = hasKeptRunning && leaderEpoch === log.latestEpoch + 1;
+  const isIntactSuccessor = hasKeptRunning && leaderEpoch === log.epochs.latest + 1;
   if (!knowsUncleanEpochs || mayBeRestored) return isIntactSuccessor ? null : 'mayBeCommitted';
   // Replicas without any files note no epoch, even if they have lost those files or one of them is elected uncleanly.
   if (offset === 0 && !isIntactSuccessor) return 'mayBeCommitted';
-  const epoch = log.epochForOffset(offset);
-  if (epoch < 0 || log.uncleanEpochs.unclean > epoch) return 'mayBeCommitted';
-  return log.uncleanEpochs.unverified > epoch ? 'unverified' : null;
+  const epoch = log.epochs.forOffset(offset);
+  if (epoch < 0 || log.evidence.uncleanEpochs.unclean > epoch) return 'mayBeCommitted';
+  return log.evidence.uncleanEpochs.unverified > epoch ? 'unverified' : null;
 }

@@ -6,7 +6,7 @@ export function confirmEnd(partition: Partition): void {
   const { log, host, name, published } = partition;
   published.endConfirmed();
   releaseOldCopies(partition);
-  log.confirmEnd((error) => {
+  log.evidence.confirmEnd((error) => {
     if (error !== null) host.logger.warn({ err: error, partition: name }, 'a checkpoint was not removed');
   });
 }

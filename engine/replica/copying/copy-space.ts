@@ -29,7 +29,8 @@ class RunningCopies {
   publish(): number {
     let owedBytes = 0;
     for (const [partition, { sizeBytes, hasBegun }] of this.reserved) {
-      if (hasBegun && !(partition.isOnline && partition.log.oldCopies.length > 0)) this.reserved.delete(partition);
+      if (hasBegun && !(partition.isOnline && partition.log.copies.oldCopies.length > 0))
+        this.reserved.delete(partition);
       // A copy that has outgrown its reservation still counts as running.
       else owedBytes += Math.max(1, sizeBytes - (hasBegun ? partition.log.sizeBytes : 0));
     }
@@ -57,7 +58,7 @@ function copiesOf({ disk, host }: Partition): RunningCopies {
 /** From now on, what the log has copied counts against its reservation. After a restart, that is its old copy's size. */
 export function trackCopy(partition: Partition): void {
   const running = copiesOf(partition);
-  const sizeBytes = running.reserved.get(partition)?.sizeBytes ?? partition.log.oldCopies.at(-1)?.sizeBytes ?? 0;
+  const sizeBytes = running.reserved.get(partition)?.sizeBytes ?? partition.log.copies.oldCopies.at(-1)?.sizeBytes ?? 0;
   running.reserved.set(partition, { sizeBytes, hasBegun: true });
   running.publish();
 }

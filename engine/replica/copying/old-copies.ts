@@ -13,11 +13,11 @@ const releasing = new WeakSet<Partition>();
 /** Empties the log of a follower, which must not change otherwise meanwhile. */
 export function setLogAside(partition: Partition, reason: string, done: Finished): void {
   const { log, host, name } = partition;
-  const copy = log.forCopies();
+  const copy = log.copies;
   const { logEndOffset: endOffset } = log;
   const checkpoint = (next: Finished): void => {
     host.logger.warn(
-      { partition: name, reason, endOffset, stray: copy.directoryOf(log.oldCopies.at(-1)!) },
+      { partition: name, reason, endOffset, stray: copy.directoryOf(log.copies.oldCopies.at(-1)!) },
       'a replica of a compacted topic is being replicated again; it deletes the stray log once it is in sync',
     );
     partition.logChanged('truncated');
@@ -29,17 +29,17 @@ export function setLogAside(partition: Partition, reason: string, done: Finished
 
 /** Completes what a crash has interrupted. */
 export function finishSettingAside(log: PartitionLog, done: Finished): void {
-  const copy = log.forCopies();
+  const copy = log.copies;
   inOrder([(next) => copy.setAside(next), (next) => copy.endSettingAside(next)], done);
 }
 
 /** The replica is in sync. An old copy stays only if an unclean election has since given up some of its records. */
 export function releaseOldCopies(partition: Partition): void {
   const { log, host, name } = partition;
-  const { oldCopies } = log;
-  if (oldCopies.length === 0 || log.isSettingAside || releasing.has(partition)) return;
+  const { oldCopies } = log.copies;
+  if (oldCopies.length === 0 || log.copies.isSettingAside || releasing.has(partition)) return;
   releasing.add(partition);
-  const copy = log.forCopies();
+  const copy = log.copies;
   const deleted = oldCopies.filter((old) => copy.supersedes(old));
   const kept = oldCopies.filter((old) => !deleted.includes(old));
   for (const old of kept) {

@@ -94,7 +94,7 @@ export function loadDelayState(
   done: (state: DelayState) => void,
 ): void {
   const anew = new DelayState(log.localLogStartOffset);
-  if (!log.hadDelayFile) {
+  if (!log.delayFile.wasFound) {
     done(anew);
     return;
   }
@@ -103,7 +103,7 @@ export function loadDelayState(
     const found = error === null ? decodeDelayState(bytes, checksum) : null;
     const nextOffset = found?.state.nextOffset ?? Number.POSITIVE_INFINITY;
     if (nextOffset <= log.localLogStartOffset) done(anew);
-    else if (nextOffset <= log.logEndOffset && log.epochForOffset(nextOffset - 1) === found?.leaderEpoch) {
+    else if (nextOffset <= log.logEndOffset && log.epochs.forOffset(nextOffset - 1) === found?.leaderEpoch) {
       done(found.state);
     } else {
       const reason = error?.reason ?? (found === null ? 'it is damaged' : 'the log has been truncated since');

@@ -104,7 +104,7 @@ export class PartitionDelays {
   /** The log is open, has grown or was moved, or the leader has changed. */
   logChanged(): void {
     if (!this.target.hasLog) return;
-    this.target.log.keepFrom(this.state.neededOffset);
+    this.target.log.retention.keepFrom(this.state.neededOffset);
     this.checkAfter(0);
   }
 
@@ -146,7 +146,7 @@ export class PartitionDelays {
     if (!this.isRunning) return;
     const { log } = target;
     state.forgetBelow(log.localLogStartOffset);
-    log.keepFrom(state.neededOffset);
+    log.retention.keepFrom(state.neededOffset);
     if (epoch < 0 || state.nextOffset >= log.nextOffset) this.admittedCount = 0;
     if (epoch !== this.ledEpoch) {
       this.ledEpoch = epoch;
@@ -156,7 +156,7 @@ export class PartitionDelays {
     if (epoch >= 0 && this.deliveries.length === 0 && state.nextOffset >= this.ledFromOffset) this.beginDelivering();
     const dueBytes = Math.max(checkpointAfterBytes, checkpointShare * state.count * rowBytes);
     // The file also shows that the log has delayed records, in case the topic config is removed later.
-    const hasFile = log.hadDelayFile || this.savedLog === log;
+    const hasFile = log.delayFile.wasFound || this.savedLog === log;
     if (!this.isSaving && (!hasFile || this.unsavedBytes > dueBytes)) this.save();
     for (const deliveries of this.deliveries) deliveries.check();
   }
@@ -195,7 +195,7 @@ export class PartitionDelays {
     this.reading = null;
     this.unsavedBytes = Number.POSITIVE_INFINITY;
     this.state = new DelayState(log.localLogStartOffset);
-    log.keepFrom(this.state.neededOffset);
+    log.retention.keepFrom(this.state.neededOffset);
   }
 
   private read(bytes: number): void {
@@ -208,7 +208,7 @@ export class PartitionDelays {
       if (error !== null) this.readFailed(error);
       return error !== null;
     };
-    log.locate(this.state.nextOffset, bytes, highWatermark, true, (error, location) => {
+    log.reader.locate(this.state.nextOffset, bytes, highWatermark, true, (error, location) => {
       if (isOver(error)) return;
       if (location.status !== 'found') {
         // Compaction has removed the whole range. `advance` handles a log start offset that has moved.
@@ -217,7 +217,7 @@ export class PartitionDelays {
         return;
       }
       const batches = new Uint8Array(location.lengthBytes);
-      log.readInto(location, batches, (readError, { lengthBytes, requiredBytes }) => {
+      log.reader.readInto(location, batches, (readError, { lengthBytes, requiredBytes }) => {
         if (isOver(readError)) return;
         if (requiredBytes > batches.length) this.read(requiredBytes);
         else if (!isOver(this.replay(batches.subarray(0, lengthBytes))))
@@ -263,11 +263,11 @@ export class PartitionDelays {
     const { log, name } = this.target;
     // A log without records may have no directory.
     if (log.sizeBytes === 0) return;
-    const bytes = encodeDelayState(this.state, log.epochForOffset(this.state.nextOffset - 1), this.host.checksum);
+    const bytes = encodeDelayState(this.state, log.epochs.forOffset(this.state.nextOffset - 1), this.host.checksum);
     this.savedLog = log;
     this.unsavedBytes = 0;
     this.isSaving = true;
-    log.writeDelayFile(bytes, (error) => {
+    log.delayFile.write(bytes, (error) => {
       this.isSaving = false;
       if (error === null || !this.isRunning) return;
       this.host.logger.warn({ err: error, partition: name }, 'the checkpoint of delayed records was not written');

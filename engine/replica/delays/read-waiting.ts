@@ -54,18 +54,18 @@ export function readWaiting(
     };
     const known = places.get(batchOffset);
     if (known?.segment?.isGone === false) {
-      log.readPart(known, fromBytes, bytes, take);
+      log.reader.readPart(known, fromBytes, bytes, take);
       return;
     }
     // Offsets at which batches begin are often known without a search.
     const from = batchOffset >= log.localLogStartOffset ? batchOffset : offset;
-    log.locate(from, batchHeaderBytes, log.logEndOffset, false, (error, location) => {
+    log.reader.locate(from, batchHeaderBytes, log.logEndOffset, false, (error, location) => {
       if (error !== null) next(error);
       else if (location.status !== 'found') next(new LogError('gone', `${log.directory}: offset ${offset} is deleted`));
       else {
         if (places.size >= maxPlaces) places.clear();
         places.set(batchOffset, location);
-        log.readPart(location, fromBytes, bytes, take);
+        log.reader.readPart(location, fromBytes, bytes, take);
       }
     });
   };

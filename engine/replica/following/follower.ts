@@ -149,7 +149,7 @@ export class FollowedPartition implements FollowedLog {
       if (!this.isCurrent) return;
       this.partition.log.submit(() => {
         if (!this.isCurrent) return;
-        if (this.partition.log.latestEpoch >= 0) ready();
+        if (this.partition.log.epochs.latest >= 0) ready();
         // Without leader epochs the point of divergence cannot be found, so the log is truncated to the high watermark.
         else
           this.truncateToOffset(this.partition.log.highWatermark, (outcome) =>
@@ -200,7 +200,7 @@ export class FollowedPartition implements FollowedLog {
   }
 
   get lastEpoch(): number {
-    return this.partition.log.latestEpoch;
+    return this.partition.log.epochs.latest;
   }
 
   get logStartOffset(): number {
@@ -223,7 +223,7 @@ export class FollowedPartition implements FollowedLog {
     if (compaction !== undefined || Number.isFinite(replication.retainedOffset))
       replication.purgeHolds.leaderResponded(compaction?.retainedOffset ?? -1);
     // A replica in sync is beyond everything that either log has compacted.
-    if (Math.max(log.compactedOffset, compaction?.compactedOffset ?? 0) <= log.logEndOffset) {
+    if (Math.max(log.cleaner.compactedOffset, compaction?.compactedOffset ?? 0) <= log.logEndOffset) {
       this.appendChecked(records, done);
       return;
     }
@@ -290,10 +290,11 @@ export class FollowedPartition implements FollowedLog {
     else if (this.leader !== undefined) {
       // The high watermark of a new leader may lag, so it does not show that the lost records are back. Admission to
       // the ISR does (replica-fetchers.ts), and so does a sleeping leader (sleep-manager.ts).
-      const { expectedEnd, logEndOffset, oldCopies } = partition.log;
+      const { logEndOffset, evidence, copies } = partition.log;
+      const { expectedEnd } = evidence;
       const isBack = expectedEnd !== null && (isAtEnd || logEndOffset >= expectedEnd.offset);
       // An old copy is deleted only in the ISR.
-      if (oldCopies.length > 0 ? this.leader.mustHaveCommitted : isBack) confirmEnd(partition);
+      if (copies.oldCopies.length > 0 ? this.leader.mustHaveCommitted : isBack) confirmEnd(partition);
       // The admission to the ISR may precede the leader's first response, or a restart of this shard.
       if (!this.hasCaughtUp && this.leader.mustHaveCommitted && (expectedEnd === null || isBack) && this.isCurrent) {
         this.hasCaughtUp = true;
@@ -305,7 +306,7 @@ export class FollowedPartition implements FollowedLog {
   /** Stages whole batches up to the first invalid one. Returns false if there was one. */
   private stage({ bytes, recordsStart, recordsEnd, highWatermark, mayBeOverwritten }: LeaderRecords): boolean {
     const { log, mirror } = this.partition;
-    const isExposed = mayBeOverwritten === true && log.latestEpoch === this.leaderEpoch && mirror === undefined;
+    const isExposed = mayBeOverwritten === true && log.epochs.latest === this.leaderEpoch && mirror === undefined;
     let hasGap = false;
     walk.reset(bytes, recordsStart, recordsEnd);
     while (walk.next()) {
@@ -375,7 +376,7 @@ export class FollowedPartition implements FollowedLog {
   /** Whole segments are renamed, so at most one is copied. */
   private lacksSpaceToSetAside(offset: number): boolean {
     const { log, logConfig } = this.partition;
-    return this.lacksSpace(Math.min(log.bytesBetween(offset, log.logEndOffset), logConfig.segmentBytes));
+    return this.lacksSpace(Math.min(log.reader.bytesBetween(offset, log.logEndOffset), logConfig.segmentBytes));
   }
 
   private refuseTruncation(offset: number): void {
@@ -401,7 +402,7 @@ export class FollowedPartition implements FollowedLog {
   }
 
   takeOverCompaction(source: CompactionState, done: (outcome: ReplicationOutcome) => void): void {
-    this.change(null, (finished) => this.partition.log.forCopies().takeOver(source, finished), done);
+    this.change(null, (finished) => this.partition.log.copies.takeOver(source, finished), done);
   }
 
   get skipsTieredRecords(): boolean {

@@ -56,13 +56,17 @@ export class SourceCheck {
     if (disagreement !== null) return this.replicateAgain(node, disagreement);
     // A transaction that begins later comes with its marker, unless the source purges that one meanwhile.
     const generation = `${node} ${source.generation}`;
-    if (log.hasOpenTransaction && source.purgedMarkerOffset > log.logEndOffset && generation !== this.confirmed) {
+    if (
+      log.producers.hasOpenTransaction &&
+      source.purgedMarkerOffset > log.logEndOffset &&
+      generation !== this.confirmed
+    ) {
       const hasMarkers = await this.hasMarkers(host.uncleanRecovery?.peers, node);
       if (hasMarkers === undefined) return 'later';
       if (!hasMarkers) return this.replicateAgain(node, 'markers');
     }
     this.confirmed = generation;
-    if (!hasRecords || log.forCopies().hasStateOf(source)) return 'ok';
+    if (!hasRecords || log.copies.hasStateOf(source)) return 'ok';
     return new Promise((done) => follower.takeOverCompaction(source, done));
   }
 
@@ -72,8 +76,8 @@ export class SourceCheck {
    */
   async beforeFetching(peers: PeerLogs, leader: NodeId): Promise<SourceOutcome> {
     const { follower } = this;
-    if (follower.partition.log.oldCopies.length > 0) trackCopy(follower.partition);
-    if (!follower.partition.log.mayBeCompacted || follower.endOffset === follower.logStartOffset) return 'ok';
+    if (follower.partition.log.copies.oldCopies.length > 0) trackCopy(follower.partition);
+    if (!follower.partition.log.cleaner.mayBeCompacted || follower.endOffset === follower.logStartOffset) return 'ok';
     const found = await peers.probe(leader, follower, follower.endOffset, follower.lastEpoch);
     if (!follower.isCurrent) return 'gone';
     if (mustRetry(peers, leader, found)) return 'later';
@@ -92,7 +96,7 @@ export class SourceCheck {
    */
   async compareHistory(peers: PeerLogs, node: NodeId): Promise<SourceOutcome> {
     const { follower } = this;
-    const { compactedOffset, compactedEpoch, lossOffset } = follower.partition.log.forCopies().state;
+    const { compactedOffset, compactedEpoch, lossOffset } = follower.partition.log.copies.state;
     if (follower.endOffset === follower.logStartOffset || follower.endOffset >= compactedOffset) return 'ok';
     const found = await peers.probe(node, follower, compactedOffset, compactedEpoch);
     if (mustRetry(peers, node, found)) return 'later';
@@ -104,7 +108,7 @@ export class SourceCheck {
   private compareOffsets(source: CompactionState): Disagreement | null {
     const { log } = this.follower.partition;
     if (log.logEndOffset === log.logStartOffset) return null;
-    const { state } = log.forCopies();
+    const { state } = log.copies;
     if (hasTruncatedHistory(state, log.logEndOffset)) return 'history';
     return hasMissedTombstones(state, log.logEndOffset, source) ? 'tombstones' : null;
   }

@@ -48,7 +48,7 @@ export function truncateLeader(
         release();
         return;
       }
-      if (partition.role === 'leader') log.assignEpoch(partition.leaderEpoch);
+      if (partition.role === 'leader') log.epochs.assign(partition.leaderEpoch);
       partition.leadership?.truncated(log.logEndOffset);
       publishTruncation(partition, highWatermark, release);
     });
@@ -69,13 +69,13 @@ export function isReplicated({ leadership, sleepState }: Partition, endOffset: n
 export function stageCopies(partition: Partition, batches: Uint8Array): void {
   if (batches.length === 0) return;
   const { log } = partition;
-  log.withdrawEpoch();
+  log.epochs.withdraw();
   const walk = walkStored(batches);
   while (walk.next()) {
     if (hasDelayMark(batches, walk.at)) partition.expectDelays();
     log.stage(batches, walk.at, walk.sizeBytes);
   }
-  log.assignEpoch(partition.leaderEpoch);
+  log.epochs.assign(partition.leaderEpoch);
 }
 
 /** What is wrong with the first invalid batch; null if all are valid. Their epochs must be below `epochLimit`. */

@@ -74,9 +74,9 @@ function stateOf({ log }: Partition): MirroredLog {
 
 function describe(partition: Partition, done: Done): void {
   const { log } = partition;
-  const epochs = log.epochs.filter(({ startOffset }) => startOffset < log.nextOffset);
+  const epochs = log.epochs.entries.filter(({ startOffset }) => startOffset < log.nextOffset);
   const state = { ...stateOf(partition), epochs, cleanedOffset: log.cleanedOffset };
-  log.lastSegmentTime((error, maxTimestampMs) => {
+  log.lookup.lastSegmentTime((error, maxTimestampMs) => {
     done(error === null ? { ...state, maxTimestampMs } : mirroredLogError(errorCode.KAFKA_STORAGE_ERROR));
   });
 }
@@ -100,7 +100,7 @@ function append(partition: Partition, { batches, offset }: MirroredLogChange, do
     write(partition, (code) => {
       const start = Math.min(offset, log.highWatermark);
       const mayDelete = code === 0 && partition.isOpen && start > log.logStartOffset;
-      if (mayDelete && log.deleteRecordsBefore(start)) partition.logChanged('start');
+      if (mayDelete && log.retention.deleteRecordsBefore(start)) partition.logChanged('start');
       done(code === 0 ? stateOf(partition) : mirroredLogError(code));
     });
   };
@@ -128,7 +128,7 @@ function startLogInsideBatch(partition: Partition, baseOffset: number, batches: 
   inOrder([(next) => log.truncateFully(baseOffset, next), stage], (error) => {
     if (error === null && !log.isClosed) {
       log.setHighWatermark(logStartOffset);
-      log.deleteRecordsBefore(logStartOffset);
+      log.retention.deleteRecordsBefore(logStartOffset);
     }
     finished(error);
   });

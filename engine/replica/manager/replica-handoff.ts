@@ -71,7 +71,7 @@ export class ReplicaHandoff {
     if (this.isPinned(partition)) return 'pinned';
     if (partition.replication.hasWaitingRequests) return 'replicating';
     const isInTerm = !partition.isBecomingLeader && partition.leaderEpoch === partitions.leaderEpoch(row);
-    const isIdle = partition.isQuiescent && partition.log.isExportable;
+    const isIdle = partition.isQuiescent && partition.log.lifecycle.isExportable;
     return partition.usage.isRequested && isInTerm && isIdle && partition.leadership?.isChanging !== true
       ? 'ready'
       : 'busy';
@@ -108,10 +108,15 @@ export class ReplicaHandoff {
   }
 
   private isPinned(partition: Partition): boolean {
-    if (!partition.isOnline || partition.log.isUnderRepair || partition.move !== null || partition.delays !== null)
+    if (
+      !partition.isOnline ||
+      partition.log.lifecycle.isUnderRepair ||
+      partition.move !== null ||
+      partition.delays !== null
+    )
       return true;
     const { log, identity } = partition;
-    if (log.failure !== null || log.isBeingCleaned) return true;
+    if (log.failure !== null || log.cleaner.isRunning) return true;
     if (this.options.host.uncleanRecovery?.comparisonOf(partition) !== undefined) return true;
     if (log.producers.size > handoffLimits.producers || partition.hasRejectedProducers) return true;
     return this.options.followers?.refusesTruncation?.(identity.row) === true;
@@ -129,7 +134,7 @@ export class ReplicaHandoff {
     this.tables.partitions.delete(row);
     this.options.followers?.remove(row);
     published.recoveryPoint();
-    const log = partition.log.export((error) => {
+    const log = partition.log.lifecycle.export((error) => {
       if (error !== null) logFailed(partition, disk, error, 'a log could not be closed');
       closed();
     });

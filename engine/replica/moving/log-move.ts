@@ -91,7 +91,7 @@ export class LogMove implements MovingLog {
     }
     // Closing or removing the partition ends the move, too. An old copy, like the stray log of a power failure, is
     // checked and deleted only from the directory of its log.
-    if (!partition.isOnline || partition.log.oldCopies.length > 0 || partition.log.hasRecoveredStrays) {
+    if (!partition.isOnline || partition.log.copies.oldCopies.length > 0 || partition.log.evidence.hasRecoveredStrays) {
       done('unreadable', 0);
       return;
     }
@@ -102,29 +102,29 @@ export class LogMove implements MovingLog {
     future.setConfig(configWhileMoving(partition.logConfig));
     future.setHighWatermark(Math.min(partition.log.highWatermark, future.logEndOffset));
     if (this.mayHaveDiverged) this.truncateToCurrent(done);
-    else if (isSameCompaction(future.forCopies().state, partition.log.forCopies().state))
-      this.alignStarts(buffer, done);
+    else if (isSameCompaction(future.copies.state, partition.log.copies.state)) this.alignStarts(buffer, done);
     else this.alignCompaction(done);
   }
 
   /** The current log is compacted only while the move is interrupted, but may then purge what the future log lacks. */
   private alignCompaction(done: StepDone): void {
     const { future } = this;
-    const { state } = this.partition.log.forCopies();
-    const hasPurged = state.generation !== future.forCopies().state.generation;
+    const { state } = this.partition.log.copies;
+    const hasPurged = state.generation !== future.copies.state.generation;
     if (hasPurged && future.logEndOffset > future.localLogStartOffset) {
       this.onTruncated();
       this.resetFutureLog(done);
-    } else this.changeFutureLog((finish) => future.forCopies().store(state, finish), done);
+    } else this.changeFutureLog((finish) => future.copies.store(state, finish), done);
   }
 
   /** Truncates the future log where it diverges from the current one, using leader epochs as a follower does. */
   private truncateToCurrent(done: StepDone): void {
     const { future, truncationCount } = this;
     const { log } = this.partition;
-    const { latestEpoch, logEndOffset } = future;
+    const { logEndOffset } = future;
+    const latestEpoch = future.epochs.latest;
     const isEmpty = logEndOffset === future.logStartOffset && latestEpoch < 0;
-    const theirs = log.endOffsetFor(latestEpoch);
+    const theirs = log.epochs.endOffsetFor(latestEpoch);
     if (!isEmpty && theirs.endOffset < 0) {
       // The current log does not have this epoch, so no record is known to match.
       this.resetFutureLog(done);
@@ -134,7 +134,7 @@ export class LogMove implements MovingLog {
     future.truncateTo(Math.min(target, logEndOffset), (error) => {
       const isAgreed =
         isEmpty || (theirs.epoch === latestEpoch && future.logEndOffset >= Math.min(target, logEndOffset));
-      const isStuck = future.latestEpoch === latestEpoch && future.logEndOffset === logEndOffset;
+      const isStuck = future.epochs.latest === latestEpoch && future.logEndOffset === logEndOffset;
       if (error !== null) done('target-lost', 0);
       else if (isAgreed || isStuck) {
         if (truncationCount === this.truncationCount) this.mayHaveDiverged = false;
@@ -150,8 +150,8 @@ export class LogMove implements MovingLog {
     const { logStartOffset, localLogStartOffset } = this.partition.log;
     const beginsLater = future.logStartOffset > logStartOffset || future.localLogStartOffset > localLogStartOffset;
     if (beginsLater || future.logEndOffset < localLogStartOffset) this.resetFutureLog(done);
-    else if (future.deleteRecordsBefore(logStartOffset)) {
-      this.changeFutureLog((finish) => future.applyRetention(this.wallMs(), (error) => finish(error)), done);
+    else if (future.retention.deleteRecordsBefore(logStartOffset)) {
+      this.changeFutureLog((finish) => future.retention.apply(this.wallMs(), (error) => finish(error)), done);
     } else if (this.lag > 0) this.copy(buffer, done);
     else this.onCaughtUp(0, done);
   }
@@ -164,7 +164,7 @@ export class LogMove implements MovingLog {
       this.changeFutureLog((finish) => future.truncateFully(log.logStartOffset, finish), done);
       return;
     }
-    log.readBeginning((error, beginning) => {
+    log.lookup.beginning((error, beginning) => {
       if (this.isEnded) done('more', 0);
       else if (error !== null) this.readFailed(error, done);
       else this.changeFutureLog((finish) => future.beginWith(beginning, finish), done);
@@ -182,7 +182,7 @@ export class LogMove implements MovingLog {
     }
     const { truncationCount } = this;
     const { log } = this.partition;
-    log.locate(this.future.logEndOffset, buffer.length, log.logEndOffset, true, (error, location) => {
+    log.reader.locate(this.future.logEndOffset, buffer.length, log.logEndOffset, true, (error, location) => {
       if (error !== null) this.readFailed(error, done);
       else if (location.status === 'found') this.read(location, buffer, truncationCount, done);
       else {
@@ -201,7 +201,7 @@ export class LogMove implements MovingLog {
       return;
     }
     const target = isLarge ? new Uint8Array(lengthBytes) : buffer.subarray(0, lengthBytes);
-    this.partition.log.readInto(location, target, (error, result) => {
+    this.partition.log.reader.readInto(location, target, (error, result) => {
       if (this.isEnded || truncationCount !== this.truncationCount) done('more', 0);
       else if (error !== null) this.readFailed(error, done);
       else if (result.lengthBytes > 0) this.append(target.subarray(0, result.lengthBytes), buffer.length, done);
@@ -248,7 +248,7 @@ export class LogMove implements MovingLog {
 
   private isLagWithin(nearBytes: number): boolean {
     const { log } = this.partition;
-    return !this.isEnded && log.bytesBetween(this.future.logEndOffset, log.logEndOffset) <= nearBytes;
+    return !this.isEnded && log.reader.bytesBetween(this.future.logEndOffset, log.logEndOffset) <= nearBytes;
   }
 
   /** The future log has caught up. It must be durable before the controller is notified. */
@@ -282,9 +282,9 @@ export class LogMove implements MovingLog {
     const { partition, future } = this;
     const { topic, partition: index } = partition.identity;
     const ended = (error: LogFailure | null): void => done(error === null ? 'caught-up' : 'target-lost');
-    future.takeOver(partition.log, (error) => {
+    future.lifecycle.takeOver(partition.log.lifecycle, (error) => {
       if (error !== null) ended(error);
-      else future.renameTo(partitionDirectoryName(topic, index), ended);
+      else future.lifecycle.renameTo(partitionDirectoryName(topic, index), ended);
     });
   }
 }

@@ -129,7 +129,7 @@ export class LogMoves {
       { partition: partition.name, directory: move.disk.root },
       'a log directory move was canceled',
     );
-    move.future.retire(this.options.retirement.randomHex(), (error, renamed) => {
+    move.future.lifecycle.retire(this.options.retirement.randomHex(), (error, renamed) => {
       this.options.retirement.retired(move.future.directory, move.disk, error, renamed);
       done();
     });
@@ -184,9 +184,9 @@ export class LogMoves {
     const name = futureDirectoryName(topic, index, topicId);
     const { log, logConfig: config } = partition;
     const identity = { topic, partition: index, topicId, directory: name };
-    if (!isAgain) log.pauseCleaning();
+    if (!isAgain) log.cleaner.pause();
     const failed = (error: Error): void => {
-      log.resumeCleaning();
+      log.cleaner.resume();
       this.options.host.clientLog.error({ err: error, partition: partition.name }, 'a log cannot be moved');
       opened(errorCode.KAFKA_STORAGE_ERROR);
     };
@@ -201,7 +201,7 @@ export class LogMoves {
           });
         } else if (error !== null) failed(error);
         else {
-          future.makeDirectory((makeError) => {
+          future.lifecycle.makeDirectory((makeError) => {
             if (makeError !== null) failed(makeError);
             else opened(this.track(partition, directory, future));
           });
@@ -357,7 +357,7 @@ export class LogMoves {
       Atomics.sub(directories[from]!.logs, 0, 1);
       Atomics.add(directories[directory]!.logs, 0, 1);
     }
-    old.retire(retirement.randomHex(), (error, renamed) => {
+    old.lifecycle.retire(retirement.randomHex(), (error, renamed) => {
       retirement.retired(old.directory, oldDisk, error, renamed);
       host.clientLog.info({ partition: partition.name, directory: disk.root }, 'a log was moved to another directory');
       done();
@@ -370,7 +370,7 @@ export class LogMoves {
     move.isEnded = true;
     this.moves.delete(partition.identity.row);
     partition.setMove(null);
-    partition.log.resumeCleaning();
+    partition.log.cleaner.resume();
   }
 
   private publish({ partition, directory, isPromoting, future }: LogMove, isGone = false): void {

@@ -136,7 +136,7 @@ export class PartitionReplication {
   beginLeaderEpoch(): void {
     const { log, host, identity } = this.partition;
     assert(this.assignment !== null, 'partition: a leader has an assignment');
-    log.assignEpoch(this.epoch);
+    log.epochs.assign(this.epoch);
     const nowMs = host.clock.monotonicMs();
     this.followers?.assign(this.assignment, log.nextOffset, nowMs);
     if (this.followers?.resume(host.replication.expansions.of(identity.row), nowMs)) this.submitAlterPartition();
@@ -174,7 +174,7 @@ export class PartitionReplication {
     this.lagCount = Math.max(0, highWatermark - log.logEndOffset);
     partition.sleepState.caughtUpIn(highWatermark === log.logEndOffset ? leaderEpoch : -1);
     const start = Math.min(logStartOffset, log.highWatermark);
-    if (start > log.logStartOffset && log.deleteRecordsBefore(start)) partition.logChanged('start');
+    if (start > log.logStartOffset && log.retention.deleteRecordsBefore(start)) partition.logChanged('start');
     partition.logChanged('appended');
     if (log.highWatermark === before) return;
     if (this.unreadCommitCount < maxUnreadCommits) this.unreadCommitCount += 1;

@@ -177,10 +177,10 @@ export class Partition implements AppendTarget {
   /** Nothing is waiting or in flight, so its log could be closed and reopened unnoticed. */
   get isIdle(): boolean {
     if (!this.gate.isOpen || !this.waiters.isEmpty || this.replication.hasWaitingRequests) return false;
-    if (this.move !== null || this.delays?.isIdle === false || this.openLog?.isUnderRepair === true) return false;
+    if (this.move !== null || this.delays?.isIdle === false || this.openLog?.lifecycle.isUnderRepair) return false;
     if (this.host.uncleanRecovery?.comparisonOf(this) !== undefined || this.usage.isBusy) return false;
     if (!this.queue.isIdle || (this.hasOtherReplicas && !this.sleepState.allowsClosing)) return false;
-    return this.openLog === undefined || (this.openLog.isIdle && !this.openLog.hasOpenTransaction);
+    return this.openLog === undefined || (this.openLog.lifecycle.isIdle && !this.openLog.producers.hasOpenTransaction);
   }
 
   get hasRejectedProducers(): boolean {
@@ -199,7 +199,7 @@ export class Partition implements AppendTarget {
 
   /** DeleteRecords: calls `done` when all live replicas have deleted the records, and no crash can bring them back. */
   deleteRecordsBefore(offset: number, timeoutMs: number, done: DeletionDone): void {
-    if (this.log.deleteRecordsBefore(offset)) this.logChanged('start');
+    if (this.log.retention.deleteRecordsBefore(offset)) this.logChanged('start');
     // Even if nothing was deleted here, the response needs the log start offsets of the followers.
     this.sleepState.wake();
     this.host.writeCheckpoints('log-starts', () => {
@@ -256,7 +256,7 @@ export class Partition implements AppendTarget {
 
   /** Whether nothing that changes the log is in flight. */
   get isQuiescent(): boolean {
-    return this.queue.isIdle && !this.gate.isReplicating && this.log.isIdle;
+    return this.queue.isIdle && !this.gate.isReplicating && this.log.lifecycle.isIdle;
   }
 
   release(): void {
@@ -267,7 +267,7 @@ export class Partition implements AppendTarget {
   switchTo(log: PartitionLog, disk: Disk): void {
     assert(this.gate.isHeld, 'partition: its log is in use');
     assert(log.logEndOffset === this.log.logEndOffset, 'partition: only a complete future log may replace a log');
-    log.inheritStateFrom(this.log);
+    log.lifecycle.inheritStateFrom(this.log.lifecycle);
     this.openLog = log;
     this.logDisk = disk;
     this.logChanged(this.useLog(log));

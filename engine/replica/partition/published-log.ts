@@ -70,7 +70,7 @@ export class PublishedLog {
     // Retention publishes its result only after it has deleted the files.
     if (runtime.logStartOffset(row) !== log.logStartOffset || runtime.highWatermark(row) !== log.highWatermark) return;
     this.isListed = true;
-    runtime.listed.list(row, leaderEpoch, log.epochForOffset(log.logStartOffset), log.lastStableOffset);
+    runtime.listed.list(row, leaderEpoch, log.epochs.forOffset(log.logStartOffset), log.lastStableOffset);
   }
 
   unlist(): void {
@@ -94,9 +94,9 @@ export class PublishedLog {
   private advanced(): void {
     const { log, runtime, row } = this;
     if (!this.mayPublishOffsets) return;
-    if (log.removalCount !== this.measuredRemovalCount) this.end();
+    if (log.activity.removalCount !== this.measuredRemovalCount) this.end();
     else if (log.logEndOffset === this.publishedEndOffset) runtime.setHighWatermark(row, log.highWatermark);
-    else this.setEnd(this.sizeBeforeAppends + log.appendedBytes);
+    else this.setEnd(this.sizeBeforeAppends + log.activity.appendedBytes);
   }
 
   private setEnd(sizeBytes: number): void {
@@ -107,7 +107,8 @@ export class PublishedLog {
 
   /** Returns the size of the log. */
   private measure(): number {
-    const { sizeBytes, appendedBytes, removalCount } = this.log;
+    const { appendedBytes, removalCount } = this.log.activity;
+    const { sizeBytes } = this.log;
     this.measuredRemovalCount = removalCount;
     this.sizeBeforeAppends = sizeBytes - appendedBytes;
     return sizeBytes;
@@ -176,7 +177,7 @@ export class PublishedLog {
     if (this.isForgotten) return;
     const { log } = this;
     this.retentionSeenBytes = log.sizeBytes;
-    this.runtime.setNextRetentionMs(this.row, log.nextRetentionMs);
+    this.runtime.setNextRetentionMs(this.row, log.retention.dueMs);
   }
 
   /** The log is about to be closed. It may have grown beyond its size limit since the last retention check. */

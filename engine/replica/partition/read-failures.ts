@@ -66,7 +66,7 @@ export class ReadFailures {
     const { host, name } = this.partition;
     const now = host.clock.monotonicMs();
     // The repair reports what becomes of missing first segments.
-    const isAtStart = this.partition.hasLog && this.partition.log.precedesStoredRecords(offset);
+    const isAtStart = this.partition.hasLog && this.partition.log.lookup.precedesStoredRecords(offset);
     if (now >= this.saysUnreadableAtMs && !isAtStart) {
       this.saysUnreadableAtMs = now + unreadableIntervalMs;
       host.logger.error(
@@ -117,7 +117,7 @@ export class ReadFailures {
   private verify(location: ReadLocation, repeated: RepeatedFetch): void {
     const { fetchOffset } = location;
     repeated.dueMs = Number.POSITIVE_INFINITY;
-    this.partition.log.verify(location, (error) => {
+    this.partition.log.reader.verify(location, (error) => {
       if (error === null) return;
       if (repeated.offset === fetchOffset) repeated.count = 1;
       this.partition.readFailed(error, fetchOffset);
@@ -135,7 +135,7 @@ export class ReadFailures {
     const { partition } = this;
     const nowMs = partition.host.clock.monotonicMs();
     if (nowMs < this.suspectsAtMs) return false;
-    if (!partition.isOnline || partition.log.isKnownCorrupt(offset)) return true;
+    if (!partition.isOnline || partition.log.lookup.isKnownCorrupt(offset)) return true;
     this.suspectsAtMs = nowMs + suspicionIntervalMs;
     partition.host.suspectLog(partition.identity, offset);
     return true;

@@ -11,7 +11,7 @@ export function restartLog(partition: Partition, offset: number, finished: Finis
     log.truncateFully(offset, finished);
     return;
   }
-  log.deleteRecordsBefore(log.logEndOffset);
+  log.retention.deleteRecordsBefore(log.logEndOffset);
   partition.logChanged('start');
   host.writeCheckpoints('log-starts', () => {
     if (partition.disk?.isOnline() === false) finished(new LogError('closed', 'the log directory has gone offline'));
@@ -33,6 +33,6 @@ export function publishTruncation(partition: Partition, oldHighWatermark: number
 
 /** Calls `done` when no crash can lower the start offset of the partition's log, or of its future log. */
 export function checkpointLogStart({ log, host }: Partition, done: () => void): void {
-  if (log.needsStartCheckpoint) host.writeCheckpoints('log-starts', done);
+  if (log.retention.needsStartCheckpoint) host.writeCheckpoints('log-starts', done);
   else done();
 }

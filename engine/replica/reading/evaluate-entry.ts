@@ -56,7 +56,7 @@ export function evaluateEntry(
     return page === 'skipped' ? evaluateEntry(words, at, partition, reader) : page;
   }
   if (reader.replicaId >= 0 && partition.throttle.holdsBack(reader.replicaId, partition.leadership)) return null;
-  const bytes = log.bytesBetween(fetchOffset, readBound(partition, reader));
+  const bytes = log.reader.bytesBetween(fetchOffset, readBound(partition, reader));
   // A reader with a limit of 0 bytes still gets the first batch of the response, so there is something to read.
   words[at + fetchEntry.readable] = Math.min(bytes, Math.max(words[at + fetchEntry.maxBytes]!, 1));
   return null;

@@ -26,8 +26,8 @@ export function diverges(words: Int32Array, at: number, log: PartitionLog, fetch
   const lastFetchedEpoch = words[at + fetchEntry.lastFetchedEpoch]!;
   if (lastFetchedEpoch < 0) return false;
   const isInLog = fetchOffset >= log.logStartOffset && fetchOffset <= log.logEndOffset;
-  if (isInLog && lastFetchedEpoch === log.latestEpoch) return false;
-  const end = log.endOffsetFor(lastFetchedEpoch);
+  if (isInLog && lastFetchedEpoch === log.epochs.latest) return false;
+  const end = log.epochs.endOffsetFor(lastFetchedEpoch);
   if (end.epoch < 0 || end.endOffset < 0 || fetchOffset < log.logStartOffset) {
     failEntry(words, at, errorCode.OFFSET_OUT_OF_RANGE);
     return true;

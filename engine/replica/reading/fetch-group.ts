@@ -210,7 +210,7 @@ export class FetchGroup {
 
   /** A read ends with its segment, so waiting would not make the response any larger. */
   private isBehindBySegments(at: number, partition: Partition): boolean {
-    return partition.log.spansSegments(
+    return partition.log.lookup.spansSegments(
       getWide(this.words, at + fetchEntry.fetchOffset),
       readBound(partition, this.reader),
     );
@@ -299,7 +299,7 @@ export class FetchGroup {
       const partition = this.partitions[index];
       if (partition === undefined || words[at + fetchEntry.readable] === 0) continue;
       if (evaluateEntry(words, at, partition, this.reader) !== null || words[at + fetchEntry.readable] === 0) continue;
-      const tail = partition.log.selectTail(getWide(words, at + fetchEntry.fetchOffset), 0, 0, false);
+      const tail = partition.log.reader.selectTail(getWide(words, at + fetchEntry.fetchOffset), 0, 0, false);
       if (tail === null) this.lookUpSizeInFile(at, partition);
       else words[at + fetchEntry.firstBatch] = tail.firstBatchBytes;
     }

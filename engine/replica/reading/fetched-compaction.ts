@@ -8,7 +8,7 @@ import { fetchEntry, putCompaction } from './fetch-entry.ts';
 /** A follower in the ISR is beyond all compaction, so its responses have the state only while there is a hold. */
 export function evaluateCompaction(words: Int32Array, at: number, partition: Partition, { replicaId }: FetchReader) {
   const { log, replication, leadership } = partition;
-  if (!log.mayBeCompacted || (replicaId < 0 && replicaId !== readerId.comparer)) return;
+  if (!log.cleaner.mayBeCompacted || (replicaId < 0 && replicaId !== readerId.comparer)) return;
   const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
   if (replicaId >= 0 && leadership?.isr.includes(replicaId) === false)
     replication.purgeHolds.fetched(replicaId, fetchOffset);
@@ -17,9 +17,9 @@ export function evaluateCompaction(words: Int32Array, at: number, partition: Par
     : Number.POSITIVE_INFINITY;
   const isHeld = Number.isFinite(retainedOffset);
   const isComparing = replicaId === readerId.comparer;
-  if (isHeld || fetchOffset < log.compactedOffset || (isComparing && log.compactedOffset > 0)) {
+  if (isHeld || fetchOffset < log.cleaner.compactedOffset || (isComparing && log.cleaner.compactedOffset > 0)) {
     putCompaction(words, at, {
-      ...log.forCopies().sourceState,
+      ...log.copies.sourceState,
       retainedOffset: isHeld ? retainedOffset : -1,
       logBytes: isComparing ? log.sizeBytes : undefined,
     });
@@ -31,7 +31,7 @@ export function evaluateCompaction(words: Int32Array, at: number, partition: Par
  * entry keeps the earlier clean offset, and gets the later purges.
  */
 export function reevaluateCompaction(words: Int32Array, at: number, partition: Partition, reader: FetchReader): void {
-  if (!partition.log.mayBeCompacted) return;
+  if (!partition.log.cleaner.mayBeCompacted) return;
   const { hasCompaction, cleanOffset } = fetchEntry;
   const earlier = words[at + hasCompaction] === 1 ? words.slice(at + cleanOffset, at + cleanOffset + 2) : [0, 0];
   evaluateCompaction(words, at, partition, reader);

@@ -16,7 +16,7 @@ export function findOffset(
   if (host.tier !== undefined && (isOfTier || needsTier())) host.tier.lookUp(partition, timestampMs, timeoutMs, ended);
   else if (needsTier()) ended(missingTier(partition));
   else {
-    log.lookUpOffset(timestampMs, (error, found) => {
+    log.lookup.offsetFor(timestampMs, (error, found) => {
       // The log has moved, or local retention has deleted its first segment, during the search.
       if (error === null ? needsTier() : partition.hasLeft(log, error))
         findOffset(partition, timestampMs, timeoutMs, ended);

@@ -11,14 +11,14 @@ export function firstBatchBytes(
   upToOffset: number,
   done: (bytes: number) => void,
 ): void {
-  log.locate(offset, batchHeaderBytes, upToOffset, false, (error, location) => {
+  log.reader.locate(offset, batchHeaderBytes, upToOffset, false, (error, location) => {
     if (error !== null || location.status !== 'found') {
       done(0);
     } else if (location.firstBatchBytes > 0) {
       done(location.firstBatchBytes);
     } else {
       const header = new Uint8Array(location.lengthBytes);
-      log.readInto(location, header, (readError, { lengthBytes, requiredBytes }) =>
+      log.reader.readInto(location, header, (readError, { lengthBytes, requiredBytes }) =>
         done(readError === null ? Math.max(lengthBytes, requiredBytes) : 0),
       );
     }

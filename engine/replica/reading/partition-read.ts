@@ -66,11 +66,11 @@ export class PartitionReads {
     const { log } = partition;
     if (words[at + fetchEntry.readable] === 0) return true;
     if (partition.delays !== null && !readsStored(reader)) return false;
-    if (reader.readCommitted && log.mayHaveAborts) return false;
+    if (reader.readCommitted && log.lookup.mayHaveAborts) return false;
     const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
     const minOneBatch = (words[at + fetchEntry.budget] & atLeastOneBatch) !== 0;
     const [wanted, bound] = [this.wantedBytes(at), readBound(partition, reader)];
-    const range = log.selectTail(fetchOffset, this.copiedBytes(wanted), bound, minOneBatch);
+    const range = log.reader.selectTail(fetchOffset, this.copiedBytes(wanted), bound, minOneBatch);
     if (range === null || !range.isKept || fetchOffset < log.localLogStartOffset) return false;
     const { lengthBytes } = range;
     // A batch that is too large to be copied may still be sent with sendfile.
@@ -138,9 +138,9 @@ export class PartitionReads {
     if (isReplicating) partition.readFailures.fetched(this.reader.replicaId, fetchOffset);
     const bound = readBound(partition, this.reader);
     const pinnable = this.maySendUncommitted(at, partition) ? bound : Math.min(bound, log.highWatermark);
-    const isPinnable = pinnable === bound || log.bytesBetween(fetchOffset, pinnable) >= Math.max(wanted, 1);
+    const isPinnable = pinnable === bound || log.reader.bytesBetween(fetchOffset, pinnable) >= Math.max(wanted, 1);
     const maySendFile = this.supportsSendfile && isPinnable && partition.delays === null;
-    log.locate(fetchOffset, wanted, maySendFile ? pinnable : bound, minOneBatch, (error, location) => {
+    log.reader.locate(fetchOffset, wanted, maySendFile ? pinnable : bound, minOneBatch, (error, location) => {
       if (error !== null && tries > 1 && partition.hasLeft(log, error)) {
         this.readFromFile(at, partition, finished, tries - 1);
       } else if (error !== null) {
@@ -167,7 +167,7 @@ export class PartitionReads {
           );
         if (!maySendFile) read();
         else
-          log.pin(location, minOneBatch, (range, nextOffset) => {
+          log.lookup.pin(location, minOneBatch, (range, nextOffset) => {
             const isUsable = range !== null && (this.isSentHere || range.share?.() === true);
             if (!isUsable) {
               range?.release();
@@ -233,11 +233,11 @@ export class PartitionReads {
     again: (() => void) | undefined,
   ): void {
     const { log } = partition;
-    if (!this.reader.readCommitted || !log.mayHaveAborts) {
+    if (!this.reader.readCommitted || !log.lookup.mayHaveAborts) {
       finished();
       return;
     }
-    log.abortedAmong(location, nextOffset, (error, aborted) => {
+    log.lookup.abortedAmong(location, nextOffset, (error, aborted) => {
       if (error === null && this.putAborted(at, aborted)) {
         finished();
         return;
@@ -295,7 +295,7 @@ export class PartitionReads {
       return;
     }
     const target = memory.view(chunk, Math.min(bytes, memory.largestBatchBytes));
-    partition.log.readInto(location, target, (error, result) => {
+    partition.log.reader.readInto(location, target, (error, result) => {
       if (error === null && result.lengthBytes > 0) {
         words[at + fetchEntry.chunk] = chunk;
         const delays = partition.delays === null || readsStored(this.reader) ? null : partition.delays;
@@ -328,7 +328,8 @@ export class PartitionReads {
     const offset = getWide(this.words, at + fetchEntry.fetchOffset);
     const code = partition.readFailed(error, offset);
     // The first segments are repaired or skipped without an operator, so a consumer should retry and not give up.
-    const mayRetry = !readsStored(this.reader) && partition.hasLog && partition.log.precedesStoredRecords(offset);
+    const mayRetry =
+      !readsStored(this.reader) && partition.hasLog && partition.log.lookup.precedesStoredRecords(offset);
     failEntry(this.words, at, mayRetry && code === errorCode.CORRUPT_MESSAGE ? errorCode.KAFKA_STORAGE_ERROR : code);
     this.hasFailed = true;
     finished();

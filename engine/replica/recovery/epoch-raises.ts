@@ -25,7 +25,7 @@ export class EpochRaises {
   defers(partition: Partition, assignment: Assignment): boolean {
     const { log, isOnline, isReadOnly } = partition;
     const { leaderEpoch, partitionEpoch } = assignment;
-    const logEpoch = log.epochForOffset(log.logEndOffset - 1);
+    const logEpoch = log.epochs.forOffset(log.logEndOffset - 1);
     // No checksum covers an epoch, and one that is very far ahead is more likely to be corrupt.
     const isAhead = logEpoch > leaderEpoch && logEpoch - leaderEpoch < restoreEpochStep;
     if (!isAhead || !isOnline || isReadOnly) return false;

@@ -52,7 +52,8 @@ export async function rewindEmptyLog(
   knownUnclean: number,
 ) {
   const { log, logConfig, mirror, host } = follower.partition;
-  const mayBeAhead = follower.knowsUncleanEpochs && log.uncleanEpochs.unclean > knownUnclean && log.logStartOffset > 0;
+  const mayBeAhead =
+    follower.knowsUncleanEpochs && log.evidence.uncleanEpochs.unclean > knownUnclean && log.logStartOffset > 0;
   if (!mayBeAhead || log.logEndOffset > log.logStartOffset || logConfig.isTiered || mirror !== undefined) return true;
   const backoff = new Backoff(firstRetryMs, maxRetryMs);
   while (follower.isCurrent) {

@@ -1,7 +1,7 @@
 import { Backoff } from '../../base/backoff.ts';
 import type { NodeId } from '../../base/brands.ts';
 import { pause } from '../../base/pause.ts';
-import type { LogDurability } from '../../log/log-status.ts';
+import type { LogDurability } from '../../log/api/log-evidence.ts';
 import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.ts';
@@ -72,7 +72,7 @@ export class LogComparison implements ComparedLog {
     this.partition = partition;
     this.leaderEpoch = leaderEpoch;
     this.follower = new FollowedPartition(partition, leaderEpoch, partition.host.checksum);
-    this.durability = partition.log.durability;
+    this.durability = partition.log.evidence.durability;
     this.startedMs = partition.host.clock.monotonicMs();
   }
 
@@ -146,7 +146,7 @@ export class LogComparison implements ComparedLog {
 
   private get ownEpoch(): number {
     const { log } = this.partition;
-    return log.logEndOffset > log.logStartOffset ? log.epochForOffset(log.logEndOffset - 1) : -1;
+    return log.logEndOffset > log.logStartOffset ? log.epochs.forOffset(log.logEndOffset - 1) : -1;
   }
 
   /** Positive if the log of the first is more recent. Without an epoch, only the offsets are compared. */
@@ -234,7 +234,7 @@ export class LogComparison implements ComparedLog {
   private get isComplete(): boolean {
     const { log } = this.partition;
     const { others, hasOnlyCrashed } = this.options;
-    if (this.durability === 'cached' || log.durability !== this.durability || !hasOnlyCrashed()) return false;
+    if (this.durability === 'cached' || log.evidence.durability !== this.durability || !hasOnlyCrashed()) return false;
     if (others.some((node) => this.isAhead(node))) return false;
     const current = others.filter((node) => (this.ends.get(node)?.offset ?? -1) >= log.highWatermark);
     return 2 * (current.length + 1) > others.length + 1;
@@ -261,7 +261,7 @@ export class LogComparison implements ComparedLog {
     const awaited = unsettled.filter((node) => this.isAwaited(node));
     const isQuiet = host.clock.monotonicMs() < this.startedMs + quietMs;
     this.absent = isQuiet ? [] : awaited.filter((node) => !host.replication.brokers.isAlive(node));
-    const nextOffset = log.expectedEnd?.flushedOffset ?? 0;
+    const nextOffset = log.evidence.expectedEnd?.flushedOffset ?? 0;
     const mayGiveUp = this.isWaitEnded || host.settingsOf(identity.topicRow).allowsUncleanElection === true;
     if (log.logEndOffset >= nextOffset || unknown.length === 0 || mayGiveUp) {
       this.missing = null;
@@ -279,13 +279,13 @@ export class LogComparison implements ComparedLog {
     const { log, host, name, identity } = this.partition;
     const { lines } = host.replication;
     const { unsettled } = this;
-    const lost = { firstOffset: log.logEndOffset, nextOffset: log.expectedEnd?.offset ?? 0 };
+    const lost = { firstOffset: log.logEndOffset, nextOffset: log.evidence.expectedEnd?.offset ?? 0 };
     const reason =
       unsettled.length === 0 ? 'no replica has them' : `broker ${unsettled.join(' or ')} did not provide them`;
-    if (log.expectedEnd?.loss === 'evident' && lost.firstOffset < lost.nextOffset && this.missing === null)
+    if (log.evidence.expectedEnd?.loss === 'evident' && lost.firstOffset < lost.nextOffset && this.missing === null)
       host.abandoned(identity, lost, reason);
     // Without evidence of a loss, the peer may merely have had records that were not committed yet.
-    const kind = log.expectedEnd?.loss === 'evident' ? 'lost' : 'newer';
+    const kind = log.evidence.expectedEnd?.loss === 'evident' ? 'lost' : 'newer';
     if (log.logEndOffset !== fromOffset)
       lines.info(name, {}, `a leader has copied ${kind} records from another replica`);
     if (unsettled.length === 0) return;

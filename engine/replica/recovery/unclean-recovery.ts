@@ -84,7 +84,7 @@ export class UncleanRecovery {
     return (
       this.areDirectoriesOutdated &&
       partition.hasLog &&
-      partition.log.expectedEnd !== null &&
+      partition.log.evidence.expectedEnd !== null &&
       !this.options.isInIsr(partition)
     );
   }
@@ -110,7 +110,7 @@ export class UncleanRecovery {
    */
   checkFollower(follower: FollowedPartition, leader: NodeId, isInIsr: boolean, agreed: () => void): void {
     const mayHaveForked = !isInIsr && follower.lastEpoch >= 0;
-    const knownUnclean = follower.partition.log.uncleanEpochs.unclean;
+    const knownUnclean = follower.partition.log.evidence.uncleanEpochs.unclean;
     awaitUncleanEpochs(this.peers, leader, follower)
       .then((isCurrent) => isCurrent && (!mayHaveForked || checkAgainstLeader(this.peers, leader, follower)))
       .then((isCurrent) => isCurrent && (isInIsr || rewindEmptyLog(this.peers, leader, follower, knownUnclean)))
@@ -124,16 +124,15 @@ export class UncleanRecovery {
    */
   caughtUp(partition: Partition, leader?: NodeId): void {
     const { log, host, identity, leaderEpoch, name } = partition;
-    if (!log.hasRecoveredStrays || !partition.isOnline || this.settling.has(partition)) return;
+    if (!log.evidence.hasRecoveredStrays || !partition.isOnline || this.settling.has(partition)) return;
     const brokerEpoch = leader === undefined ? undefined : host.replication.brokers.activeEpoch(leader);
     const isIntact =
       this.hasKeptRunning(brokerEpoch) && host.settingsOf(identity.topicRow).allowsUncleanElection !== true;
     // A power failure of all replicas may take committed records, so only a cleanly elected successor proves anything.
     const isUncommitted = (epoch: number) =>
-      isIntact && leaderEpoch === epoch + 1 && log.uncleanEpochs.unclean <= epoch;
+      isIntact && leaderEpoch === epoch + 1 && log.evidence.uncleanEpochs.unclean <= epoch;
     this.settling.add(partition);
-    log
-      .forRepair()
+    log.repair
       .settleStrays(isUncommitted)
       .catch((error: unknown) => {
         if (!(error instanceof LogError || error instanceof DiskError)) return this.options.fatal(error);
@@ -187,10 +186,10 @@ export class UncleanRecovery {
     const { log, host } = partition;
     const noteUncompared = () =>
       raiseUncleanEpochs(partition, leaderEpoch, { [this.kindOfDoubt(partition, isRecovering === true)]: leaderEpoch });
-    const isInDoubt = log.expectedEnd !== null || (isRecovering === true && log.latestEpoch < leaderEpoch);
+    const isInDoubt = log.evidence.expectedEnd !== null || (isRecovering === true && log.epochs.latest < leaderEpoch);
     if (!isInDoubt || !partition.isOnline || this.comparedEpochs.get(partition) === leaderEpoch) return false;
     const timeoutMs = this.options.timeoutMs();
-    if (replicas.length === 1 || (timeoutMs === 0 && log.expectedEnd?.loss !== 'evident')) {
+    if (replicas.length === 1 || (timeoutMs === 0 && log.evidence.expectedEnd?.loss !== 'evident')) {
       if (replicas.length > 1) void noteUncompared();
       confirmEnd(partition);
       return false;
@@ -207,7 +206,7 @@ export class UncleanRecovery {
       peers: this.peers,
       timeoutMs,
       absentUntilMs,
-      restartMs: log.expectedEnd === null ? 0 : timeoutMs * processCrashShare,
+      restartMs: log.evidence.expectedEnd === null ? 0 : timeoutMs * processCrashShare,
       hasOnlyCrashed: () => this.hasOnlyCrashed(partition, isRecovering === true),
       noteUncompared,
     });
@@ -224,7 +223,7 @@ export class UncleanRecovery {
   }
 
   private kindOfDoubt({ log }: Partition, isUnclean: boolean): keyof UncleanEpochs {
-    const showsNoLoss = log.expectedEnd?.loss === 'suspected' && !log.hadBrokenEnd;
+    const showsNoLoss = log.evidence.expectedEnd?.loss === 'suspected' && !log.evidence.hadBrokenEnd;
     const isAsLeft = !this.areDirectoriesOutdated && !Number.isFinite(this.crashRecoveredMs);
     return showsNoLoss && isAsLeft && !isUnclean ? 'unverified' : 'unclean';
   }
@@ -232,12 +231,12 @@ export class UncleanRecovery {
   /** Unless its topic allows unclean elections, a replica that the controller elects after a crash was in sync before. */
   private hasOnlyCrashed({ log, host, identity }: Partition, isUnclean: boolean): boolean {
     const mayHaveLagged = isUnclean && host.settingsOf(identity.topicRow).allowsUncleanElection === true;
-    return Number.isFinite(this.crashRecoveredMs) && log.expectedEnd?.loss !== 'evident' && !mayHaveLagged;
+    return Number.isFinite(this.crashRecoveredMs) && log.evidence.expectedEnd?.loss !== 'evident' && !mayHaveLagged;
   }
 
   /** Only evidence of a loss, a system crash or outdated directories justify a long wait for fenced brokers. */
   private absentUntilMs({ log }: Partition, timeoutMs: number): number {
-    if (log.expectedEnd?.loss === 'evident') return this.options.clock.monotonicMs() + timeoutMs;
+    if (log.evidence.expectedEnd?.loss === 'evident') return this.options.clock.monotonicMs() + timeoutMs;
     return Math.max(this.crashRecoveredMs, this.outdatedSinceMs) + timeoutMs;
   }
 }

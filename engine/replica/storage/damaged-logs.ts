@@ -48,7 +48,7 @@ export class DamagedLogs {
     const { summary } = left;
     if (summary === null) this.judge(partition, log, directory, left, null, done);
     else {
-      log.hasLastBatchOf(summary, (has) => {
+      log.lookup.hasLastBatchOf(summary, (has) => {
         const difference = has ? null : `it no longer has the batch that ended at offset ${summary.logEndOffset}`;
         if (partition.published.isForgotten) done(null);
         else this.judge(partition, log, directory, left, difference, done);
@@ -71,7 +71,7 @@ export class DamagedLogs {
     const committedOffset = runtime.highWatermark(row);
     // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power failure may
     // have lost those beyond the recovery point.
-    const isSoleAndDurable = replicaCount === 1 && log.durability === 'durable';
+    const isSoleAndDurable = replicaCount === 1 && log.evidence.durability === 'durable';
     const flushedOffset =
       isFirstOpen && !wasClosedCleanly && !isSoleAndDurable && summary === null
         ? Math.min(committedOffset, runtime.recoveryPoint(row))
@@ -92,17 +92,19 @@ export class DamagedLogs {
       host.logger.error(fields, 'a log has lost records that no other replica has, and continues without them');
       const lost = { firstOffset: log.logEndOffset, nextOffset: committedOffset };
       if (lost.firstOffset < lost.nextOffset) host.abandoned(partition.identity, lost, 'no replica has them');
-      if (replicaCount === 1) return log.confirmEnd(done);
+      if (replicaCount === 1) return log.evidence.confirmEnd(done);
       // Another replica may still return with them. The next election may be the first one that this log leads in.
-      const epochs = { ...log.uncleanEpochs, unclean: partitions.leaderEpoch(row) + 1 };
-      return log.setUncleanEpochs(epochs, (error) => (error === null ? log.confirmEnd(done) : done(error)));
+      const epochs = { ...log.evidence.uncleanEpochs, unclean: partitions.leaderEpoch(row) + 1 };
+      return log.evidence.setUncleanEpochs(epochs, (error) =>
+        error === null ? log.evidence.confirmEnd(done) : done(error),
+      );
     }
     // A log with other records than it had would win a comparison, because a leader ignores the peers that have forked.
     if (!mayCompare || loss === null || partitions.leaderAndIsrOf(row).isr.length > 1)
       return done(new LogError('damaged', `the log of ${partition.name} has lost records: ${missing}`));
     // No other replica is known to be serving, so this one stays available for the comparison of their logs.
     host.logger.error(fields, lostRecordsMessage);
-    return log.expectEnd(committedOffset, flushedOffset, done);
+    return log.evidence.expectEnd(committedOffset, flushedOffset, done);
   }
 
   /**
@@ -113,15 +115,15 @@ export class DamagedLogs {
     const { metadata, host } = this.options;
     const committedOffset = metadata.runtime.highWatermark(partition.identity.row);
     // The checkpoint is seconds old, so even a file that was cut after the death of the process leaves no evidence.
-    if (crash !== undefined || host.uncleanRecovery?.areDirectoriesOutdated === true) log.doubtEnd();
+    if (crash !== undefined || host.uncleanRecovery?.areDirectoriesOutdated === true) log.evidence.doubtEnd();
     if (crash === 'system') host.uncleanRecovery?.recoveredAfterCrash();
     const missing = describeLoss(log, committedOffset, 0);
     if (missing === null) return done(null);
-    if (crash === 'process' || log.durability === 'durable') {
+    if (crash === 'process' || log.evidence.durability === 'durable') {
       host.replication.countLoss('damagedLogs');
       host.logger.error({ partition: partition.name, missing }, lostRecordsMessage);
     }
-    return log.expectEnd(committedOffset, 0, done);
+    return log.evidence.expectEnd(committedOffset, 0, done);
   }
 }
 
@@ -130,7 +132,7 @@ export class DamagedLogs {
  * A repair copies those records or raises the log start offset, and the ones below that offset are no loss.
  */
 function mayLackOldestSegments(log: PartitionLog, summary: LogSummary | null): boolean {
-  return log.precedesStoredRecords(log.logStartOffset) || summary?.oldestMs === oldestTime.belowStart;
+  return log.lookup.precedesStoredRecords(log.logStartOffset) || summary?.oldestMs === oldestTime.belowStart;
 }
 
 function describeLoss(log: PartitionLog, endOffset: number, sizeBytes: number): string | null {

@@ -49,7 +49,7 @@ export class PartitionLogOpener {
       else log.flush((flushError) => (flushError ? log.close(() => opened(flushError, log)) : flushed(null, log)));
     };
     const flushed: LogDone<PartitionLog> = (error, log) => {
-      if (error !== null || !(log.hadDelayFile || partition.validation.delays !== undefined)) opened(error, log);
+      if (error !== null || !(log.delayFile.wasFound || partition.validation.delays !== undefined)) opened(error, log);
       else this.findDelays(directory.disk, partition, log, () => opened(null, log));
     };
     const { row, topic, partition: index, topicId, topicRow } = partition.identity;
@@ -77,11 +77,13 @@ export class PartitionLogOpener {
       if (error === null && !isFirst && !partition.published.isForgotten) {
         // A log that a crash of the broker may have shortened stays in doubt until its comparison, also if it is closed
         // or its shard dies before that.
-        if (runtime.endDoubt(row) !== endDoubt.none) log.doubtEnd();
+        if (runtime.endDoubt(row) !== endDoubt.none) log.evidence.doubtEnd();
         // The checkpoints may still have the offsets of a log that was being set aside, which is no loss.
         const check = (next: Finished) =>
-          log.isSettingAside ? finishSettingAside(log, next) : damaged.check(partition, log, directory, left, next);
-        inOrder([check, (next) => log.storeStartOffset(next)], (failure) => {
+          log.copies.isSettingAside
+            ? finishSettingAside(log, next)
+            : damaged.check(partition, log, directory, left, next);
+        inOrder([check, (next) => log.lifecycle.storeStartOffset(next)], (failure) => {
           if (failure === null) done(null, log);
           else log.close(() => opened(failure, log));
         });
@@ -132,7 +134,7 @@ export class PartitionLogOpener {
       }
       // The topic no longer has the delay config and the log has no delayed records left, so it is an ordinary log
       // again.
-      log.removeDelayFile((error) => {
+      log.delayFile.remove((error) => {
         if (error !== null) host.logger.warn({ err: error, partition: partition.name }, 'a checkpoint was not removed');
         done();
       });
@@ -149,7 +151,7 @@ export class PartitionLogOpener {
   }
 }
 
-function doubtOf({ expectedEnd, logEndOffset }: PartitionLog): EndDoubt {
+function doubtOf({ evidence: { expectedEnd }, logEndOffset }: PartitionLog): EndDoubt {
   if (expectedEnd === null) return endDoubt.none;
   return logEndOffset < expectedEnd.flushedOffset ? endDoubt.lacksFlushedRecords : endDoubt.mayLackRecords;
 }

@@ -81,13 +81,13 @@ export class ReplicaStorage {
 
   /** The old copies of a replica go with it, because nothing else would delete them. */
   private retireOpen(log: PartitionLog, disk: Disk, removed: RemovedPartition, retired: LogDone<string | null>): void {
-    for (const old of log.oldCopies) {
-      const name = log.forCopies().directoryOf(old);
+    for (const old of log.copies.oldCopies) {
+      const name = log.copies.directoryOf(old);
       this.retirement.retireClosed(disk, name, removed, (error, renamed) =>
         this.retirement.retired(name, disk, error, renamed),
       );
     }
-    log.retire(this.retirement.randomHex(), retired);
+    log.lifecycle.retire(this.retirement.randomHex(), retired);
   }
 
   /** Opens the log of a new `Partition`, in the directory that has it or in a chosen one. */

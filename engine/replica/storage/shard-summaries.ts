@@ -135,6 +135,6 @@ export class ShardSummaries {
 export function summaryOf(partition: Partition): LogSummary | null {
   const { hasLog, published, isDamaged, delays, move } = partition;
   return hasLog && !published.isForgotten && !isDamaged && delays === null && move === null
-    ? partition.log.summary
+    ? partition.log.evidence.summary
     : null;
 }

@@ -38,7 +38,7 @@ export async function damagedGaps<Gap extends OffsetSpan>(
       if (isUncompacted && (await isComplete(batchesOf(node, gap.firstOffset), gap, log.logStartOffset))) return true;
       if (isInSync && (await hasCurrentRecord(batchesOf(node, gap.firstOffset), gap, partition))) return true;
     }
-    return copies.unavailable.size > 0 && log.isKnownCorrupt(gap.firstOffset);
+    return copies.unavailable.size > 0 && log.lookup.isKnownCorrupt(gap.firstOffset);
   };
   const damaged: Gap[] = [];
   for (const gap of gaps) if (await isDamaged(gap)) damaged.push(gap);

@@ -101,7 +101,7 @@ export class ReplicaCopies {
     if (response?.errorCode === 0) {
       const batches = this.verified(node, offset, response);
       // Without a local epoch, a copy is trusted only once both replicas are in sync. Until then it must not count as lost.
-      const isUnverifiable = response.records.length > 0 && this.partition.log.epochForOffset(offset) < 0;
+      const isUnverifiable = response.records.length > 0 && this.partition.log.epochs.forOffset(offset) < 0;
       if (batches.length === 0 && isUnverifiable && offset >= this.committedOn(node, response.highWatermark))
         this.unavailable.add(node);
       return batches;
@@ -173,7 +173,7 @@ export class ReplicaCopies {
       if (batches.length > 0 && baseOffset < nextOffset) return isContinuation ? batches : batches.slice(0, -1);
       if (baseOffset > nextOffset && !mayHaveGaps) break;
       // A copy is trusted if its offset and leader epoch match, or if it is committed and comes from an ISR member.
-      const isSameEpoch = view.batchPartitionLeaderEpoch(bytes, at) === log.epochForOffset(lastOffset);
+      const isSameEpoch = view.batchPartitionLeaderEpoch(bytes, at) === log.epochs.forOffset(lastOffset);
       if (lastOffset >= log.logEndOffset || !(isSameEpoch || lastOffset < committedOffset)) break;
       isContinuation = baseOffset === nextOffset;
       batches.push(records.subarray(walk.at, walk.at + walk.sizeBytes));

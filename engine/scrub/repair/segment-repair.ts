@@ -144,7 +144,7 @@ export class SegmentRepair {
       this.report(range, 'repaired', detail);
       return null;
     };
-    const epoch = partition.log.epochForOffset(range.nextOffset - 1);
+    const epoch = partition.log.epochs.forOffset(range.nextOffset - 1);
     const restored = withRestoredHeader(local, range, epoch, partition.host.checksum);
     if (restored?.length === sizeBytes) return write([restored], 'the batch header was restored');
     const { others } = this.copies;
@@ -198,7 +198,7 @@ export class SegmentRepair {
     // In these topics, old records are still the current state of their keys.
     if (level === 'warn' && (logConfig.cleanupCompact || isInternal))
       host.abandoned(partition.identity, missing[0], 'no replica has them');
-    log.deleteRecordsBefore(missing[0].nextOffset);
+    log.retention.deleteRecordsBefore(missing[0].nextOffset);
     partition.logChanged('start');
     this.hasChanged = true;
     return true;
@@ -355,7 +355,7 @@ export class SegmentRepair {
     const { log, host } = this.context.partition;
     let endOffset = range.firstOffset;
     const empty = (offsets: OffsetSpan) =>
-      emptyBatchFor(offsets, log.epochForOffset(offsets.firstOffset), host.checksum);
+      emptyBatchFor(offsets, log.epochs.forOffset(offsets.firstOffset), host.checksum);
     for await (const part of this.copies.read(range)) {
       const isBatch = part instanceof Uint8Array;
       if (
@@ -365,7 +365,7 @@ export class SegmentRepair {
         throw new LogError('gone', `the copy of offset ${part.firstOffset} is no longer available`);
       }
       if (isBatch) yield part;
-      else yield* splitAtEpochs(part, log.epochs).map(empty);
+      else yield* splitAtEpochs(part, log.epochs.entries).map(empty);
       endOffset = isBatch ? view.batchNextOffset(part, 0) : part.nextOffset;
     }
     // As after compaction, the last batch of a segment stays, so that readers reach its end.

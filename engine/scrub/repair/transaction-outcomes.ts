@@ -40,7 +40,9 @@ export async function keepsOutcomes(
 }
 
 async function isAborted(log: PartitionLog, producerId: ProducerKey, offset: number): Promise<boolean> {
-  const aborted = await promised<AbortedTransaction[]>((done) => log.abortedTransactions(offset, offset + 1, done));
+  const aborted = await promised<AbortedTransaction[]>((done) =>
+    log.lookup.abortedTransactions(offset, offset + 1, done),
+  );
   return aborted.some(
     (each) => each.producerId === producerId && each.firstOffset <= offset && offset < each.lastOffset,
   );

@@ -74,12 +74,16 @@ export class ShardHandoffs {
       .filter((each) => isReplicating(each) || isQueue(each))
       .take(scalingLimits.sampledFlows);
     const before = observed
-      .map((each) => ({ log: each.log, bytes: each.log.appendedBytes, row: isQueue(each) ? -1 : each.identity.row }))
+      .map((each) => ({
+        log: each.log,
+        bytes: each.log.activity.appendedBytes,
+        row: isQueue(each) ? -1 : each.identity.row,
+      }))
       .toArray();
     sample.isRecording = true;
     clock.schedule(scalingLimits.sampleMs, () => {
       for (const { log, bytes, row } of before) {
-        if (log.appendedBytes > bytes) sample.note(noConnection, row, log.appendedBytes - bytes);
+        if (log.activity.appendedBytes > bytes) sample.note(noConnection, row, log.activity.appendedBytes - bytes);
       }
       const { placement } = replicas.metadata;
       const flows: Flow[] = [];

@@ -120,7 +120,7 @@ function unreadIn(partition: Partition, offset: number, done: (response: UnreadR
     else tier.timeAround(partition, first, (timestampMs) => done({ endOffset, timestampMs }));
     return;
   }
-  log.timeAtOffset(offset, endOffset, (error, timestampMs) => {
+  log.lookup.timeAtOffset(offset, endOffset, (error, timestampMs) => {
     if (error === null) done({ endOffset, timestampMs });
     else if (partition.hasLeft(log, error)) unreadIn(partition, offset, done);
     else done(partition.readFailed(error));

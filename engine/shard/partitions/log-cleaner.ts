@@ -145,7 +145,7 @@ export class LogCleaner {
     const candidates: Candidate[] = [];
     const visit = (partition: Partition, next: () => void): void => {
       const nowMs = clock.wallMs();
-      partition.log.planCleaning(nowMs, (error, plan) => {
+      partition.log.cleaner.plan(nowMs, (error, plan) => {
         if (error !== null) {
           this.options.logger.warn(
             { err: error, partition: partition.name },
@@ -258,7 +258,7 @@ export class LogCleaner {
     this.visit(
       [row],
       (partition, next) => {
-        partition.log.planCleaning(clock.wallMs(), (error, plan) => {
+        partition.log.cleaner.plan(clock.wallMs(), (error, plan) => {
           if (error === null && plan.isDue) this.clean(partition, plan, next);
           else {
             if (error === null) this.tried.delete(row);
@@ -288,11 +288,16 @@ export class LogCleaner {
     const { clock, jobs } = this.options;
     const startedMs = clock.monotonicMs();
     const { retainedOffset } = partition.replication;
-    partition.log.clean(plan, { ...this.settings(), retainedOffset }, heedingHolds(jobs, partition), (report) => {
-      partition.logChanged('end');
-      this.ended(partition, report, Math.round(clock.monotonicMs() - startedMs));
-      next();
-    });
+    partition.log.cleaner.clean(
+      plan,
+      { ...this.settings(), retainedOffset },
+      heedingHolds(jobs, partition),
+      (report) => {
+        partition.logChanged('end');
+        this.ended(partition, report, Math.round(clock.monotonicMs() - startedMs));
+        next();
+      },
+    );
   }
 
   private settings(): CleaningSettings {

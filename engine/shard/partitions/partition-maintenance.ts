@@ -194,7 +194,7 @@ export class PartitionMaintenance {
       const partition = partitions.pop();
       if (partition === undefined) this.nextFileCheckMs = this.clock.monotonicMs() + fileCheckMs;
       else if (!this.isLive(partition) || !partition.isOnline) walk(again);
-      else partition.log.checkFiles(() => walk(again));
+      else partition.log.evidence.checkFiles(() => walk(again));
     });
   }
 
@@ -324,15 +324,15 @@ export class PartitionMaintenance {
   private applyRetention(partition: Partition, next: () => void): void {
     const nowMs = this.clock.wallMs();
     if (partition.logConfig.isTiered) this.warnIfTieringIsOff(partition);
-    partition.log.applyRetention(nowMs, (error, deleted) => {
+    partition.log.retention.apply(nowMs, (error, deleted) => {
       if (error !== null) {
         this.logger.warn({ err: error, partition: partition.name }, 'retention failed');
       } else {
         if (deleted > 0) {
-          partition.host.segmentsDeleted?.(partition.name, deleted, partition.log);
+          partition.host.segmentsDeleted?.(partition.name, deleted, partition.log.retention.lastDeletion);
           partition.logChanged('start');
         }
-        this.future.note(partition.name, partition.log.retainedTimestampMs - nowMs);
+        this.future.note(partition.name, partition.log.retention.retainedTimestampMs - nowMs);
         partition.published.retention();
       }
       next();

@@ -257,7 +257,7 @@ function lookUpOffset(
       return;
     }
     const latest = { errorCode: 0, offset: bound, timestampMs: -1, leaderEpoch: epochFor(partition.leaderEpoch) };
-    done(isConsumer ? latest : { ...latest, uncleanEpochs: log.uncleanEpochs });
+    done(isConsumer ? latest : { ...latest, uncleanEpochs: log.evidence.uncleanEpochs });
     return;
   }
   findOffset(partition, item.timestampMs, request.timeoutMs ?? 0, (found) => {
@@ -286,7 +286,7 @@ function findEpochEnd(partition: Partition, item: EpochEndItem, done: (response:
     done(failedEpochEnd(refused));
     return;
   }
-  const { epoch, endOffset } = partition.log.endOffsetFor(item.leaderEpoch);
+  const { epoch, endOffset } = partition.log.epochs.endOffsetFor(item.leaderEpoch);
   done({ errorCode: 0, leaderEpoch: epoch, endOffset });
 }
 

@@ -138,7 +138,7 @@ export class ReplicaFetchers implements Followers {
   private compareThenFetch(following: FollowedAssignment): void {
     const { log, leader, isInIsr } = following;
     const { host, identity } = log.partition;
-    const isSettled = isInIsr && log.partition.log.expectedEnd === null && !hasUncertainTail(log.partition);
+    const isSettled = isInIsr && log.partition.log.evidence.expectedEnd === null && !hasUncertainTail(log.partition);
     if (isSettled || host.uncleanRecovery === undefined) this.fetch(following);
     else if (!this.isClosed && log.isCurrent) {
       this.comparingSinceMs.set(identity.row, this.options.clock.monotonicMs());

@@ -57,8 +57,8 @@ export class ShardTier {
       this.withLeader(term, (partition) => {
         if (partition === null) reply(null, null);
         else {
-          partition.log.sealedSegments().next(parts.clock.wallMs(), (error, sealed) => {
-            if (error !== null) partition.readFailures.failed(error, partition.log.highestTieredOffset + 1);
+          partition.log.retention.sealedSegments().next(parts.clock.wallMs(), (error, sealed) => {
+            if (error !== null) partition.readFailures.failed(error, partition.log.retention.highestTieredOffset + 1);
             reply(error, sealed);
           });
         }
@@ -66,7 +66,10 @@ export class ShardTier {
     });
     this.serveOwned(services.confirm, ({ segment, ...term }, reply) => {
       this.withLeader(term, (partition) => {
-        reply(null, partition !== null && (segment === undefined || partition.log.sealedSegments().has(segment)));
+        reply(
+          null,
+          partition !== null && (segment === undefined || partition.log.retention.sealedSegments().has(segment)),
+        );
       });
     });
     this.serveOwned(services.suspectSegment, ({ baseOffset, ...term }, reply) => {
@@ -77,7 +80,7 @@ export class ShardTier {
     });
     this.serveOwned(services.recoverEpochs, ({ epochs, ...term }, reply) => {
       this.withLeader(term, (partition) => {
-        partition?.log.prependEpochs(epochs);
+        partition?.log.epochs.prepend(epochs);
         if (partition !== null)
           parts.logger.warn({ partition: partition.name }, 'missing leader epochs were restored from tiered storage');
         reply(null, partition !== null);
@@ -196,7 +199,8 @@ export class ShardTier {
   private describeLog(name: TieredPartition, reply: LinkReply<services.LogView | null>): void {
     this.open(name, (partition) => {
       if (partition === null) return reply(null, null);
-      const { epochs, logEndOffset, logStartOffset, localLogStartOffset } = partition.log;
+      const { logEndOffset, logStartOffset, localLogStartOffset } = partition.log;
+      const epochs = partition.log.epochs.entries;
       const { retentionMs, retentionBytes, cleanupDelete, isCopyDisabled } = partition.logConfig;
       return reply(null, {
         epochs: [...epochs],
@@ -215,19 +219,19 @@ export class ShardTier {
     const { log } = partition;
     // A follower may have truncated its log since it was checked.
     const isOnDisk = offset >= log.localLogStartOffset;
-    if (isOnDisk && (offset >= log.logEndOffset || log.epochForOffset(offset) !== epoch)) return null;
-    const hasRisen = offset > log.highestTieredOffset;
-    log.setHighestTieredOffset(offset);
+    if (isOnDisk && (offset >= log.logEndOffset || log.epochs.forOffset(offset) !== epoch)) return null;
+    const hasRisen = offset > log.retention.highestTieredOffset;
+    log.retention.setHighestTieredOffset(offset);
     if (hasRisen) this.freeDisk(partition);
-    return log.sealedSegments().backlog;
+    return log.retention.sealedSegments().backlog;
   }
 
   private freeDisk(partition: Partition): void {
     const { clock, logger } = this.parts;
-    partition.log.applyRetention(clock.wallMs(), (error, segments) => {
+    partition.log.retention.apply(clock.wallMs(), (error, segments) => {
       if (error !== null) logger.warn({ err: error, partition: partition.name }, 'retention failed');
       else if (segments > 0) {
-        partition.host.segmentsDeleted?.(partition.name, segments, partition.log);
+        partition.host.segmentsDeleted?.(partition.name, segments, partition.log.retention.lastDeletion);
         partition.logChanged('start');
       }
     });

@@ -51,21 +51,21 @@ export function readPage(
   }
   const read = (location: ReadLocation): void => {
     const target = new Uint8Array(location.lengthBytes);
-    log.readInto(location, target, (error, { lengthBytes, nextOffset, requiredBytes }) => {
+    log.reader.readInto(location, target, (error, { lengthBytes, nextOffset, requiredBytes }) => {
       const delays = lengthBytes === 0 ? null : partition.delays;
       const bytes = target.subarray(0, delays?.hide(target, lengthBytes, from) ?? lengthBytes);
       const page = { from, upTo: nextOffset, bytes, aborted: [], hidesControl: delays !== null };
       if (error !== null) failed(error);
       else if (requiredBytes > target.length) read({ ...location, lengthBytes: requiredBytes, endOffset: -1 });
       else if (lengthBytes === 0) nothing(from);
-      else if (!readsCommitted || !log.mayHaveAborts) done(page);
+      else if (!readsCommitted || !log.lookup.mayHaveAborts) done(page);
       else
-        log.abortedAmong(location, nextOffset, (fault, aborted) =>
+        log.lookup.abortedAmong(location, nextOffset, (fault, aborted) =>
           fault ? failed(fault) : done({ ...page, aborted }),
         );
     });
   };
-  log.locate(from, maxBytes, bound, true, (error, location) => {
+  log.reader.locate(from, maxBytes, bound, true, (error, location) => {
     if (error !== null) failed(error);
     else if (location.status === 'found') read(location);
     else nothing(location.status === 'empty' ? Math.max(from, bound) : from);

@@ -50,7 +50,7 @@ export class RecordDispatcher {
     const { log } = this.options.partition;
     const first = Math.max(from, log.logStartOffset);
     if (from < 0 || first >= this.bound()) return 0;
-    return first < log.localLogStartOffset ? Number.POSITIVE_INFINITY : log.bytesBetween(first, this.bound());
+    return first < log.localLogStartOffset ? Number.POSITIVE_INFINITY : log.reader.bytesBetween(first, this.bound());
   }
 
   /** Serves the queued fetches in order. Returns false if it must wait for a read, after which it calls `resume`. */

@@ -137,7 +137,7 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
       return;
     }
     const bytes = Math.max(needsBytes, Math.min(this.options.kind.loadBufferBytes(), limits.loadBytes));
-    log.locate(this.offset, bytes, endOffset, true, (error, location) => {
+    log.reader.locate(this.offset, bytes, endOffset, true, (error, location) => {
       if (error !== null) this.failed(log, error);
       else if (location.status === 'out-of-range') this.finish(new MachineLoadError('the log moved while it was read'));
       // Compaction may have removed the last records.
@@ -168,10 +168,10 @@ export class MachineLoader<Call, Reply, Rec, Message, Machine extends TopicMachi
     return tailEndOffset;
   }
 
-  private readLocated(location: Parameters<Partition['log']['readInto']>[0], endOffset: number): void {
+  private readLocated(location: Parameters<Partition['log']['reader']['readInto']>[0], endOffset: number): void {
     const target = new Uint8Array(location.lengthBytes);
     const { log } = this.partition;
-    log.readInto(location, target, (error, result) => {
+    log.reader.readInto(location, target, (error, result) => {
       if (this.isStopped) return;
       if (error !== null) this.failed(log, error);
       else if (result.lengthBytes > 0) {

@@ -74,7 +74,7 @@ export class HangingTransactions {
   private scan(nowMs: number): void {
     const open = new Map<string, OpenTransaction>();
     for (const partition of this.options.replicas.live()) {
-      if (!isLed(partition) || !partition.log.hasOpenTransaction) continue;
+      if (!isLed(partition) || !partition.log.producers.hasOpenTransaction) continue;
       const { row, topicGeneration } = partition.identity;
       for (const { producerId, firstOffset } of partition.log.producers.openTransactions) {
         const name = `${row} ${topicGeneration} ${producerId} ${firstOffset}`;

@@ -146,7 +146,7 @@ class JournalWorkload {
     else if (change === 'restart') await this.#restart();
     else if (change === 'retain') {
       this.#update(partition, { highestStart: log.logEndOffset });
-      await promised((done) => log.applyRetention(0, done));
+      await promised((done) => log.retention.apply(0, done));
       this.#update(partition, { highestStart: log.logStartOffset });
     } else {
       log.setConfig(configOf(partition, false));
@@ -178,16 +178,16 @@ class JournalWorkload {
   /** The new log has the same topic ID, like that of a replica that is moved away and back. */
   async #recreate(partition: number): Promise<void> {
     this.#update(partition, { acknowledgedEnd: 0 });
-    await promised((done) => this.#logs[partition].retire(String(++this.#serial).padStart(32, '0'), done));
+    await promised((done) => this.#logs[partition].lifecycle.retire(String(++this.#serial).padStart(32, '0'), done));
     this.#update(partition, emptyModel);
     await this.#open(partition);
   }
 
   async #handOff(partition: number): Promise<void> {
     const log = this.#logs[partition];
-    while (!log.isExportable) await new Promise(setImmediate);
+    while (!log.lifecycle.isExportable) await new Promise(setImmediate);
     let data!: LogData;
-    await completed((done) => void (data = log.export(done)));
+    await completed((done) => void (data = log.lifecycle.export(done)));
     this.#owners[partition] = 1 - this.#owners[partition];
     const { environment } = this.#shards[this.#owners[partition]];
     const identity = { topic: 'topic', partition, topicId: testTopicId };

@@ -134,7 +134,7 @@ class LogWorkload {
   async #deleteRecords(): Promise<void> {
     const { logStartOffset, logEndOffset } = this.#log;
     const offset = logStartOffset + this.#random.below(1 + ((logEndOffset - logStartOffset) >> 1));
-    this.#log.deleteRecordsBefore(offset);
+    this.#log.retention.deleteRecordsBefore(offset);
     this.#updateMark({ highestStart: Math.max(this.#mark.highestStart, this.#log.logStartOffset) });
   }
 
@@ -143,7 +143,7 @@ class LogWorkload {
     // Occasionally every segment expires, leaving an empty log.
     const retentionMs = this.#random.oneIn(4) ? 1000 : -1;
     this.#log.setConfig({ ...defaultLogConfig, ...config, retentionMs });
-    this.segmentsDeleted += await promised<number>((done) => this.#log.applyRetention(2_000_000, done));
+    this.segmentsDeleted += await promised<number>((done) => this.#log.retention.apply(2_000_000, done));
     if (retentionMs >= 0) assert.equal(this.#log.logStartOffset, this.#log.logEndOffset);
     if (this.#random.oneIn(2)) this.#fixture.clock.advance(config.retentionBytes * 1000);
   }

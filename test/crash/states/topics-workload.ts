@@ -178,7 +178,7 @@ async function check(state: CrashState<TopicsMark>, appended: ReadonlyMap<string
 function checkSummary(node: SmallNode, { name }: SmallTopic, partition: number): void {
   const summary = node.summaryOf(name, partition);
   if (summary === null) return;
-  const { logEndOffset, sizeBytes, lastChecksum } = node.partition(name, partition).log.summary!;
+  const { logEndOffset, sizeBytes, lastChecksum } = node.partition(name, partition).log.evidence.summary!;
   assert.deepEqual(
     [logEndOffset, sizeBytes, lastChecksum],
     [summary.logEndOffset, summary.sizeBytes, summary.lastChecksum],

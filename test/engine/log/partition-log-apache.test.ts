@@ -32,7 +32,7 @@ async function dump(files: readonly string[], ...flags: string[]): Promise<strin
 async function appendMarker(log: PartitionLog, kind: 'abort' | 'commit', producerId: bigint): Promise<void> {
   const baseOffset = log.nextOffset;
   const marker = testMarker(kind, 7, { baseOffset, partitionLeaderEpoch: 5, producerId, producerEpoch: 0 });
-  assert.equal(log.checkProducer(marker, 0, 'coordinator'), 'ok');
+  assert.equal(log.producers.check(marker, 0, 'coordinator'), 'ok');
   log.stage(marker, 0, marker.length);
   await completed((done) => log.submit(done));
 }
@@ -141,7 +141,7 @@ test('Millrace and Apache Kafka each load a partition directory that the other h
     const log = await openTestLog(realDisk(root), fixture, { ...choices, topicId: metadata.topicId });
     const before = choices.cleanShutdown ? 3010 : 3000;
     assert.equal(log.logEndOffset, before);
-    assert.equal(log.latestEpoch, 0);
+    assert.equal(log.epochs.latest, 0);
     assert.ok(log.segmentCount >= 3);
     const [[, entry]] = log.producers.entries();
     assert.equal(entry.lastSequence, 2999);

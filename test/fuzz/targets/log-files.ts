@@ -59,10 +59,12 @@ async function use(log: PartitionLog): Promise<void> {
     offset = response.nextOffset;
   }
   for (const timestampMs of [0, 1_000_005, -3]) {
-    await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
+    await promised<OffsetAndTimestamp>((done) => log.lookup.offsetFor(timestampMs, done));
   }
-  await promised<AbortedTransaction[]>((done) => log.abortedTransactions(log.logStartOffset, log.logEndOffset, done));
-  await appendTo(log, { partitionLeaderEpoch: Math.max(0, log.latestEpoch) });
+  await promised<AbortedTransaction[]>((done) =>
+    log.lookup.abortedTransactions(log.logStartOffset, log.logEndOffset, done),
+  );
+  await appendTo(log, { partitionLeaderEpoch: Math.max(0, log.epochs.latest) });
   if (log.logEndOffset - log.logStartOffset > 2) await completed((done) => log.truncateTo(log.logEndOffset - 2, done));
   await completed((done) => log.close(done));
 }

@@ -58,7 +58,7 @@ export class OldCopies {
       this.#cluster.world.coverage.count('an old copy is deleted');
       const replica = data?.live().find(({ name }) => name === this.#partition);
       if (!replicas.includes(copy.nodeId) || replica?.hasLog !== true) continue;
-      if (replica.log.flushedOffset < Math.max(copy.endOffset, replica.log.forCopies().state.lossOffset))
+      if (replica.log.flushedOffset < Math.max(copy.endOffset, replica.log.copies.state.lossOffset))
         throw new InvariantViolated('an old copy stays until the new one has replaced it', JSON.stringify(copy));
     }
   }

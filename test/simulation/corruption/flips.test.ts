@@ -117,7 +117,7 @@ async function runWithRestart(seed: number, notes: string[]): Promise<void> {
   const startOffset = isCompacted ? 0 : world.batches(1)[7]!.offset;
   for (const id of [1, 2]) {
     const replica = await world.replica(id);
-    replica.log.deleteRecordsBefore(startOffset);
+    replica.log.retention.deleteRecordsBefore(startOffset);
     replica.logChanged('start');
   }
   const expected = new Map([...world.committed].filter(([offset]) => offset >= startOffset));

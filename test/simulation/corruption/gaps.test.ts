@@ -122,7 +122,7 @@ test('retention causes no warning if the leader epochs and the checkpoint of the
   const { cluster } = world;
   for (const id of [1, 2]) {
     const { log } = await world.replica(id);
-    await cluster.finish(completed((done) => log.applyRetention(cluster.clock.wallMs() + 70_000, done)));
+    await cluster.finish(completed((done) => log.retention.apply(cluster.clock.wallMs() + 70_000, done)));
   }
   const startOffset = (await world.replica(1)).log.logEndOffset;
   await world.write(['late']);
@@ -136,7 +136,7 @@ test('retention causes no warning if the leader epochs and the checkpoint of the
   assert.deepEqual(await world.scrub(1), []);
   const messages = spies.flatMap(({ mock }) => mock.calls.map(({ arguments: [, message] }) => message));
   assert.deepEqual(messages, []);
-  await cluster.finish(completed((done) => log.applyRetention(cluster.clock.wallMs(), done)));
+  await cluster.finish(completed((done) => log.retention.apply(cluster.clock.wallMs(), done)));
   assert.equal(world.files(1, /leader-epoch-checkpoint$/).length, 1);
 });
 
@@ -219,7 +219,7 @@ for (const [name, damage] of Object.entries(timeIndexDamages)) {
     const [path, index] = world.files(1, /\.timeindex$/)[0]!;
     await world.restartWith(1, (files) => (files[path] = damage(index)));
     const { log } = await world.replica(1);
-    const retain = (nowMs: number) => cluster.finish(promised<number>((done) => log.applyRetention(nowMs, done)));
+    const retain = (nowMs: number) => cluster.finish(promised<number>((done) => log.retention.apply(nowMs, done)));
     assert.equal(await retain(cluster.clock.wallMs()), 0);
     await cluster.run(300);
     assert.equal(await retain(cluster.clock.wallMs() + 3000), 2);
@@ -246,10 +246,10 @@ test('a segment that cannot be repaired expires with the next one', async () => 
   const { offset } = world.batches(1).find((batch) => batch.path === path)!;
   await world.restartWith(1, (files) => delete files[path]);
   const { log } = await world.replica(1);
-  await cluster.finish(completed((done) => log.applyRetention(cluster.clock.wallMs(), done)));
+  await cluster.finish(completed((done) => log.retention.apply(cluster.clock.wallMs(), done)));
   assert.match((await world.scrub(1)).join(), new RegExp(`^${offset}-\\d+ lost$`));
   assert.equal((await cluster.fetchAndWait(1, 0, offset, '')).errorCode, errorCode.CORRUPT_MESSAGE);
-  await cluster.finish(completed((done) => log.applyRetention(cluster.clock.wallMs() + 70_000, done)));
+  await cluster.finish(completed((done) => log.retention.apply(cluster.clock.wallMs() + 70_000, done)));
   assert.equal(log.logStartOffset, log.logEndOffset);
   assert.deepEqual(await world.scrub(1), []);
 });

@@ -66,7 +66,7 @@ async function startRepair() {
   await cluster.run(50);
   const replica = await world.replica(1);
   await world.ask(1, { start: { topics: null, bytesPerSecond: 0 } });
-  await cluster.until(() => replica.log.isUnderRepair, 'the repair begins');
+  await cluster.until(() => replica.log.lifecycle.isUnderRepair, 'the repair begins');
   return { world, cluster, replica };
 }
 
@@ -75,7 +75,7 @@ test('a crash at any moment of a repair loses nothing, and the next scrub comple
   for (let delayMs = 0; ; delayMs++) {
     const { world, cluster, replica } = await startRepair();
     await cluster.run(delayMs);
-    if (!replica.log.isUnderRepair) break;
+    if (!replica.log.lifecycle.isUnderRepair) break;
     cluster.kill(1);
     if (world.files(1, /\.(cleaned|swap)$/).length > 0) interruptedRewrites++;
     await cluster.restart(1);
@@ -92,6 +92,6 @@ test('a replica is not handed to another shard until its repair has ended', asyn
   const { cluster, replica } = await startRepair();
   const { row } = replica.identity;
   const { handoff } = cluster.nodes.get(1)!.shards.find(({ replicas }) => replicas.isLive(row))!.replicas;
-  for (; replica.log.isUnderRepair; await cluster.run(1)) assert.equal(handoff.readinessOf(row), 'pinned');
+  for (; replica.log.lifecycle.isUnderRepair; await cluster.run(1)) assert.equal(handoff.readinessOf(row), 'pinned');
   await cluster.until(() => handoff.readinessOf(row) === 'ready', 'the replica may move');
 });

@@ -145,8 +145,8 @@ test('segments that are compacted or deleted during a scrub are not reported', a
     await compacted;
     const scrubbed = world.scrub(1);
     await cluster.run(2);
-    log.deleteRecordsBefore(45);
-    await cluster.finish(completed((done) => log.applyRetention(cluster.clock.wallMs(), done)));
+    log.retention.deleteRecordsBefore(45);
+    await cluster.finish(completed((done) => log.retention.apply(cluster.clock.wallMs(), done)));
     assert.deepEqual(await scrubbed, []);
     assert.equal((await world.ask(1)).pass!.skippedLogs, 0);
   }

@@ -103,7 +103,7 @@ function responseOf(partition: Partition | undefined, kind: ListedKind): string 
   if (partition.role !== 'leader' || partition.isEndUncertain || consumerError(partition) !== 0) return 'an error';
   const { log, leaderEpoch } = partition;
   const offset = log[kind];
-  return textOf({ offset, leaderEpoch: kind === 'logStartOffset' ? log.epochForOffset(offset) : leaderEpoch });
+  return textOf({ offset, leaderEpoch: kind === 'logStartOffset' ? log.epochs.forOffset(offset) : leaderEpoch });
 }
 
 function textOf({ offset, leaderEpoch }: ListedOffset): string {

@@ -72,6 +72,6 @@ export async function cleanTestLog(
 ): Promise<CleaningReport & { readonly plan: CleaningPlan }> {
   log.setHighWatermark(log.logEndOffset);
   await new Promise<void>((resolve, reject) => log.flush((error) => (error === null ? resolve() : reject(error))));
-  const plan = await promised<CleaningPlan>((done) => log.planCleaning(nowMs, done));
-  return new Promise((resolve) => log.clean(plan, settings, jobs, (report) => resolve({ ...report, plan })));
+  const plan = await promised<CleaningPlan>((done) => log.cleaner.plan(nowMs, done));
+  return new Promise((resolve) => log.cleaner.clean(plan, settings, jobs, (report) => resolve({ ...report, plan })));
 }

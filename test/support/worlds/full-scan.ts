@@ -105,7 +105,8 @@ export class FullScan {
   private missIn(partition: Partition | undefined, cached: FetchPartition, reader: FetchReader): string | undefined {
     if (partition?.isOnline !== true) return 'has no open replica';
     // A change is announced only when its disk operation completes, and a disk failure only at the next tick.
-    if (!partition.isQuiescent || !partition.log.isExportable || !partition.disk!.isOnline()) return undefined;
+    if (!partition.isQuiescent || !partition.log.lifecycle.isExportable || !partition.disk!.isOnline())
+      return undefined;
     this.comparedCount += 1;
     const fresh = {} as FetchPartition;
     writeEntry(words, 0, cached);

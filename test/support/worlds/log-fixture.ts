@@ -139,16 +139,18 @@ export async function readFrom(
   maxBytes = 1 << 20,
   upToOffset = log.logEndOffset,
 ): Promise<{ bytes: Uint8Array; nextOffset: number } | 'out-of-range'> {
-  const location = await promised<ReadLocation>((done) => log.locate(offset, maxBytes, upToOffset, true, done));
+  const location = await promised<ReadLocation>((done) => log.reader.locate(offset, maxBytes, upToOffset, true, done));
   if (location.status === 'out-of-range') return 'out-of-range';
   if (location.status === 'empty') return { bytes: new Uint8Array(0), nextOffset: offset };
   let target = new Uint8Array(location.lengthBytes);
-  let result = await promised<ReadResult>((done) => log.readInto(location, target, done));
+  let result = await promised<ReadResult>((done) => log.reader.readInto(location, target, done));
   while (result.requiredBytes > 0) {
     const { requiredBytes } = result;
-    const again = await promised<ReadLocation>((done) => log.locate(offset, requiredBytes, upToOffset, true, done));
+    const again = await promised<ReadLocation>((done) =>
+      log.reader.locate(offset, requiredBytes, upToOffset, true, done),
+    );
     target = new Uint8Array(again.lengthBytes);
-    result = await promised((done) => log.readInto(again, target, done));
+    result = await promised((done) => log.reader.readInto(again, target, done));
   }
   return { bytes: target.subarray(0, result.lengthBytes), nextOffset: result.nextOffset };
 }

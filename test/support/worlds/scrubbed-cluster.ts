@@ -195,7 +195,7 @@ export class ScrubbedCluster {
       const read = await this.cluster.finish(readFrom(log, offset, 300));
       assert.ok(read !== 'out-of-range' && read.nextOffset > offset, `node ${id} has nothing at ${offset}`);
       const aborted = await this.cluster.finish(
-        promised<AbortedTransaction[]>((done) => log.abortedTransactions(offset, read.nextOffset, done)),
+        promised<AbortedTransaction[]>((done) => log.lookup.abortedTransactions(offset, read.nextOffset, done)),
       );
       for (const batch of splitBatches(read.bytes)) {
         assert.ok(view.isIntactBatch(batch, 0, batch.length, checksum));

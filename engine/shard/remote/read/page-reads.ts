@@ -222,7 +222,7 @@ export class PageReads {
     if (page.upTo <= read.offset) this.onRejected(read, 'busy');
     else if (page.markersFrom < 0) this.storePage(read, page);
     else {
-      log.abortedTransactions(page.markersFrom, page.upTo, (error, local) => {
+      log.lookup.abortedTransactions(page.markersFrom, page.upTo, (error, local) => {
         if (!this.isCurrent(read)) this.end(read);
         // Local retention has deleted markers meanwhile, which the next try finds in the tier.
         else if (log.localLogStartOffset > page.markersFrom || log !== read.partition.log)
@@ -342,5 +342,13 @@ function boundOf({ log }: Partition, readsCommitted: boolean): number {
 export function requestingLog({ identity, log }: Partition): RequestingLog {
   const { topic, topicId, partition } = identity;
   const { logStartOffset, localLogStartOffset, logEndOffset } = log;
-  return { topic, topicId, partition, logStartOffset, localLogStartOffset, logEndOffset, epochs: [...log.epochs] };
+  return {
+    topic,
+    topicId,
+    partition,
+    logStartOffset,
+    localLogStartOffset,
+    logEndOffset,
+    epochs: [...log.epochs.entries],
+  };
 }

@@ -134,7 +134,7 @@ export class ShardReads implements ReplicaTier {
   private lookUpTime(lookUp: LookUp): void {
     const { partition, timestampMs } = lookUp;
     const { log } = partition;
-    log.lookUpOffset(timestampMs, (error, local) => {
+    log.lookup.offsetFor(timestampMs, (error, local) => {
       if (error !== null) {
         if (partition.hasLeft(log, error)) this.tryLookUp(lookUp);
         else lookUp.end(partition.readFailed(error));
@@ -170,5 +170,5 @@ function tierEnd({ partition: { log }, timestampMs }: LookUp, highestOffset: num
   const isLast = timestampMs === lookupTimestamp.latestTiered;
   if (highestOffset < 0 && (isLast || log.logStartOffset < log.localLogStartOffset)) return noSuchOffset;
   const offset = isLast ? highestOffset : Math.max(highestOffset + 1, log.logStartOffset);
-  return { offset, timestampMs: -1, leaderEpoch: log.epochForOffset(offset) };
+  return { offset, timestampMs: -1, leaderEpoch: log.epochs.forOffset(offset) };
 }

@@ -78,7 +78,7 @@ export async function assertLogIs(log: PartitionLog, model: LogModel, random: Se
   assert.equal(read.length, model.batches.length, 'number of batches');
   for (let i = 0; i < read.length; i++) {
     assert.deepEqual(read[i], model.batches[i], `batch ${i}`);
-    const epoch = log.epochForOffset(Math.max(batchBaseOffset(read[i], 0), log.logStartOffset));
+    const epoch = log.epochs.forOffset(Math.max(batchBaseOffset(read[i], 0), log.logStartOffset));
     assert.equal(epoch, batchPartitionLeaderEpoch(read[i], 0), 'leader epoch');
   }
   await assertRandomReads(log, model, random);
@@ -119,11 +119,11 @@ async function assertRandomReads(log: PartitionLog, model: LogModel, random: See
 async function assertLookUps(log: PartitionLog, model: LogModel, random: SeededRandom): Promise<void> {
   for (let i = 0; i < 3; i++) {
     const timestampMs = 1_000_000 + random.below(3000);
-    const found = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
+    const found = await promised<OffsetAndTimestamp>((done) => log.lookup.offsetFor(timestampMs, done));
     const { offset, timestampMs: foundMs } = found;
     assert.deepEqual({ offset, timestampMs: foundMs }, model.firstAtOrAfter(timestampMs), `lookup at ${timestampMs}`);
   }
-  const greatest = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(-3, done));
+  const greatest = await promised<OffsetAndTimestamp>((done) => log.lookup.offsetFor(-3, done));
   const readable = model.batches.map((batch) => batchMaxTimestamp(batch, 0));
   if (readable.length > 0 && model.logStartOffset === batchBaseOffset(model.batches[0], 0)) {
     const max = Math.max(...readable);

@@ -43,7 +43,7 @@ for (const magic of [0, 1] as const) {
         }
         assert.deepEqual(Buffer.concat(found), Buffer.concat(batches), `reads of ${maxBytes} bytes`);
       }
-      assert.equal(log.latestEpoch, 2);
+      assert.equal(log.epochs.latest, 2);
       assert.equal(await appendTo(log, { partitionLeaderEpoch: 3 }), 105);
       await completed((done) => log.close(done));
     }
@@ -60,7 +60,7 @@ for (const magic of [0, 1] as const) {
       assert.ok(read !== 'out-of-range');
       const wanted = batches.find((batch) => storedLastOffset(batch, 0) >= offset)!;
       assert.deepEqual(Buffer.from(read.bytes), Buffer.from(wanted), `offset ${offset}`);
-      const at = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(1_000_000 + offset, done));
+      const at = await promised<OffsetAndTimestamp>((done) => log.lookup.offsetFor(1_000_000 + offset, done));
       assert.equal(at.offset, magic === 0 ? 100 : offset);
     }
   });

@@ -82,7 +82,7 @@ class Run {
     else if (dice < 72) await this.retain();
     else if (dice < 76) {
       const offset = model.logStartOffset + random.below(log.logEndOffset - model.logStartOffset + 1);
-      log.deleteRecordsBefore(offset);
+      log.retention.deleteRecordsBefore(offset);
       model.startAt(log.logStartOffset);
     } else if (dice < 82) {
       const offset = model.logStartOffset + random.below(model.endOffset - model.logStartOffset + 1);
@@ -101,7 +101,7 @@ class Run {
     const { random, log, fixture, model } = this;
     if (random.oneIn(2)) fixture.clock.advance(random.below(4000));
     log.setConfig({ ...fixtureConfig(this.config), retentionBytes: random.oneIn(2) ? random.below(5000) : -1 });
-    await promised<number>((done) => log.applyRetention(fixture.clock.nowMs, done));
+    await promised<number>((done) => log.retention.apply(fixture.clock.nowMs, done));
     model.startAt(log.logStartOffset);
     if (random.oneIn(2)) fixture.clock.advance(60_000);
   }

@@ -53,7 +53,7 @@ for (const [name, options] of [
     const again = await openTestLog(disk.copy(options), fixture, { cleanShutdown: false });
     assert.equal(again.logEndOffset, 60);
     assert.equal(again.segmentCount, log.segmentCount);
-    assert.equal(again.latestEpoch, 0);
+    assert.equal(again.epochs.latest, 0);
     await appendTo(again);
     const response = await readFrom(again, 59);
     assert.ok(response !== 'out-of-range' && response.nextOffset === 61);

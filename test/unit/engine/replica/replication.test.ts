@@ -223,8 +223,8 @@ test('a former leader truncates its unreplicated records when it returns as a fo
     const { log } = node.partition(clusterTopic, 0);
     assert.equal(log.logEndOffset, 5);
     assert.equal(log.highWatermark, 5);
-    assert.deepEqual(log.endOffsetFor(0), { epoch: 0, endOffset: 2 });
-    assert.equal(log.latestEpoch, 1);
+    assert.deepEqual(log.epochs.endOffsetFor(0), { epoch: 0, endOffset: 2 });
+    assert.equal(log.epochs.latest, 1);
   }
 });
 
@@ -271,7 +271,7 @@ test("a follower that is behind the leader's log start offset resumes from that 
   assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 6 })))?.errorCode, 0);
   // Advance the log start offset, as DeleteRecords does.
   const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
-  assert.ok(leader.log.deleteRecordsBefore(8));
+  assert.ok(leader.log.retention.deleteRecordsBefore(8));
   leader.logChanged('start');
   await cluster.restart(3);
   await cluster.until(() => cluster.state(0).isr.length === 3, 'the follower is in sync again');

@@ -67,7 +67,7 @@ test('a partition that is in use, or has an open transaction, stays open', async
   first!.log.stage(open, 0, open.length);
   first!.log.submit(() => {});
   await group.settle();
-  assert.equal(first!.log.hasOpenTransaction, true);
+  assert.equal(first!.log.producers.hasOpenTransaction, true);
   for (let minute = 0; minute < 7; minute++) {
     await touchAll(group, second!.identity.partition, second!.identity.partition + 1);
     await advanceTime(group, 60_000);

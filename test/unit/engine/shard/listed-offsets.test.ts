@@ -151,7 +151,7 @@ function changesOf(world: World, random: SeededRandom): Record<string, () => unk
     transactAgain: transact,
     replicate,
     deleteRecords: () => world.partition.deleteRecordsBefore(world.partition.log.highWatermark - 1, 0, () => {}),
-    retention: () => world.partition.log.applyRetention(0, () => world.partition.logChanged('start')),
+    retention: () => world.partition.log.retention.apply(0, () => world.partition.logChanged('start')),
     newEpoch: () => world.setState(random.oneIn(2) ? [1] : [1, 2]),
     newReplicas: () => world.setState(random.oneIn(2) ? [1] : [1, 2], world.leaderEpoch),
     apply: () => world.applyState(),
@@ -186,7 +186,7 @@ test('in random histories, a client always gets what the owner responds', async 
 test('the earliest offset advances as soon as retention begins to delete segments', async () => {
   const world = await listedWorld();
   world.disk.kinds.add('rename');
-  world.partition.log.applyRetention(0, () => world.partition.logChanged('start'));
+  world.partition.log.retention.apply(0, () => world.partition.logChanged('start'));
   await world.group.settle();
   assert.ok(world.disk.held.length > 0 && world.partition.log.logStartOffset > 0);
   for (let count = 0; count < 2; count++) await world.compare({ timestampMs: earliest });
@@ -196,8 +196,8 @@ test('the epoch of the earliest offset follows epochs that are restored from the
   const world = new World();
   world.setState([1], 5);
   await world.list();
-  world.partition.log.withdrawEpoch();
-  world.partition.log.prependEpochs([{ epoch: 3, startOffset: 0 }]);
+  world.partition.log.epochs.withdraw();
+  world.partition.log.epochs.prepend([{ epoch: 3, startOffset: 0 }]);
   assert.deepEqual((await world.compare({ timestampMs: earliest })).result, [0, 0, 3]);
 });
 

@@ -22,7 +22,7 @@ test('write callbacks still run if the log is retired during a write with flush.
   const responses: Parameters<Finished>[0][] = [];
   stage(log);
   log.submit((error) => responses.push(error));
-  const retired = promised<string | null>((done) => log.retire('0'.repeat(32), done));
+  const retired = promised<string | null>((done) => log.lifecycle.retire('0'.repeat(32), done));
   held.shift()!();
   assert.equal(await retired, `topic-0.${'0'.repeat(32)}-delete`);
   assert.deepEqual(

@@ -33,10 +33,10 @@ test('a flush has a low priority only if neither a request nor flush.messages wa
 test('retention names the limit that made it delete', async () => {
   const reasonFor = async (config: Partial<LogConfig>, startOffset = 0) => {
     const { log } = await openStored(await storedLog(), { config });
-    log.deleteRecordsBefore(startOffset);
-    log.setHighestTieredOffset(7);
-    assert.equal(await promised((done) => log.applyRetention(6000, done)), 1);
-    return log.deletionReason;
+    log.retention.deleteRecordsBefore(startOffset);
+    log.retention.setHighestTieredOffset(7);
+    assert.equal(await promised((done) => log.retention.apply(6000, done)), 1);
+    return log.retention.lastDeletion.deletionReason;
   };
   const bytes = 6 * batchBytes;
   assert.equal(await reasonFor({ retentionMs: 1000 }), 'retention.ms=1000');
@@ -52,8 +52,8 @@ test('retention does not name a disabled time limit, although it knows that the 
   const log = await openTestLog(new SimulatedDisk(), logFixture(), { config });
   for (let count = 0; count < 10; count++) await appendTo(log, { timestampMs: 1000 });
   log.setHighWatermark(log.logEndOffset);
-  assert.equal(await promised((done) => log.applyRetention(1e12, done)), 1);
-  assert.equal(log.deletionReason, `retention.bytes=${retentionBytes}`);
+  assert.equal(await promised((done) => log.retention.apply(1e12, done)), 1);
+  assert.equal(log.retention.lastDeletion.deletionReason, `retention.bytes=${retentionBytes}`);
 });
 
 test('after DeleteRecords has removed the latest record, only its segment is scanned for the next latest', async () => {
@@ -64,8 +64,8 @@ test('after DeleteRecords has removed the latest record, only its segment is sca
     return null;
   };
   const { log } = await openStored(files, {}, { fault });
-  log.deleteRecordsBefore(1);
+  log.retention.deleteRecordsBefore(1);
   read.clear();
-  const found = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(lookupTimestamp.maxTimestamp, done));
+  const found = await promised<OffsetAndTimestamp>((done) => log.lookup.offsetFor(lookupTimestamp.maxTimestamp, done));
   assert.deepEqual([found.offset, found.timestampMs, [...read]], [2, 8000, [pathOf(0)]]);
 });

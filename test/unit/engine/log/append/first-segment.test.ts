@@ -48,7 +48,7 @@ test('an empty log at offset 0 has no files', async () => {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture());
   await completed((done) => log.truncateFully(0, done));
-  await completed((done) => log.storeStartOffset(done));
+  await completed((done) => log.lifecycle.storeStartOffset(done));
   assert.deepEqual(Object.keys(disk.contents()), []);
 });
 

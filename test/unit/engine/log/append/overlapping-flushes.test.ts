@@ -86,7 +86,9 @@ class Run {
     }
     const producers = new ProducerState(10);
     const aborted = kept.map((batch) => producers.apply(batch, 0)).filter((each) => each !== null);
-    const known = await promised<AbortedTransaction[]>((done) => again.abortedTransactions(0, logEndOffset, done));
+    const known = await promised<AbortedTransaction[]>((done) =>
+      again.lookup.abortedTransactions(0, logEndOffset, done),
+    );
     assert.deepEqual(known, aborted);
   }
 }

@@ -16,10 +16,10 @@ for (const [epoch, verdict] of [
     const log = await openTestLog(disk, logFixture());
     await appendTo(log, { ...producer, partitionLeaderEpoch: 3 });
     await appendTo(log, { partitionLeaderEpoch: epoch });
-    assert.equal(log.checkProducer(testBatch(producer), 0, 'client'), verdict);
+    assert.equal(log.producers.check(testBatch(producer), 0, 'client'), verdict);
     await completed((done) => log.flush(done));
     const recovered = await openTestLog(disk.crash(), logFixture());
     assert.equal(recovered.logEndOffset, 2);
-    assert.equal(recovered.checkProducer(testBatch(producer), 0, 'client'), verdict);
+    assert.equal(recovered.producers.check(testBatch(producer), 0, 'client'), verdict);
   });
 }

@@ -40,7 +40,7 @@ async function reopenedAfter(batches: readonly TestBatch[], config: Partial<LogC
 async function retry(log: PartitionLog, batch: TestBatch): Promise<number | string> {
   const bytes = testBatch(batch);
   await promised((done) => log.recallBatches(bytes, 0, done));
-  const verdict = log.checkProducer(bytes, 0, 'client');
+  const verdict = log.producers.check(bytes, 0, 'client');
   return verdict === 'duplicate' ? log.producers.duplicateBaseOffset : verdict;
 }
 

@@ -123,14 +123,14 @@ class LogScenario {
   async #clean(): Promise<void> {
     const [random, log, disk] = [this.#random, this.#log, this.#disk];
     const { clock } = this.#fixture;
-    const plan = await promised<CleaningPlan>((done) => log.planCleaning(clock.nowMs, done));
+    const plan = await promised<CleaningPlan>((done) => log.cleaner.plan(clock.nowMs, done));
     const jobs = jobsOver(disk, {
       request: (asked) => ({ ...asked, segmentBytes: random.oneIn(2) ? 1 : 2000 }),
       beforeReplace: () => (random.oneIn(4) && log === this.#log ? this.#delete() : undefined),
     });
     const settings = { ...testSettings, mapBytes: random.oneIn(3) ? 24 * 12 : 1 << 16 };
     if (plan.isDue) {
-      const cleaning = new Promise((resolve) => log.clean(plan, settings, jobs, resolve));
+      const cleaning = new Promise((resolve) => log.cleaner.clean(plan, settings, jobs, resolve));
       if (random.oneIn(3)) await this.#delete();
       await cleaning;
     }
@@ -140,9 +140,9 @@ class LogScenario {
   async #delete(): Promise<void> {
     const log = this.#log;
     if (this.#random.oneIn(2)) {
-      log.deleteRecordsBefore(Math.min(log.highWatermark, log.logStartOffset + this.#random.below(20)));
+      log.retention.deleteRecordsBefore(Math.min(log.highWatermark, log.logStartOffset + this.#random.below(20)));
     }
-    await promised<number>((done) => log.applyRetention(this.#fixture.clock.nowMs, done));
+    await promised<number>((done) => log.retention.apply(this.#fixture.clock.nowMs, done));
   }
 
   /** Truncates as a follower does: never committed records, and only for a new leader. */
@@ -210,7 +210,7 @@ class LogScenario {
   async #checkCommitted(): Promise<void> {
     const { logStartOffset, lastStableOffset } = this.#log;
     const coming = await promised<AbortedTransaction[]>((done) =>
-      this.#log.abortedTransactions(logStartOffset, lastStableOffset, done),
+      this.#log.lookup.abortedTransactions(logStartOffset, lastStableOffset, done),
     );
     coming.sort((a, b) => a.firstOffset - b.firstOffset);
     const aborting = new Set<number>();

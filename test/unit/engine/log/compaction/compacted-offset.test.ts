@@ -29,7 +29,7 @@ async function compactedOffsetOf(...entries: Entry[]): Promise<number> {
     await completed((done) => log.submit(done));
   }
   assert.equal((await cleanTestLog(log, jobsOver(disk), nowMs)).status, 'cleaned');
-  return log.compactedOffset;
+  return log.cleaner.compactedOffset;
 }
 
 test('a log is compacted only up to the end of the cleaned section, if no transaction crosses that end', async () => {

@@ -84,7 +84,7 @@ async function filledLog(
 }
 
 const planOf = (log: PartitionLog, nowMs: number): Promise<CleaningPlan> =>
-  promised<CleaningPlan>((done) => log.planCleaning(nowMs, done));
+  promised<CleaningPlan>((done) => log.cleaner.plan(nowMs, done));
 
 const strays = (disk: SimulatedDisk): string[] =>
   Object.keys(disk.contents()).filter((name) => /\.(cleaned|swap)$/.test(name));
@@ -130,7 +130,7 @@ test('reads, lookups and appends continue while segments are replaced', async ()
         reads++;
       }
       const timestampMs = 1_000_000 + random.below(5000);
-      const found = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
+      const found = await promised<OffsetAndTimestamp>((done) => log.lookup.offsetFor(timestampMs, done));
       assert.ok(found.offset >= 0 && found.timestampMs >= timestampMs);
       await new Promise((resolve) => setImmediate(resolve));
     }
@@ -199,8 +199,8 @@ test('segments that retention deletes during a cleaning are skipped', async () =
   const beforeReplace = async (): Promise<void> => {
     if (isDeleted) return;
     isDeleted = true;
-    log.deleteRecordsBefore(15);
-    await promised<number>((done) => log.applyRetention(fixture.clock.nowMs, done));
+    log.retention.deleteRecordsBefore(15);
+    await promised<number>((done) => log.retention.apply(fixture.clock.nowMs, done));
   };
   const settings = { ...testSettings };
   const request = (asked: Parameters<NonNullable<Parameters<typeof jobsOver>[1] & object>['request'] & object>[0]) => ({
@@ -222,8 +222,8 @@ test('if retention deletes a segment during a merge, the other segments are clea
   const beforeReplace = async (): Promise<void> => {
     if (isDeleted) return;
     isDeleted = true;
-    log.deleteRecordsBefore(10);
-    assert.equal(await promised<number>((done) => log.applyRetention(fixture.clock.nowMs, done)), 1);
+    log.retention.deleteRecordsBefore(10);
+    assert.equal(await promised<number>((done) => log.retention.apply(fixture.clock.nowMs, done)), 1);
   };
   const inThrees: JobHooks['request'] = (asked) => ({ ...asked, segmentBytes: 3000 });
   await cleanTestLog(log, jobsOver(disk, { beforeReplace, request: inThrees }), fixture.clock.nowMs);
@@ -266,8 +266,8 @@ test("committed records survive when retention deletes their producer's earlier 
   const cleaning = cleanTestLog(log, jobsOver(disk), fixture.clock.nowMs);
   await new Promise((resolve) => setImmediate(resolve));
   isSlow = false;
-  log.deleteRecordsBefore(20);
-  const deleting = promised<number>((done) => log.applyRetention(fixture.clock.nowMs, done));
+  log.retention.deleteRecordsBefore(20);
+  const deleting = promised<number>((done) => log.retention.apply(fixture.clock.nowMs, done));
   readIndex!();
   assert.ok((await deleting) > 0);
   assert.equal((await cleaning).status, 'cleaned');
@@ -402,7 +402,7 @@ test('a log that was closed, or whose topic was deleted, has nothing to clean', 
   await completed((done) => log.close(done));
   const changes = { ...config, maxCompactionLagMs: 10_000 };
   for (const end of [
-    (again: PartitionLog) => completed((done) => again.retire('0'.repeat(32), done)),
+    (again: PartitionLog) => completed((done) => again.lifecycle.retire('0'.repeat(32), done)),
     (again: PartitionLog) => completed((done) => again.close(done)),
   ]) {
     const again = await openTestLog(disk.copy(), fixture, { config: changes, highWatermark: 60 });
@@ -415,10 +415,10 @@ test('one cleaning of a log runs at a time', async () => {
   const { disk, fixture, log } = await filledLog();
   const plan = await planOf(log, fixture.clock.nowMs);
   const clean = (): Promise<CleaningReport> =>
-    new Promise((resolve) => log.clean(plan, testSettings, jobsOver(disk), resolve));
+    new Promise((resolve) => log.cleaner.clean(plan, testSettings, jobsOver(disk), resolve));
   const [first, second] = await Promise.all([clean(), clean()]);
   assert.deepEqual([first!.status, second!.status], ['cleaned', 'stopped']);
-  assert.equal(log.isIdle, true);
+  assert.equal(log.lifecycle.isIdle, true);
 });
 
 test('a log whose records all have timestamp 0 is cleaned, even after it was reopened', async () => {
@@ -453,8 +453,8 @@ test('a log whose sealed segments are not durable yet is checked again without n
 test('a log is not idle while it is being cleaned, so it is neither closed nor passed to another shard', async () => {
   const { disk, fixture, log } = await filledLog();
   const during: boolean[] = [];
-  const beforeReplace = async () => void during.push(log.isIdle || log.isExportable);
+  const beforeReplace = async () => void during.push(log.lifecycle.isIdle || log.lifecycle.isExportable);
   assert.equal((await cleanTestLog(log, jobsOver(disk, { beforeReplace }), fixture.clock.nowMs)).status, 'cleaned');
   assert.deepEqual(new Set(during), new Set([false]));
-  assert.equal(log.isIdle, true);
+  assert.equal(log.lifecycle.isIdle, true);
 });

@@ -42,7 +42,7 @@ test('the stray log of a power failure claims nothing, and is deleted once its b
   assert.deepEqual(stateOf(first), { hasStray: true, isListed: true, claimCount: 0 });
   const second = await reopened(first);
   await copy(second.log, rest);
-  await second.log.forRepair().settleStrays(() => false);
+  await second.log.repair.settleStrays(() => false);
   assert.deepEqual(stateOf(second), deleted);
 });
 
@@ -52,7 +52,7 @@ test('it is reported if the log lacks a batch, unless that was uncommitted at th
     const first = await openStored(files, crashed);
     const opened = restarts ? await reopened(first) : first;
     await copy(opened.log, rest.subarray(0, -batchBytes));
-    await opened.log.forRepair().settleStrays(() => isUncommitted);
+    await opened.log.repair.settleStrays(() => isUncommitted);
     return stateOf(opened);
   };
   assert.deepEqual(
@@ -66,7 +66,7 @@ test('it is reported if the log has other records at the same offsets and epochs
   const opened = await openStored(files, crashed);
   rest[2 * batchBytes + batchLayout.crc] ^= 1;
   await copy(opened.log, rest);
-  await opened.log.forRepair().settleStrays(() => true);
+  await opened.log.repair.settleStrays(() => true);
   assert.deepEqual(stateOf(opened), reported);
 });
 
@@ -79,7 +79,7 @@ test('it is deleted if the leader has compacted its batches meanwhile', async ()
   const { files, rest } = await logWithHole();
   const opened = await openStored(files, { ...crashed, config: { cleanupCompact: true } });
   await copy(opened.log, rest.subarray(-batchBytes));
-  await opened.log.forRepair().settleStrays(() => false);
+  await opened.log.repair.settleStrays(() => false);
   assert.deepEqual(stateOf(opened), deleted);
 });
 
@@ -97,7 +97,7 @@ async function caughtUpLog(onRead: (log: PartitionLog) => Fault | null): Promise
 
 test('it is kept and reported if it cannot be read', async () => {
   const opened = await caughtUpLog(() => ({ code: 'EIO' }));
-  await opened.log.forRepair().settleStrays(() => true);
+  await opened.log.repair.settleStrays(() => true);
   assert.deepEqual(stateOf(opened), reported);
 });
 
@@ -105,7 +105,7 @@ test('it stays listed without a claim if its comparison fails because of a bug, 
   const undecided = { hasStray: true, isListed: true, claimCount: 0 };
   const faulty = await caughtUpLog(() => assert.fail('a bug'));
   await assert.rejects(
-    faulty.log.forRepair().settleStrays(() => true),
+    faulty.log.repair.settleStrays(() => true),
     /a bug/,
   );
   assert.deepEqual(stateOf(faulty), undecided);
@@ -114,7 +114,7 @@ test('it stays listed without a claim if its comparison fails because of a bug, 
     return { code: 'EIO' };
   });
   await assert.rejects(
-    closed.log.forRepair().settleStrays(() => true),
+    closed.log.repair.settleStrays(() => true),
     { code: 'EIO' },
   );
   assert.deepEqual(stateOf(closed), undecided);

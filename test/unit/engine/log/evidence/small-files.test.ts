@@ -21,9 +21,9 @@ for (const name of [expectedEndFileName, recoveredStraysFileName, uncleanEpochFi
 
 test('every epoch may have been unclean if the checkpoint files were deleted after a clean shutdown', async () => {
   const { log, disk } = await openStored(without(await storedLog(), epochFile), { replicaCount: 3 });
-  assert.ok(log.uncleanEpochs.unclean > log.latestEpoch);
+  assert.ok(log.evidence.uncleanEpochs.unclean > log.epochs.latest);
   const reopened = await openStored(disk.crash().contents(), { replicaCount: 3, cleanShutdown: false });
-  assert.deepEqual(reopened.log.uncleanEpochs, log.uncleanEpochs);
+  assert.deepEqual(reopened.log.evidence.uncleanEpochs, log.evidence.uncleanEpochs);
 });
 
 test('a missing leader-epoch-checkpoint means no unclean epoch after a crash, or for a sole or empty replica', async () => {
@@ -33,13 +33,13 @@ test('a missing leader-epoch-checkpoint means no unclean epoch after a crash, or
     { replicaCount: 1 },
     { replicaCount: 3, logStartOffset: 10 },
   ];
-  for (const options of cases) assert.equal((await openStored(files, options)).log.uncleanEpochs.unclean, -1);
+  for (const options of cases) assert.equal((await openStored(files, options)).log.evidence.uncleanEpochs.unclean, -1);
 });
 
 test('unclean epochs that are on disk stay as they are if the leader epochs are deleted', async () => {
   const noted = { [`topic-0/${uncleanEpochFileName}`]: new TextEncoder().encode('0\n-1\n0\n') };
   const { log } = await openStored({ ...without(await storedLog(), epochFile), ...noted }, { replicaCount: 3 });
-  assert.deepEqual(log.uncleanEpochs, { unclean: -1, unverified: 0 });
+  assert.deepEqual(log.evidence.uncleanEpochs, { unclean: -1, unverified: 0 });
 });
 
 test('a corrupt list of stray logs causes one warning, and is removed', async () => {
@@ -52,5 +52,5 @@ test('a corrupt list of stray logs causes one warning, and is removed', async ()
 test('a file of unclean epochs that is longer than 256 bytes is corrupt, whatever it begins with', async () => {
   const bytes = new TextEncoder().encode('0\n-1\n-1\n'.padEnd(257, '\n'));
   const { log } = await openStored({ ...(await storedLog()), [`topic-0/${uncleanEpochFileName}`]: bytes });
-  assert.ok(log.uncleanEpochs.unclean > log.latestEpoch);
+  assert.ok(log.evidence.uncleanEpochs.unclean > log.epochs.latest);
 });

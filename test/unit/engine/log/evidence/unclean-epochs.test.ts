@@ -11,12 +11,13 @@ const anyEpoch = 2 ** 31 - 1;
 async function filesWith(unclean: number, unverified: number) {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture());
-  await completed((done) => log.setUncleanEpochs({ unclean, unverified }, done));
+  await completed((done) => log.evidence.setUncleanEpochs({ unclean, unverified }, done));
   return disk.crashImage({ survives: () => false }).files;
 }
 
 async function epochsIn(options: SimulatedDiskOptions): Promise<number[]> {
-  const { uncleanEpochs } = await openTestLog(new SimulatedDisk(options), logFixture(), { cleanShutdown: false });
+  const { uncleanEpochs } = (await openTestLog(new SimulatedDisk(options), logFixture(), { cleanShutdown: false }))
+    .evidence;
   return [uncleanEpochs.unclean, uncleanEpochs.unverified];
 }
 

@@ -30,7 +30,8 @@ for (const cleanShutdown of [true, false]) {
         });
         const log = await openTestLog(disk, logFixture(), { cleanShutdown, highWatermark: 5 });
         const opened = kinds.length;
-        const { logStartOffset, logEndOffset, highWatermark, latestEpoch, sizeBytes } = log;
+        const { logStartOffset, logEndOffset, highWatermark, sizeBytes } = log;
+        const latestEpoch = log.epochs.latest;
         const state = { logStartOffset, logEndOffset, highWatermark, latestEpoch, sizeBytes };
         const read = await readFrom(log, 0);
         await appendTo(log, { producerId: 1n, producerEpoch: 0, baseSequence: 5 });

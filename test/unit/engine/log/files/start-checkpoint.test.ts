@@ -7,9 +7,9 @@ import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 test('a log that starts at offset 0 waits for no checkpoint, even without segments or with a tier', async () => {
   for (const isTiered of [false, true]) {
     const log = await openTestLog(new SimulatedDisk(), logFixture(), { config: { isTiered } });
-    assert.equal(log.needsStartCheckpoint, false);
+    assert.equal(log.retention.needsStartCheckpoint, false);
     await appendTo(log);
-    assert.equal(log.needsStartCheckpoint, false);
+    assert.equal(log.retention.needsStartCheckpoint, false);
   }
 });
 
@@ -18,9 +18,9 @@ test('a start offset needs a checkpoint if it lies inside a segment, or if the t
     const log = await openTestLog(new SimulatedDisk(), logFixture(), { config: { isTiered } });
     await appendTo(log, { count: 3 });
     log.setHighWatermark(3);
-    log.deleteRecordsBefore(1);
-    assert.equal(log.needsStartCheckpoint, true);
+    log.retention.deleteRecordsBefore(1);
+    assert.equal(log.retention.needsStartCheckpoint, true);
     await completed((done) => log.truncateFully(5, done));
-    assert.equal(log.needsStartCheckpoint, isTiered);
+    assert.equal(log.retention.needsStartCheckpoint, isTiered);
   }
 });

@@ -40,7 +40,10 @@ async function append(log: PartitionLog, count: number): Promise<void> {
 async function assertFinds(log: PartitionLog, offset: number): Promise<void> {
   const read = await readFrom(log, offset, batchBytes);
   assert.equal(read !== 'out-of-range' && read.nextOffset, offset + 1);
-  assert.equal((await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timeOf(offset), done))).offset, offset);
+  assert.equal(
+    (await promised<OffsetAndTimestamp>((done) => log.lookup.offsetFor(timeOf(offset), done))).offset,
+    offset,
+  );
 }
 
 async function close(log: PartitionLog): Promise<void> {
@@ -97,7 +100,7 @@ test('a corrupt index page causes no wrong lookup, and is not uploaded', async (
   await completed((done) => disk.write(disk.file(firstIndex), 8 * 1499 + 7, [Uint8Array.of(1)], done));
   await assertFinds(log, 1500);
   assert.equal(fixture.logger.lines.filter(({ message }) => message.startsWith('an index page')).length, 1);
-  const describe = () => promised<SealedSegment | null>((done) => log.sealedSegments().next(0, done));
+  const describe = () => promised<SealedSegment | null>((done) => log.retention.sealedSegments().next(0, done));
   await assert.rejects(describe(), /will be rebuilt/);
   assert.deepEqual((await describe())?.offsetIndex, expectedIndex(segmentBatches));
 });
@@ -119,7 +122,7 @@ test('paged indexes stay exact through truncations, handoffs, restarts and power
       const { logEndOffset } = log;
       if (random.oneIn(3)) {
         let data!: LogData;
-        await completed((done) => (data = structuredClone(log.export(done))));
+        await completed((done) => (data = structuredClone(log.lifecycle.export(done))));
         log = resumeLog({ disk, ...fixture, topic: 'topic', partition: 0, topicId: testTopicId, config }, data);
       }
       if (random.oneIn(3)) {
@@ -148,7 +151,7 @@ test('the byte count between two offsets is not underestimated when index pages 
   const log = await openTestLog(new SimulatedDisk(), fixtureWith(1), { config });
   await append(log, 5000);
   for (let from = 51; from < 4000; from += 500) {
-    const batches = log.bytesBetween(from, from + 900) / batchBytes;
+    const batches = log.reader.bytesBetween(from, from + 900) / batchBytes;
     assert.ok(batches >= 900 && batches <= 900 + 2 * pageEntries, `${batches} batches from ${from}`);
   }
 });

@@ -58,7 +58,7 @@ test('all aborted transactions are found even if the transaction index exceeds t
   await completed((done) => log.close(done));
   const again = await openTestLog(disk, logFixture(), { config });
   const aborted = await promised<AbortedTransaction[]>((done) =>
-    again.abortedTransactions(0, again.logEndOffset, done),
+    again.lookup.abortedTransactions(0, again.logEndOffset, done),
   );
   assert.equal(aborted.length, count);
 });

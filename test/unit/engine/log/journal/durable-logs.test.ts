@@ -54,7 +54,8 @@ async function recover(files: Files, options: TestJournalOptions = {}, disk = ne
   await journals.recover();
   const names = Object.keys(disk.contents()).filter((name) => name.startsWith('millrace-journal'));
   assert.equal(decodeMetaProperties(disk.contents()['meta.properties']).journals, undefined);
-  const { logEndOffset, expectedEnd } = await openTestLog(disk, fixture, { config, cleanShutdown: false });
+  const { logEndOffset, evidence } = await openTestLog(disk, fixture, { config, cleanShutdown: false });
+  const { expectedEnd } = evidence;
   return { logEndOffset, isInDoubt: expectedEnd !== null, lossCount: journals.lossCount, names };
 }
 
@@ -75,10 +76,13 @@ test('a batch can be replicated before it is durable, but not committed', async 
   await completed((done) => log.write(done));
   await turn();
   log.setHighWatermark(2);
-  assert.deepEqual([log.logEndOffset, log.committableOffset, log.highWatermark, log.isIdle], [2, 1, 1, false]);
+  assert.deepEqual(
+    [log.logEndOffset, log.committableOffset, log.highWatermark, log.lifecycle.isIdle],
+    [2, 1, 1, false],
+  );
   held.pop()!();
   log.setHighWatermark(2);
-  assert.deepEqual([log.committableOffset, log.highWatermark, log.isIdle], [2, 2, true]);
+  assert.deepEqual([log.committableOffset, log.highWatermark, log.lifecycle.isIdle], [2, 2, true]);
 });
 
 test('a journaled append is not acknowledged before the flush of an earlier one', async () => {
@@ -211,7 +215,7 @@ test('the journals of all shards together take at most a sixteenth of the free s
 
 async function durabilityAfterPowerFailure(disk: SimulatedDisk) {
   const crashed = disk.crash({ survives: () => false });
-  return (await openTestLog(crashed, logFixture(), { config, cleanShutdown: false })).durability;
+  return (await openTestLog(crashed, logFixture(), { config, cleanShutdown: false })).evidence.durability;
 }
 
 test('a log is known to be durable after recovery has revoked its entries', async () => {
@@ -219,17 +223,17 @@ test('a log is known to be durable after recovery has revoked its entries', asyn
   await appendTo(log);
   await completed((done) => disk.write(disk.file(segment), 40, [Uint8Array.of(255)], done));
   const recovered = await openTestLog(disk, fixture, { config, cleanShutdown: false });
-  assert.deepEqual([recovered.durability, 'topic-0/journal.id' in disk.contents()], ['durable', false]);
+  assert.deepEqual([recovered.evidence.durability, 'topic-0/journal.id' in disk.contents()], ['durable', false]);
 });
 
 test('a log without a journal is known to be durable, but not while its end is in doubt', async () => {
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, logFixture(), { config });
-  assert.equal(log.durability, 'unwritten');
-  log.doubtEnd();
+  assert.equal(log.evidence.durability, 'unwritten');
+  log.evidence.doubtEnd();
   await appendTo(log);
   assert.equal(await durabilityAfterPowerFailure(disk), 'cached');
-  await completed((done) => log.confirmEnd(done));
+  await completed((done) => log.evidence.confirmEnd(done));
   await appendTo(log);
   assert.equal(await durabilityAfterPowerFailure(disk), 'durable');
 });

@@ -20,9 +20,9 @@ async function logBeforeItsMarker() {
   const fixture = logFixture();
   const shard = await shardWithJournal(disk, fixture, testJournals(disk, fixture));
   const log = await openTestLog(disk, shard, { config: { flushMessages: 1 } });
-  log.doubtEnd();
+  log.evidence.doubtEnd();
   await appendTo(log);
-  await completed((done) => log.confirmEnd(done));
+  await completed((done) => log.evidence.confirmEnd(done));
   gate.holdsSyncs = true;
   const bytes = testBatch({ partitionLeaderEpoch: 0, baseOffset: 1 });
   log.stage(bytes, 0, bytes.length);
@@ -76,5 +76,5 @@ test('a log that is closed while its marker waits stores no durable marker', asy
   await turn();
   await finishSyncs();
   await Promise.all([flushed, closed]);
-  assert.deepEqual([hasMarker(), log.isIdle], [false, true]);
+  assert.deepEqual([hasMarker(), log.lifecycle.isIdle], [false, true]);
 });

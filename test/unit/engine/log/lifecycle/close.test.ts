@@ -118,7 +118,7 @@ async function writesOfVisit(use: (log: PartitionLog) => unknown, cleanShutdown 
 }
 
 test('a log that has only led in new epochs closes without a write or a flush', async () => {
-  const { writes } = await writesOfVisit((log) => [3, 4].map((epoch) => log.assignEpoch(epoch)));
+  const { writes } = await writesOfVisit((log) => [3, 4].map((epoch) => log.epochs.assign(epoch)));
   assert.deepEqual(writes, []);
 });
 
@@ -142,7 +142,7 @@ test('a log is flushed at its close after an append, a truncation or a recovery'
 
 test('an epoch that was not stored at a flush is stored once it has a record', async () => {
   const { files } = await writesOfVisit(async (log) => {
-    log.assignEpoch(3);
+    log.epochs.assign(3);
     await completed((done) => log.flush(done));
     await appendTo(log, { partitionLeaderEpoch: 3 });
   });

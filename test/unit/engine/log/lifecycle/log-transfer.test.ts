@@ -58,7 +58,7 @@ test('the new owner of a transferred log flushes the segments that recovery left
   const recovered = await openTestLog(disk, logFixture(), { config, cleanShutdown: false, recoveryPoint: 0 });
   let data!: LogData;
   await completed((done) => {
-    data = structuredClone(recovered.export(done));
+    data = structuredClone(recovered.lifecycle.export(done));
   });
   assert.ok(data.segments.slice(0, -1).some(({ fields }) => !fields.isFlushed));
   const place = { disk, environment: logFixture().environment, topic: 'topic', partition: 0, topicId: testTopicId };

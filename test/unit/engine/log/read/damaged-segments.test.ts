@@ -9,8 +9,8 @@ import { appendTo, logFixture, openTestLog, readFrom } from '../../../../support
 import { batchBytes, openStored, pathOf, storedLog, without } from '../stored-log.ts';
 
 const locate = (log: PartitionLog, offset: number) =>
-  promised<ReadLocation>((done) => log.locate(offset, 1 << 20, log.logEndOffset, true, done));
-const retain = (log: PartitionLog, nowMs: number) => promised<number>((done) => log.applyRetention(nowMs, done));
+  promised<ReadLocation>((done) => log.reader.locate(offset, 1 << 20, log.logEndOffset, true, done));
+const retain = (log: PartitionLog, nowMs: number) => promised<number>((done) => log.retention.apply(nowMs, done));
 
 async function nextAfter(log: PartitionLog, offset: number): Promise<number> {
   const read = await readFrom(log, offset);
@@ -19,7 +19,7 @@ async function nextAfter(log: PartitionLog, offset: number): Promise<number> {
 }
 
 function quarantine(log: PartitionLog, range: CorruptRange): void {
-  const repair = log.forRepair();
+  const repair = log.repair;
   repair.quarantine(repair.segmentsFrom(0, 1)[0], [range]);
 }
 
@@ -32,10 +32,10 @@ test('reads end before a quarantined range, fail inside it, and continue after i
   await assert.rejects(nextAfter(log, 1), { reason: 'corrupt' });
   assert.deepEqual([await nextAfter(log, 2), await nextAfter(log, 4)], [4, 8]);
   assert.deepEqual(
-    [0, 1, 2].map((offset) => log.isKnownCorrupt(offset)),
+    [0, 1, 2].map((offset) => log.lookup.isKnownCorrupt(offset)),
     [false, true, false],
   );
-  assert.equal(log.isUnderRepair, true);
+  assert.equal(log.lifecycle.isUnderRepair, true);
 });
 
 test('a reader that reaches corrupt bytes without offsets gets an error instead of waiting forever', async () => {
@@ -55,14 +55,14 @@ test('a read that was located before its log closed or its segment was deleted d
     await end(log);
     const target = new Uint8Array(batchBytes);
     await assert.rejects(
-      promised((done) => log.readInto(location, target, done)),
+      promised((done) => log.reader.readInto(location, target, done)),
       { reason: 'gone' },
     );
     await assert.rejects(
-      completed((done) => log.readPart(location, 0, target, done)),
+      completed((done) => log.reader.readPart(location, 0, target, done)),
       { reason: 'gone' },
     );
-    await completed((done) => log.verify(location, done));
+    await completed((done) => log.reader.verify(location, done));
     assert.deepEqual(target, new Uint8Array(batchBytes));
   }
 });
@@ -73,11 +73,11 @@ test('a file that shrinks under a reader is reported as corrupt', async () => {
   await completed((done) => disk.truncate(disk.file(pathOf(0)), batchBytes, done));
   const target = new Uint8Array(location.lengthBytes);
   await assert.rejects(
-    promised((done) => log.readInto(location, target, done)),
+    promised((done) => log.reader.readInto(location, target, done)),
     { reason: 'corrupt' },
   );
   await assert.rejects(
-    completed((done) => log.readPart(location, 1, target.subarray(0, batchBytes), done)),
+    completed((done) => log.reader.readPart(location, 1, target.subarray(0, batchBytes), done)),
     { reason: 'corrupt' },
   );
 });
@@ -104,7 +104,7 @@ test('a segment that awaits repair expires only with the next intact one', async
   quarantine(log, secondBatch);
   assert.equal(await retain(log, 6000), 0);
   assert.equal(await retain(log, 9500), 2);
-  assert.deepEqual([log.logStartOffset, log.isUnderRepair], [8, false]);
+  assert.deepEqual([log.logStartOffset, log.lifecycle.isUnderRepair], [8, false]);
 });
 
 test('a segment that was emptied just now does not hold back the retention of the expired ones after it', async () => {
@@ -131,7 +131,7 @@ test('a time index that understates the age of a segment deletes no young record
 
 test('a file that has vanished from an open log starts a repair', async () => {
   const { log, disk, suspected } = await openStored(await storedLog());
-  const check = () => new Promise<void>((resolve) => log.checkFiles(resolve));
+  const check = () => new Promise<void>((resolve) => log.evidence.checkFiles(resolve));
   await check();
   assert.deepEqual(suspected, []);
   await completed((done) => disk.remove(pathOf(4), done));
@@ -211,7 +211,7 @@ test('no read begins while the log is being closed', async () => {
   log.close(assert.ifError);
   assert.equal(held.length, 1);
   await assert.rejects(
-    promised((done) => log.readInto(location, new Uint8Array(batchBytes), done)),
+    promised((done) => log.reader.readInto(location, new Uint8Array(batchBytes), done)),
     { reason: 'gone' },
   );
   await assert.rejects(locate(log, 0), { reason: 'closed' });

@@ -21,19 +21,19 @@ async function logWithHeaders(...timestampsMs: number[]): Promise<PartitionLog> 
 }
 
 async function latestOf(log: PartitionLog): Promise<number[]> {
-  const found = await promised<OffsetAndTimestamp>((done) => log.lookUpOffset(lookupTimestamp.maxTimestamp, done));
+  const found = await promised<OffsetAndTimestamp>((done) => log.lookup.offsetFor(lookupTimestamp.maxTimestamp, done));
   return [found.offset, found.timestampMs];
 }
 
 test('the first batch with the greatest timestamp is found, before and after retention has checked its age', async () => {
   const log = await logWithHeaders(2000, 8000, 8000);
   assert.deepEqual(await latestOf(log), [1, 8000]);
-  assert.equal(await promised((done) => log.applyRetention(9000, done)), 0);
+  assert.equal(await promised((done) => log.retention.apply(9000, done)), 0);
   assert.deepEqual(await latestOf(log), [1, 8000]);
 });
 
 test('after DeleteRecords, the search ends at the remaining batch with the greatest timestamp', async () => {
   const log = await logWithHeaders(9000, 2000, 8000);
-  log.deleteRecordsBefore(1);
+  log.retention.deleteRecordsBefore(1);
   assert.deepEqual(await latestOf(log), [2, 8000]);
 });

@@ -123,8 +123,8 @@ test('a cleaning that misreads a base offset fails, and no record is lost or mov
 test('a timestamp lookup fails on a corrupt batch instead of skipping the records after it', async () => {
   const { log, misreads } = await filledLog();
   const offset = 3 * count;
-  const search = () => promised<OffsetAndTimestamp>((done) => log.lookUpOffset(offset, done));
-  const timeOfBatch = () => promised<number>((done) => log.timeAtOffset(offset, log.logEndOffset, done));
+  const search = () => promised<OffsetAndTimestamp>((done) => log.lookup.offsetFor(offset, done));
+  const timeOfBatch = () => promised<number>((done) => log.lookup.timeAtOffset(offset, log.logEndOffset, done));
   assert.deepEqual([(await search()).offset, await timeOfBatch()], [offset, offset + count - 1]);
   for (const ask of [search, timeOfBatch]) {
     misreads.push((batchBytes + 8) * 8);
@@ -148,8 +148,9 @@ test('a log with a corrupt batch below the recovery point opens with warnings ab
 
 test('a read fails instead of returning nothing if its first batch seems to lie beyond the log end offset', async () => {
   const { log, misreads } = await filledLog();
-  const location = await promised<ReadLocation>((done) => log.locate(0, 1 << 20, log.logEndOffset, true, done));
-  const read = () => promised<ReadResult>((done) => log.readInto(location, new Uint8Array(location.lengthBytes), done));
+  const location = await promised<ReadLocation>((done) => log.reader.locate(0, 1 << 20, log.logEndOffset, true, done));
+  const read = () =>
+    promised<ReadResult>((done) => log.reader.readInto(location, new Uint8Array(location.lengthBytes), done));
   // The base offset becomes 256.
   misreads.push(6 * 8);
   await assert.rejects(read(), { reason: 'corrupt', message: /\.log at 0$/ });

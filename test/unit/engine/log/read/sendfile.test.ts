@@ -32,8 +32,8 @@ async function regionFrom(
   maxBytes = 1 << 20,
   upTo = log.logEndOffset,
 ): Promise<SentRegion> {
-  const location = await promised<ReadLocation>((done) => log.locate(offset, maxBytes, upTo, true, done));
-  const range = await new Promise<FileRegion | null>((resolve) => log.pin(location, true, resolve));
+  const location = await promised<ReadLocation>((done) => log.reader.locate(offset, maxBytes, upTo, true, done));
+  const range = await new Promise<FileRegion | null>((resolve) => log.lookup.pin(location, true, resolve));
   if (range === null) return { range, bytes: Buffer.alloc(0) };
   const bytes = Buffer.alloc(range.lengthBytes);
   assert.equal(readSync(range.fd, bytes, 0, range.lengthBytes, range.positionBytes), range.lengthBytes);
@@ -51,8 +51,10 @@ async function pinnedWhile(
   log.setHighWatermark(log.logEndOffset);
   const expected = await readFrom(log, 0, 200 * kib);
   assert.ok(expected !== 'out-of-range');
-  const location = await promised<ReadLocation>((done) => log.locate(0, 200 * kib, log.logEndOffset, true, done));
-  const range = await new Promise<FileRegion | null>((resolve) => log.pin(location, true, resolve));
+  const location = await promised<ReadLocation>((done) =>
+    log.reader.locate(0, 200 * kib, log.logEndOffset, true, done),
+  );
+  const range = await new Promise<FileRegion | null>((resolve) => log.lookup.pin(location, true, resolve));
   assert.ok(range !== null);
   let wasTruncated = false;
   range.whenTruncated(() => {
@@ -142,10 +144,11 @@ describe('records sent with sendfile', () => {
 
   it('stay intact during retention, close, deletion and full truncation, without delaying them', async (t) => {
     const stays = { same: true, wasTruncated: false };
-    const retention = (log: PartitionLog) => promised<number>((done) => log.applyRetention(10_000_000, done));
+    const retention = (log: PartitionLog) => promised<number>((done) => log.retention.apply(10_000_000, done));
     assert.deepEqual(await pinnedWhile(t, { retentionMs: 1000 }, retention), stays);
     assert.deepEqual(await pinnedWhile(t, {}, (log) => completed((done) => log.close(done))), stays);
-    const retired = (log: PartitionLog) => promised<string | null>((done) => log.retire('0'.repeat(32), done));
+    const retired = (log: PartitionLog) =>
+      promised<string | null>((done) => log.lifecycle.retire('0'.repeat(32), done));
     assert.deepEqual(await pinnedWhile(t, {}, retired), stays);
     assert.deepEqual(await pinnedWhile(t, {}, (log) => completed((done) => log.truncateFully(500, done))), stays);
     assert.deepEqual(await pinnedWhile(t, {}, (log) => completed((done) => log.truncateTo(8, done))), stays);

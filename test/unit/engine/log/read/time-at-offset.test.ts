@@ -35,7 +35,11 @@ test('the timestamp at an offset comes from the next data batch, skipping marker
   for (const bound of bounds) {
     for (let offset = -1; offset <= times.length + 1; offset++) {
       const expected = times.slice(Math.max(0, offset), bound).find((time) => time !== null) ?? unreadTime.none;
-      assert.equal(await promised((done) => log.timeAtOffset(offset, bound, done)), expected, `${offset} to ${bound}`);
+      assert.equal(
+        await promised((done) => log.lookup.timeAtOffset(offset, bound, done)),
+        expected,
+        `${offset} to ${bound}`,
+      );
     }
   }
 });
@@ -43,7 +47,7 @@ test('the timestamp at an offset comes from the next data batch, skipping marker
 test('a batch without a timestamp has an unknown time', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture());
   await appendTo(log, { timestampMs: -1 });
-  assert.equal(await promised((done) => log.timeAtOffset(0, 1, done)), unreadTime.unknown);
+  assert.equal(await promised((done) => log.lookup.timeAtOffset(0, 1, done)), unreadTime.unknown);
 });
 
 test('aborted records yield no timestamp, but committed records between them do', async () => {
@@ -65,7 +69,7 @@ test('aborted records yield no timestamp, but committed records between them do'
   await send(1n, 1, 3000);
   await end('commit', 2n);
   await end('abort', 1n);
-  const timeAt = (offset: number) => promised((done) => log.timeAtOffset(offset, log.nextOffset, done));
+  const timeAt = (offset: number) => promised((done) => log.lookup.timeAtOffset(offset, log.nextOffset, done));
   assert.deepEqual([await timeAt(0), await timeAt(1), await timeAt(2)], [2000, 2000, unreadTime.none]);
   await send(1n, 2, 4000);
   await end('commit', 1n);

@@ -44,15 +44,15 @@ async function begunLog(disk = new SimulatedDisk()): Promise<PartitionLog> {
 test('a log that starts at the end of the remote log restores its epochs and open transactions', async () => {
   const log = await begunLog();
   assert.deepEqual(offsetsOf(log), [2, 100, 100]);
-  assert.deepEqual(log.epochs, epochs);
+  assert.deepEqual(log.epochs.entries, epochs);
   assert.equal(log.lastStableOffset, 5);
   assert.equal(await readFrom(log, 99), 'out-of-range');
   const marker = testMarker('abort', 0, { ...producer, baseOffset: 100, partitionLeaderEpoch: 4 });
   log.stage(marker, 0, marker.length);
   await completed((done) => log.submit(done));
-  const aborted = await promised<AbortedTransaction[]>((done) => log.abortedTransactions(2, 50, done));
+  const aborted = await promised<AbortedTransaction[]>((done) => log.lookup.abortedTransactions(2, 50, done));
   assert.deepEqual(aborted, [{ producerId: 7, firstOffset: 5, lastOffset: 100, lastStableOffset: 101 }]);
-  const read = await promised<LogBeginning>((done) => log.readBeginning(done));
+  const read = await promised<LogBeginning>((done) => log.lookup.beginning(done));
   assert.deepEqual(read.producerSnapshot, (await tierBeginning()).producerSnapshot);
 });
 
@@ -69,7 +69,7 @@ test("a log's initial state is written atomically across power failures", async 
   for (const { image, marks, description } of crashStates(start, disk.recorded, choices)) {
     const again = await openTestLog(new SimulatedDisk(image), logFixture(), { config, cleanShutdown: false });
     ends.add(again.logEndOffset);
-    const found = [again.logStartOffset, again.epochs, again.hasOpenTransaction];
+    const found = [again.logStartOffset, again.epochs.entries, again.producers.hasOpenTransaction];
     const isBegun = marks.length > 0 || again.logEndOffset > 0;
     assert.deepEqual(found, isBegun ? [0, epochs, true] : [0, [], false], description);
   }
@@ -80,15 +80,18 @@ test('truncation keeps epochs and producer state unless it goes below the local 
   const log = await begunLog();
   await appendTo(log, { partitionLeaderEpoch: 4 });
   await completed((done) => log.truncateTo(100, done));
-  assert.deepEqual([offsetsOf(log), log.epochs, log.hasOpenTransaction], [[2, 100, 100], epochs, true]);
+  assert.deepEqual(
+    [offsetsOf(log), log.epochs.entries, log.producers.hasOpenTransaction],
+    [[2, 100, 100], epochs, true],
+  );
   await completed((done) => log.truncateTo(60, done));
-  assert.deepEqual([offsetsOf(log), log.epochs, log.hasOpenTransaction], [[2, 2, 2], [], false]);
+  assert.deepEqual([offsetsOf(log), log.epochs.entries, log.producers.hasOpenTransaction], [[2, 2, 2], [], false]);
 });
 
 test('the log start offset can advance within the remote log, and moves to the local log when tiering ends', async () => {
   const log = await begunLog();
-  log.deleteRecordsBefore(50);
-  assert.deepEqual([offsetsOf(log), log.epochs], [[50, 100, 100], [{ epoch: 3, startOffset: 50 }]]);
+  log.retention.deleteRecordsBefore(50);
+  assert.deepEqual([offsetsOf(log), log.epochs.entries], [[50, 100, 100], [{ epoch: 3, startOffset: 50 }]]);
   assert.equal(log.setConfig({ ...defaultLogConfig, ...config }), false);
   assert.equal(log.setConfig(defaultLogConfig), true);
   assert.deepEqual(offsetsOf(log), [100, 100, 100]);

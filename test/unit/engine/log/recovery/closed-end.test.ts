@@ -18,7 +18,7 @@ async function reopen(last: TestBatch, damage: (bytes: Uint8Array, lastBatchAt: 
   const files = disk.contents();
   const damaged = new SimulatedDisk({ files: { ...files, [segment]: damage(files[segment]!, lastBatchAt) } });
   const opened = await openTestLog(damaged, logFixture(), { replicaCount: 3, highWatermark: 1, recoveryPoint: 2 });
-  return [opened.logEndOffset, opened.expectedEnd?.offset];
+  return [opened.logEndOffset, opened.evidence.expectedEnd?.offset];
 }
 
 const idempotent = { producerId: 1n, producerEpoch: 0, baseSequence: 0 };

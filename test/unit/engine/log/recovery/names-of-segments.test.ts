@@ -44,7 +44,7 @@ function stage(log: PartitionLog, batch: TestBatch = {}): void {
 }
 
 const abortedIn = (log: PartitionLog) =>
-  promised<AbortedTransaction[]>((done) => log.abortedTransactions(0, log.logEndOffset, done));
+  promised<AbortedTransaction[]>((done) => log.lookup.abortedTransactions(0, log.logEndOffset, done));
 
 test("a segment's aborted transactions survive a power failure, even if it was sealed during a flush", async () => {
   const { log, held, crashed } = await heldLog(Number.POSITIVE_INFINITY);

@@ -186,7 +186,7 @@ test('missing, torn and damaged indexes are rebuilt', async () => {
       const response = await readFrom(log, offset, 100);
       assert.ok(response !== 'out-of-range' && response.nextOffset === offset + 1);
       await new Promise<void>((resolve, reject) =>
-        log.lookUpOffset(1_000_000 + offset, (error, found) => {
+        log.lookup.offsetFor(1_000_000 + offset, (error, found) => {
           if (error !== null) reject(error);
           assert.equal(found.offset, offset);
           resolve();
@@ -260,9 +260,9 @@ test('a corrupt snapshot or epoch file is rebuilt from the batches', async () =>
   const { log } = await opened(fixture, damaged, true, 30);
   assert.equal(log.producers.entryOf(1)?.lastSequence, 14);
   assert.equal(log.producers.entryOf(0)?.lastOffset, 28);
-  assert.equal(log.epochForOffset(9), 0);
-  assert.equal(log.epochForOffset(10), 3);
-  assert.deepEqual(log.endOffsetFor(0), { epoch: 0, endOffset: 10 });
+  assert.equal(log.epochs.forOffset(9), 0);
+  assert.equal(log.epochs.forOffset(10), 3);
+  assert.deepEqual(log.epochs.endOffsetFor(0), { epoch: 0, endOffset: 10 });
 });
 
 test('temporary files from deletion and cleaning are removed, and an interrupted swap is completed', async () => {
@@ -329,7 +329,7 @@ test('transactions stay aborted if recovery renames the swap file of their index
     for (const readsDirectories of [false, true]) {
       const disk = new SimulatedDisk({ files, readsDirectories });
       const log = await openTestLog(disk, fixture, { config, cleanShutdown: false, recoveryPoint: 22 });
-      const aborted = await promised((done) => log.abortedTransactions(0, 22, done));
+      const aborted = await promised((done) => log.lookup.abortedTransactions(0, 22, done));
       assert.deepEqual(aborted, [{ producerId: 1, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 }]);
     }
   }
@@ -386,7 +386,7 @@ test('aborted transactions and the last stable offset survive a crash', async ()
   }));
   const abortedIn = (of: typeof log, from: number, to: number) =>
     new Promise<unknown>((resolve, reject) =>
-      of.abortedTransactions(from, to, (error, found) => (error === null ? resolve(found) : reject(error))),
+      of.lookup.abortedTransactions(from, to, (error, found) => (error === null ? resolve(found) : reject(error))),
     );
   assert.deepEqual(await abortedIn(log, 0, 12), expected);
   assert.deepEqual(await abortedIn(log, 0, 1), expected.slice(0, 1));
@@ -428,7 +428,7 @@ test("batches with a decreasing leader epoch are kept, and the resulting epochs 
   const { log: again } = await opened(fixture, disk.contents(), false);
   assert.equal(again.logEndOffset, 6);
   assert.deepEqual(
-    [0, 2, 4, 5].map((offset) => again.epochForOffset(offset)),
+    [0, 2, 4, 5].map((offset) => again.epochs.forOffset(offset)),
     [5, 5, 5, 7],
   );
 });

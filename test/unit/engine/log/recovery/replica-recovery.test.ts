@@ -16,7 +16,7 @@ const shortened = (files: Files, baseOffset: number, count: number): Files => ({
 
 async function endsOf(...args: Parameters<typeof openStored>) {
   const { log } = await openStored(...args);
-  return { end: log.logEndOffset, expected: log.expectedEnd?.offset };
+  return { end: log.logEndOffset, expected: log.evidence.expectedEnd?.offset };
 }
 
 /** The sizes of the files with records outside the log's directory. */
@@ -77,7 +77,7 @@ test('the intact batches and segments after a corrupt batch are set aside', asyn
   const files = await storedLog();
   files[pathOf(4)][2 * batchBytes - 1] ^= 1;
   const { log, disk } = await openStored(files, crashed);
-  assert.deepEqual([log.logEndOffset, log.expectedEnd?.offset], [5, 8]);
+  assert.deepEqual([log.logEndOffset, log.evidence.expectedEnd?.offset], [5, 8]);
   assert.equal(disk.contents()[pathOf(4)].length, batchBytes);
   assert.equal(
     setAsideBytes(disk.contents()).reduce((sum, bytes) => sum + bytes),
@@ -89,7 +89,7 @@ test('a torn last write is no loss, and nothing of it is set aside', async () =>
   const files = await storedLog();
   files[pathOf(8)] = Buffer.concat([files[pathOf(8)], files[pathOf(8)].subarray(0, batchBytes - 1)]);
   const { log, disk } = await openStored(files, crashed);
-  assert.deepEqual([log.logEndOffset, log.expectedEnd, setAsideBytes(disk.contents())], [10, null, []]);
+  assert.deepEqual([log.logEndOffset, log.evidence.expectedEnd, setAsideBytes(disk.contents())], [10, null, []]);
 });
 
 test('recovery leaves the indexes of the active segment as they would be without the crash', async () => {

@@ -29,7 +29,7 @@ async function corruptFiles() {
 }
 
 async function repair(log: PartitionLog, original: Uint8Array): Promise<void> {
-  const repairs = log.forRepair();
+  const repairs = log.repair;
   await repairs.overwrite(repairs.segmentsFrom(4, 1)[0], 0, [original]);
 }
 
@@ -44,7 +44,7 @@ test('the producers of corrupt batches are restored after the repair', async () 
   await appendTo(log, producerOf(10));
   assert.deepEqual([log.producers.hasSkippedBatches, log.producers.size], [true, 8]);
   await repair(log, original);
-  await log.forRepair().restoreProducers();
+  await log.repair.restoreProducers();
   assert.deepEqual([log.producers.hasSkippedBatches, log.producers.size], [false, 11]);
   log.setHighWatermark(11);
   assert.equal(log.lastStableOffset, 11);
@@ -58,7 +58,7 @@ test('a producer that only a corrupt header names is forgotten after the repair'
   assert.deepEqual([ids().includes(0), ids().includes(105), suspected], [true, false, [4]]);
   await repair(log, original);
   assert.equal(log.producers.hasSkippedBatches, true);
-  await log.forRepair().restoreProducers();
+  await log.repair.restoreProducers();
   assert.deepEqual(ids(), [100, 101, 102, 103, 104, 105, 106, 107, 108, 109]);
 });
 
@@ -83,16 +83,16 @@ test('no snapshot keeps an incomplete state, so the next opening finds the repai
 
 test('snapshots are taken again once the skipped batches are deleted', async () => {
   const { log, disk } = await openStored((await corruptFiles()).files);
-  log.deleteRecordsBefore(7);
+  log.retention.deleteRecordsBefore(7);
   assert.equal(log.producers.hasSkippedBatches, true);
-  log.deleteRecordsBefore(8);
+  log.retention.deleteRecordsBefore(8);
   await completed((done) => log.close(done));
   assert.ok(pathOf(10, '.snapshot') in disk.contents());
 });
 
 test('a log that is handed to another shard still knows that its producer state is incomplete', async () => {
   const { log, disk } = await openStored((await corruptFiles()).files);
-  const data = log.export((error) => assert.equal(error, null));
+  const data = log.lifecycle.export((error) => assert.equal(error, null));
   const { environment } = logFixture();
   const location = { disk, environment, topic: 'topic', partition: 0, topicId: testTopicId, config: defaultLogConfig };
   assert.equal(resumeLog(location, data).producers.hasSkippedBatches, true);
@@ -108,6 +108,6 @@ test('a log keeps its producers if restoring them fails', async () => {
   );
   await repair(log, original);
   isFailing = true;
-  await assert.rejects(log.forRepair().restoreProducers(), { code: 'EMFILE' });
+  await assert.rejects(log.repair.restoreProducers(), { code: 'EMFILE' });
   assert.deepEqual([log.producers.hasSkippedBatches, log.producers.size], [true, 7]);
 });

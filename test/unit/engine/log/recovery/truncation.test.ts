@@ -10,7 +10,7 @@ import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../.
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
 const abortedIn = (log: PartitionLog) =>
-  promised<AbortedTransaction[]>((done) => log.abortedTransactions(0, log.logEndOffset, done));
+  promised<AbortedTransaction[]>((done) => log.lookup.abortedTransactions(0, log.logEndOffset, done));
 
 const config = { segmentBytes: 5000, indexIntervalBytes: 100 };
 

@@ -21,7 +21,7 @@ test('retention by size keeps up with a producer that fills segments as fast as 
   let maxSegments = 0;
   let deleted = 0;
   const retain = (): void =>
-    log.applyRetention(1_000_000, (error, count) => {
+    log.retention.apply(1_000_000, (error, count) => {
       assert.equal(error, null);
       deleted += count;
       operations.push(retain);
@@ -70,7 +70,7 @@ test("retention waits for one large segment's flush, and then deletes segments w
     assert.equal(await new Promise((done) => log.submit(done)), null);
   }
   log.setHighWatermark(log.logEndOffset);
-  const deleted = new Promise((done) => log.applyRetention(1_000_000, (error, count) => done(error ?? count)));
+  const deleted = new Promise((done) => log.retention.apply(1_000_000, (error, count) => done(error ?? count)));
   while (waiting.length > 0) {
     waiting.shift()!();
     await setImmediate();

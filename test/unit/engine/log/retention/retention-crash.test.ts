@@ -15,7 +15,7 @@ test('a power failure while retention deletes every segment does not lose the lo
   await completed((done) => log.flush(done));
   log.setHighWatermark(8);
   disk.mark(true);
-  await promised<number>((done) => log.applyRetention(9_000_000, done));
+  await promised<number>((done) => log.retention.apply(9_000_000, done));
   assert.equal(log.logStartOffset, 8);
   const choices = { random: new SeededRandom(1), maxDropped: 3, dropsPerStep: 50, allSubsetsUpTo: 10 };
   let states = 0;
@@ -34,7 +34,7 @@ test('producer state survives a kill after retention has deleted every segment',
   const log = await openTestLog(disk, logFixture(), { config });
   for (let i = 0; i < 8; i++) await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: i });
   log.setHighWatermark(8);
-  await promised<number>((done) => log.applyRetention(9_000_000, done));
+  await promised<number>((done) => log.retention.apply(9_000_000, done));
   assert.equal(log.logStartOffset, 8);
   const again = await openTestLog(disk.copy(), logFixture(), { config, cleanShutdown: false });
   assert.equal(again.producers.entryOf(7)?.lastSequence, 7);
@@ -50,7 +50,7 @@ test('the log end offset is preserved, even if the file that records it could no
     const log = await openTestLog(disk, logFixture(), { config });
     for (let i = 0; i < 8; i++) await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: i });
     log.setHighWatermark(8);
-    const retain = () => promised<number>((done) => log.applyRetention(9_000_000, done));
+    const retain = () => promised<number>((done) => log.retention.apply(9_000_000, done));
     isFailing = true;
     await assert.rejects(retain(), { code: 'EMFILE' });
     isFailing = false;

@@ -22,9 +22,9 @@ async function filledLog(config = {}) {
 }
 
 const applyRetention = (log: PartitionLog, nowMs: number) =>
-  promised<number>((done) => log.applyRetention(nowMs, done));
+  promised<number>((done) => log.retention.apply(nowMs, done));
 const lookUp = (log: PartitionLog, timestampMs: number) =>
-  promised<OffsetAndTimestamp>((done) => log.lookUpOffset(timestampMs, done));
+  promised<OffsetAndTimestamp>((done) => log.lookup.offsetFor(timestampMs, done));
 const names = (disk: SimulatedDisk, suffix: string) =>
   Object.keys(disk.contents()).filter((name) => name.endsWith(suffix));
 
@@ -49,9 +49,9 @@ test('on a full disk, the active segment is deleted once all its records are bel
   for (let i = 0; i < 3; i++) await appendTo(log, {});
   log.setHighWatermark(3);
   health.beginMeasurement()(1 << 20, 1 << 20, true);
-  log.deleteRecordsBefore(2);
+  log.retention.deleteRecordsBefore(2);
   assert.equal(await applyRetention(log, 0), 0);
-  log.deleteRecordsBefore(3);
+  log.retention.deleteRecordsBefore(3);
   assert.deepEqual([await applyRetention(log, 0), await applyRetention(log, 0)], [1, 0]);
   assert.deepEqual([log.logStartOffset, log.logEndOffset], [3, 3]);
 });
@@ -128,12 +128,12 @@ test("retention uses the segment's modification time if records have no timestam
   const lastWriteMs = clock.nowMs;
   assert.equal(written.segmentCount, 1);
   assert.equal(await applyRetention(written, lastWriteMs + 1000), 0, 'it was begun long ago, and written just now');
-  assert.equal(written.nextRetentionMs, lastWriteMs + 1000);
+  assert.equal(written.retention.dueMs, lastWriteMs + 1000);
   await completed((done) => written.close(done));
   clock.advance(1000);
   const opened = await openTestLog(disk, fixture, choices);
   assert.equal(await applyRetention(opened, lastWriteMs + 1000), 0);
-  assert.equal(opened.nextRetentionMs, lastWriteMs + 1000);
+  assert.equal(opened.retention.dueMs, lastWriteMs + 1000);
   assert.equal(await applyRetention(opened, lastWriteMs + 1001), 1, 'it was opened just now, and written long ago');
   assert.equal(opened.logStartOffset, 5);
 });
@@ -151,8 +151,8 @@ test('a compacted log keeps its segments, except those before the log start', as
   const { log } = await filledLog({ retentionMs: 1, cleanupDelete: false, cleanupCompact: true });
   log.setHighWatermark(30);
   assert.equal(await applyRetention(log, 9_000_000), 0);
-  assert.equal(log.deleteRecordsBefore(20), true);
-  assert.equal(log.deleteRecordsBefore(10), false);
+  assert.equal(log.retention.deleteRecordsBefore(20), true);
+  assert.equal(log.retention.deleteRecordsBefore(10), false);
   assert.equal(log.logStartOffset, 20);
   assert.ok((await applyRetention(log, 9_000_000)) > 0);
   assert.equal(log.logStartOffset, 20);
@@ -165,7 +165,7 @@ test('if the start of an open transaction was deleted, the last stable offset is
   for (const batch of [{}, open, {}, {}, {}]) await appendTo(log, batch);
   log.setHighWatermark(5);
   assert.equal(log.lastStableOffset, 1);
-  assert.ok(log.deleteRecordsBefore(3));
+  assert.ok(log.retention.deleteRecordsBefore(3));
   assert.deepEqual([log.logStartOffset, log.lastStableOffset], [3, 3]);
 });
 
@@ -176,7 +176,7 @@ test('offsets are looked up by timestamp and by the special timestamps', async (
   assert.deepEqual(await lookUp(log, 0), { offset: 0, timestampMs: 1_000_000, leaderEpoch: 0 });
   assert.deepEqual(await lookUp(log, 1_002_901), { offset: -1, timestampMs: -1, leaderEpoch: -1 });
   assert.deepEqual(await lookUp(log, -1), { offset: 30, timestampMs: -1, leaderEpoch: 0 });
-  log.deleteRecordsBefore(7);
+  log.retention.deleteRecordsBefore(7);
   assert.deepEqual(await lookUp(log, 0), { offset: 7, timestampMs: 1_000_700, leaderEpoch: 0 });
   for (const place of [-2, -4])
     assert.deepEqual(await lookUp(log, place), { offset: 7, timestampMs: -1, leaderEpoch: 0 });
@@ -188,7 +188,7 @@ test('deleted records in a remaining segment do not hide later records from time
   const { log } = await filledLog();
   log.setHighWatermark(30);
   const { segmentCount } = log;
-  assert.ok(log.deleteRecordsBefore(25));
+  assert.ok(log.retention.deleteRecordsBefore(25));
   assert.equal(log.segmentCount, segmentCount);
   for (const time of [0, 1_000_100, 1_002_500]) {
     assert.deepEqual(await lookUp(log, time), { offset: 25, timestampMs: 1_002_500, leaderEpoch: 0 });
@@ -214,7 +214,7 @@ test('the max timestamp lookup skips deleted records', async () => {
   const log = await openTestLog(new SimulatedDisk(), logFixture());
   await appendTo(log, { count: 4, timestampMs: 5000, timestampStepMs: -10 });
   log.setHighWatermark(4);
-  log.deleteRecordsBefore(2);
+  log.retention.deleteRecordsBefore(2);
   assert.deepEqual(await lookUp(log, -3), { offset: 2, timestampMs: 4980, leaderEpoch: 0 });
 });
 
@@ -229,11 +229,11 @@ test('the max timestamp lookup finds the latest remaining record for every log s
   assert.ok(log.segmentCount > 2);
   log.setHighWatermark(times.length);
   for (let start = 1; start < times.length; start++) {
-    log.deleteRecordsBefore(start);
+    log.retention.deleteRecordsBefore(start);
     const timestampMs = Math.max(...times.slice(start));
     assert.deepEqual(await lookUp(log, -3), { offset: times.indexOf(timestampMs, start), timestampMs, leaderEpoch: 0 });
   }
-  log.deleteRecordsBefore(times.length);
+  log.retention.deleteRecordsBefore(times.length);
   assert.equal((await lookUp(log, -3)).offset, -1);
 });
 
@@ -246,9 +246,9 @@ test('without timestamps, the max timestamp lookup returns the first record, as 
   assert.ok(log.segmentCount > 2);
   assert.deepEqual(await lookUp(log, -3), { offset: 0, timestampMs: -1, leaderEpoch: 0 });
   log.setHighWatermark(20);
-  log.deleteRecordsBefore(15);
+  log.retention.deleteRecordsBefore(15);
   assert.deepEqual(await lookUp(log, -3), { offset: 15, timestampMs: -1, leaderEpoch: 0 });
-  log.deleteRecordsBefore(20);
+  log.retention.deleteRecordsBefore(20);
   assert.equal((await lookUp(log, -3)).offset, -1);
   await appendTo(log, { timestampMs: 5 });
   assert.deepEqual(await lookUp(log, -3), { offset: 20, timestampMs: 5, leaderEpoch: 0 });
@@ -343,11 +343,11 @@ test('a failed flush is reported, and takes the directory offline', async () => 
 test('a deleted topic leaves a renamed directory', async () => {
   const { disk, log } = await filledLog();
   const hex = '0123456789abcdef0123456789abcdef';
-  assert.equal(await promised<string | null>((done) => log.retire(hex, done)), `topic-0.${hex}-delete`);
+  assert.equal(await promised<string | null>((done) => log.lifecycle.retire(hex, done)), `topic-0.${hex}-delete`);
   const names = Object.keys(disk.contents());
   assert.ok(names.length > 0 && names.every((name) => name.startsWith(`topic-0.${hex}-delete/`)));
   const empty = await openTestLog(new SimulatedDisk(), logFixture());
-  assert.equal(await promised<string | null>((done) => empty.retire(hex, done)), null);
+  assert.equal(await promised<string | null>((done) => empty.lifecycle.retire(hex, done)), null);
 });
 
 test('the files of many small segments are removed in few operations', async (t) => {

@@ -26,21 +26,21 @@ async function tieredLog(batchCount: number, config: Partial<LogConfig> = {}, di
 }
 
 const next = (log: PartitionLog, nowMs = thenMs) =>
-  promised<SealedSegment | null>((done) => log.sealedSegments().next(nowMs, done));
+  promised<SealedSegment | null>((done) => log.retention.sealedSegments().next(nowMs, done));
 const applyRetention = (log: PartitionLog, nowMs: number) =>
-  promised<number>((done) => log.applyRetention(nowMs, done));
+  promised<number>((done) => log.retention.apply(nowMs, done));
 const startsOf = (log: PartitionLog) => [log.logStartOffset, log.localLogStartOffset];
 
 test('segments are offered for upload in order, unless they are active or have a pending record', async () => {
   const log = await tieredLog(3);
-  assert.deepEqual(log.sealedSegments().backlog, { segmentCount: 2, sealedBytes: 156, localOnlyBytes: 234 });
+  assert.deepEqual(log.retention.sealedSegments().backlog, { segmentCount: 2, sealedBytes: 156, localOnlyBytes: 234 });
   assert.equal((await next(log))?.nextOffset, 1);
-  log.setHighestTieredOffset(0);
+  log.retention.setHighestTieredOffset(0);
   assert.equal((await next(log))?.nextOffset, 2);
-  log.keepFrom(1);
+  log.retention.keepFrom(1);
   assert.equal(await next(log), null);
-  log.keepFrom(Number.POSITIVE_INFINITY);
-  log.setHighestTieredOffset(1);
+  log.retention.keepFrom(Number.POSITIVE_INFINITY);
+  log.retention.setHighestTieredOffset(1);
   assert.equal(await next(log), null);
 });
 
@@ -56,7 +56,7 @@ test('an upload waits for open transactions, and rebuilds a missing producer sna
   await completed((done) => log.submit(done));
   await appendTo(log);
   log.setHighWatermark(4);
-  log.setHighestTieredOffset(0);
+  log.retention.setHighestTieredOffset(0);
   const { producerSnapshot } = (await next(log))!;
   assert.equal(
     decodeProducerSnapshot(producerSnapshot, checksum)!
@@ -67,7 +67,7 @@ test('an upload waits for open transactions, and rebuilds a missing producer sna
   );
   await completed((done) => disk.remove('topic-0/00000000000000000002.snapshot', done));
   assert.deepEqual((await next(log))!.producerSnapshot, producerSnapshot);
-  log.setHighestTieredOffset(1);
+  log.retention.setHighestTieredOffset(1);
   assert.equal((await next(log))!.transactionIndex!.length, 34);
 });
 
@@ -83,21 +83,21 @@ test('a segment is not uploaded until the copy lag in time or bytes is reached',
 test('local retention deletes only uploaded segments, and rolls an expired active segment', async () => {
   const log = await tieredLog(3, { localRetentionMs: 10, retentionMs: 20 });
   assert.equal(await applyRetention(log, thenMs + 100), 0);
-  log.setHighestTieredOffset(1);
+  log.retention.setHighestTieredOffset(1);
   assert.equal(await applyRetention(log, thenMs + 10), 0);
   assert.equal(await applyRetention(log, thenMs + 11), 2);
   assert.deepEqual(startsOf(log), [0, 2]);
   assert.equal((await next(log))?.nextOffset, 3);
-  log.setHighestTieredOffset(2);
+  log.retention.setHighestTieredOffset(2);
   assert.equal(await applyRetention(log, thenMs + 11), 1);
   assert.deepEqual(startsOf(log), [0, 3]);
 });
 
 test('local retention deletes by size, and also deletes local-only segments below the log start offset', async () => {
   const log = await tieredLog(5, { localRetentionBytes: 200 });
-  log.deleteRecordsBefore(1);
+  log.retention.deleteRecordsBefore(1);
   assert.equal(await applyRetention(log, thenMs), 1);
-  log.setHighestTieredOffset(3);
+  log.retention.setHighestTieredOffset(3);
   assert.equal(await applyRetention(log, thenMs), 1);
   assert.deepEqual(startsOf(log), [1, 2]);
 });
@@ -155,7 +155,7 @@ test('a log whose tiering was disabled while it was closed starts at its first l
   const disk = new SimulatedDisk();
   const tiered = await tieredLog(3, { localRetentionBytes: 0 }, disk);
   await completed((done) => tiered.flush(done));
-  tiered.setHighestTieredOffset(1);
+  tiered.retention.setHighestTieredOffset(1);
   await applyRetention(tiered, thenMs);
   assert.deepEqual(startsOf(tiered), [0, 2]);
   await completed((done) => tiered.close(done));

@@ -22,7 +22,7 @@ async function findingsAfter(
   options: SimulatedDiskOptions = {},
 ) {
   const files = await storedLog();
-  const repair = (await openStored(files)).log.forRepair();
+  const repair = (await openStored(files)).log.repair;
   const segment = repair.describe(repair.segmentsFrom(4, 1)[0]);
   damage(files);
   const sizeBytes = files[pathOf(4)]?.length ?? segment.sizeBytes;
@@ -124,7 +124,7 @@ async function sealedLog(batches: readonly Uint8Array[]) {
   const log = await openTestLog(disk, logFixture());
   for (const batch of batches) log.stage(batch, 0, batch.length);
   await completed((done) => log.submit(done));
-  const repair = log.forRepair();
+  const repair = log.repair;
   const [first] = repair.segmentsFrom(0, 1);
   await repair.seal(first);
   return { files: { ...disk.contents() }, segment: repair.describe(first) };

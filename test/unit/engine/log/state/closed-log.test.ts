@@ -13,11 +13,11 @@ const files = await storedLog();
 test('a copy of a compacted log has a summary once it has all the records on which compaction has relied', async () => {
   const { log } = await openStored(files);
   const source = { ...neverCompacted, compactedOffset: 12, compactedEpoch: 0 };
-  await completed((done) => log.forCopies().takeOver(source, done));
+  await completed((done) => log.copies.takeOver(source, done));
   const summaryAfterRecord = async () => {
     await appendTo(log);
     log.setHighWatermark(log.logEndOffset);
-    return log.summary;
+    return log.evidence.summary;
   };
   assert.equal(await summaryAfterRecord(), null);
   assert.equal((await summaryAfterRecord())?.logEndOffset, 12);

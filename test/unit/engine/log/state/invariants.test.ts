@@ -130,16 +130,16 @@ async function inconsistentLog() {
 const writingOperations: Record<string, (log: PartitionLog) => Promise<unknown>> = {
   'an append': (log) => appendTo(log),
   'a flush': (log) => completed((done) => log.flush(done)),
-  retention: (log) => promised((done) => log.applyRetention(1e12, done)),
+  retention: (log) => promised((done) => log.retention.apply(1e12, done)),
   'a truncation': (log) => completed((done) => log.truncateTo(3, done)),
   'a checkpoint of unclean epochs': (log) =>
-    completed((done) => log.setUncleanEpochs({ unclean: 1, unverified: 1 }, done)),
+    completed((done) => log.evidence.setUncleanEpochs({ unclean: 1, unverified: 1 }, done)),
   'the deletion of an old copy': (log) =>
     completed((done) =>
-      log.forCopies().forgetOldCopies([{ id: '0'.repeat(32), endOffset: 1, lastEpoch: 0, sizeBytes: 1 }], [], done),
+      log.copies.forgetOldCopies([{ id: '0'.repeat(32), endOffset: 1, lastEpoch: 0, sizeBytes: 1 }], [], done),
     ),
-  'the removal of the delay checkpoint': (log) => completed((done) => log.removeDelayFile(done)),
-  'a checkpoint of compaction': (log) => completed((done) => log.forCopies().endSettingAside(done)),
+  'the removal of the delay checkpoint': (log) => completed((done) => log.delayFile.remove(done)),
+  'a checkpoint of compaction': (log) => completed((done) => log.copies.endSettingAside(done)),
 };
 
 for (const [name, run] of Object.entries(writingOperations)) {
@@ -179,7 +179,7 @@ test('retention that has begun deletes nothing after a violation', async () => {
   const before = disk.contents();
   const pending: (() => void)[] = [];
   held = pending;
-  const retention = promised((done) => log.applyRetention(1e12, done));
+  const retention = promised((done) => log.retention.apply(1e12, done));
   stateOf(log).offsets.commit(50);
   held = null;
   assert.notEqual(pending.length, 0);
@@ -192,7 +192,7 @@ test('retention and truncation leave the files alone if they have computed a wro
   const cases = {
     truncate: (log: PartitionLog) => completed((done) => log.truncateTo(9, done)),
     restartAt: (log: PartitionLog) => completed((done) => log.truncateFully(20, done)),
-    advanceStart: (log: PartitionLog) => promised((done) => log.applyRetention(0, done)),
+    advanceStart: (log: PartitionLog) => promised((done) => log.retention.apply(0, done)),
   };
   for (const [operation, run] of Object.entries(cases)) {
     const disk = new SimulatedDisk({ files: await storedLog() });
@@ -217,7 +217,7 @@ test('a log that violates an invariant when it is loaded does not open', async (
 
 test('an observer learns of a violation that was found before it came', async () => {
   const { log } = await inconsistentLog();
-  log.assignEpoch(1);
+  log.epochs.assign(1);
   let count = 0;
   log.observe({ beforeStartChange: assert.fail, invariantViolated: () => count++ });
   assert.equal(count, 1);

@@ -19,8 +19,8 @@ import { batchBytes, openStored, pathOf, storedLog, without } from '../stored-lo
 
 const files = await storedLog();
 const open = async (stored = files, options = {}) => (await openStored(stored, options)).log;
-const summary = (await open()).summary!;
-const hasLastBatch = (log: PartitionLog) => new Promise((done) => log.hasLastBatchOf(summary, done));
+const summary = (await open()).evidence.summary!;
+const hasLastBatch = (log: PartitionLog) => new Promise((done) => log.lookup.hasLastBatchOf(summary, done));
 
 test('a summary describes the end of the log, and is the same after a recovery', async () => {
   const expected = {
@@ -31,14 +31,14 @@ test('a summary describes the end of the log, and is the same after a recovery',
     activeBytes: 2 * batchBytes,
   };
   assert.partialDeepStrictEqual(summary, expected);
-  const recovered = (await open(files, { cleanShutdown: false, recoveryPoint: 0 })).summary!;
+  const recovered = (await open(files, { cleanShutdown: false, recoveryPoint: 0 })).evidence.summary!;
   assert.ok(hasAllOf(recovered, summary) && hasAllOf(summary, recovered));
   assert.equal(recovered.oldestMs, 4000);
 });
 
 test('a timestamp beyond 2^53 is limited to what a summary can hold', async () => {
   const stored = await storedLog(2, () => ({ timestampMs: 1.8e18 }));
-  const { oldestMs } = (await open(stored)).summary!;
+  const { oldestMs } = (await open(stored)).evidence.summary!;
   assert.equal(oldestMs, Number.MAX_SAFE_INTEGER);
 });
 
@@ -49,16 +49,16 @@ test('a log with pending work or any doubt has no summary', async () => {
       await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: 0, isTransactional: true });
       log.setHighWatermark(11);
     },
-    'a doubted end': (log) => log.doubtEnd(),
+    'a doubted end': (log) => log.evidence.doubtEnd(),
     'a truncation': (log) => completed((done) => log.truncateTo(9, done)),
     tiering: (log) => log.setConfig({ ...defaultLogConfig, isTiered: true }),
   };
   for (const [name, change] of Object.entries(changes)) {
     const log = await open();
     await change(log);
-    assert.equal(log.summary, null, name);
+    assert.equal(log.evidence.summary, null, name);
   }
-  assert.equal((await open(without(files, pathOf(4)))).summary, null, 'a missing segment');
+  assert.equal((await open(without(files, pathOf(4)))).evidence.summary, null, 'a missing segment');
 });
 
 test('a log has the last batch of its summary if it is the same or longer, but not if it is shorter or forked', async () => {
@@ -118,8 +118,8 @@ test('retention and the cleaner open a closed log only if the present config may
 
 test('a segment below the log start offset keeps retention due', async () => {
   const log = await open(files, { cleanShutdown: false, recoveryPoint: 0 });
-  log.deleteRecordsBefore(4);
-  assert.ok(mayNeedRetention(log.summary!, { ...defaultLogConfig, retentionMs: -1 }, 5000));
+  log.retention.deleteRecordsBefore(4);
+  assert.ok(mayNeedRetention(log.evidence.summary!, { ...defaultLogConfig, retentionMs: -1 }, 5000));
 });
 
 test('a log that was only read keeps the time of its oldest segment, unless that segment is another one', () => {
@@ -136,19 +136,24 @@ test('a log that was only read keeps the time of its oldest segment, unless that
 
 test('a log keeps its summary when it notes an unclean epoch', async () => {
   const log = await open();
-  await completed((done) => log.setUncleanEpochs({ unclean: 2, unverified: 3 }, done));
-  assert.deepEqual(log.summary, { ...summary, uncleanEpoch: 2, unverifiedEpoch: 3, closedMs: log.summary?.closedMs });
+  await completed((done) => log.evidence.setUncleanEpochs({ unclean: 2, unverified: 3 }, done));
+  assert.deepEqual(log.evidence.summary, {
+    ...summary,
+    uncleanEpoch: 2,
+    unverifiedEpoch: 3,
+    closedMs: log.evidence.summary?.closedMs,
+  });
 });
 
 test('a log has no summary until the files of its deleted segments are removed, and retention is due then', async () => {
   const { log, disk, clock } = await openStored(files, { config: { retentionMs: -1, fileDeleteDelayMs: 500 } });
   const hasDeletedFiles = () => Object.keys(disk.contents()).some((path) => path.endsWith('.deleted'));
-  log.deleteRecordsBefore(4);
-  await new Promise((done) => log.applyRetention(clock.wallMs(), done));
-  assert.deepEqual([hasDeletedFiles(), log.summary, log.nextRetentionMs], [true, null, clock.wallMs() + 500]);
+  log.retention.deleteRecordsBefore(4);
+  await new Promise((done) => log.retention.apply(clock.wallMs(), done));
+  assert.deepEqual([hasDeletedFiles(), log.evidence.summary, log.retention.dueMs], [true, null, clock.wallMs() + 500]);
   clock.advance(500);
-  await until(() => !hasDeletedFiles() && log.summary !== null);
-  assert.deepEqual([log.summary!.logStartOffset, log.nextRetentionMs], [4, Number.MAX_SAFE_INTEGER]);
+  await until(() => !hasDeletedFiles() && log.evidence.summary !== null);
+  assert.deepEqual([log.evidence.summary!.logStartOffset, log.retention.dueMs], [4, Number.MAX_SAFE_INTEGER]);
 });
 
 test('a slot is read back, unless it is unused, cut or has any flipped bit', () => {

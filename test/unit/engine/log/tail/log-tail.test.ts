@@ -69,18 +69,18 @@ test('the tail agrees with the files through truncation, retention, eviction and
       } else if (choice < 49) await completed((done) => log.truncateTo(offset, done));
       else if (choice < 51) {
         log.setHighWatermark(offset);
-        log.deleteRecordsBefore(log.highWatermark);
-        await promised((done) => log.applyRetention(clock.wallMs(), done));
+        log.retention.deleteRecordsBefore(log.highWatermark);
+        await promised((done) => log.retention.apply(clock.wallMs(), done));
       } else if (choice < 53) clock.advance(tailExpiryMs);
       else if (offset < log.logEndOffset) {
         const [maxBytes, bound, minOneBatch] = [random.below(30_000), offset + 1 + random.below(8), random.oneIn(2)];
         const stored = batchesInFiles(disk, partition, offset);
         const expected = withinLimits(stored, maxBytes, bound, minOneBatch);
-        const range = log.selectTail(offset, maxBytes, bound, minOneBatch);
+        const range = log.reader.selectTail(offset, maxBytes, bound, minOneBatch);
         if (range !== null) {
           assert.equal(range.lengthBytes, expected.length, `seed ${seed}, step ${step}`);
           const below = stored.filter(({ nextOffset }) => nextOffset <= bound).map(({ bytes }) => bytes.length);
-          assert.equal(log.bytesBetween(offset, bound), below.reduce((sum, bytes) => sum + bytes, 0) || 1);
+          assert.equal(log.reader.bytesBetween(offset, bound), below.reduce((sum, bytes) => sum + bytes, 0) || 1);
         }
         if (range?.isKept === true && range.lengthBytes > 0) {
           const copy = Buffer.alloc(range.lengthBytes);
@@ -100,7 +100,7 @@ test('the tail agrees with the files through truncation, retention, eviction and
 test('a log keeps bytes only after a reader has missed them, and only until they expire', async () => {
   const { clock, tailCache, logs } = await logsWithTail(1, { entries: 16, bytes: 32_768 });
   const [log] = logs;
-  const isKept = (offset: number) => log.selectTail(offset, 1 << 20, offset + 1, true)!.isKept;
+  const isKept = (offset: number) => log.reader.selectTail(offset, 1 << 20, offset + 1, true)!.isKept;
   assert.equal(isKept(await appendTo(log)), false);
   assert.equal(tailCache.ring.allocatedBytes, 0);
   await readFrom(log, 0);
@@ -114,7 +114,7 @@ test('a reader that lags by several batches gets them all from the tail', async 
   const { logs } = await logsWithTail(2, { entries: 16, bytes: 32_768 });
   for (let round = 0; round < 3; round++) for (const log of logs) await appendTo(log, { count: 2 });
   for (const log of logs)
-    assert.partialDeepStrictEqual({ ...log.selectTail(0, 1 << 20, 6, true) }, { count: 3, nextOffset: 6 });
+    assert.partialDeepStrictEqual({ ...log.reader.selectTail(0, 1 << 20, 6, true) }, { count: 3, nextOffset: 6 });
 });
 
 test('the tail continues over a gap between batches, but starts again if the log end has moved otherwise', () => {

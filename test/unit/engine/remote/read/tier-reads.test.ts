@@ -136,7 +136,7 @@ test('a replica reads tiered records even if it knows only the leader epochs of 
     const stage = new TierFixture();
     for (const from of [0, 5]) await stage.addSegment(batches(from, 5, { timestampMs: 1 }));
     const partition = await stage.partition([]);
-    if (epoch !== null) partition.log.assignEpoch(epoch);
+    if (epoch !== null) partition.log.epochs.assign(epoch);
     for (const offset of [0, 7]) assert.equal((await stage.take(partition, offset)).from, offset);
     const found: unknown[] = [];
     for (const at of [0, lookupTimestamp.latestTiered]) {
@@ -159,7 +159,7 @@ test('the max timestamp lookup skips the deleted records of a remote segment', a
   const partition = await stage.partition();
   const offsets: unknown[] = [];
   for (const start of [0, 1, 3]) {
-    partition.log.deleteRecordsBefore(start);
+    partition.log.retention.deleteRecordsBefore(start);
     stage.reads.lookUp(partition, lookupTimestamp.maxTimestamp, 1000, (found) =>
       offsets.push(typeof found === 'number' ? found : found.offset),
     );

@@ -158,7 +158,7 @@ test('replicas with any two histories end up with the same records, and destroy 
 
 test('a fork is found among the records that the leader has not deleted', async () => {
   const cluster = await forked({ 2: 8 }, { 2: 20 });
-  assert.ok(replica(cluster, 1).log.deleteRecordsBefore(8));
+  assert.ok(replica(cluster, 1).log.retention.deleteRecordsBefore(8));
   const own = batchesIn(cluster, 2).slice(3);
   await cluster.restart(2);
   await cluster.until(() => cluster.state(0).isr.length === 2, 'the replica joins');
@@ -281,8 +281,8 @@ test('a comparison reads its batch again if the log moves to another directory m
     rangeOf: () => assert.fail('the last batch was not compared'),
   };
   let resume = () => {};
-  const holdRead: typeof log.locate = (...request) => void (resume = () => log.locate(...request));
-  t.mock.method(log, 'locate', holdRead, { times: 1 });
+  const holdRead: typeof log.reader.locate = (...request) => void (resume = () => log.reader.locate(...request));
+  t.mock.method(log.reader, 'locate', holdRead, { times: 1 });
   const readFailed = t.mock.method(partition, 'readFailed');
   const check = new ForkCheck(peers as unknown as PeerLogs, 2, { partition, leaderEpoch: 0, isCurrent: true });
   const finding = check.run('leader');

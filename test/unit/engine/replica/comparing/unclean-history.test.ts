@@ -76,7 +76,7 @@ async function handOverToThird(cluster: ReplicaCluster, whileDown = async (): Pr
 
 async function returnOfFormerLeader(cluster: ReplicaCluster, lastOffset = committedCount) {
   await rejoin(cluster, 1);
-  assert.equal(replica(cluster, 1).log.epochForOffset(lastOffset) > 0, true, 'its last batch is replaced');
+  assert.equal(replica(cluster, 1).log.epochs.forOffset(lastOffset) > 0, true, 'its last batch is replaced');
   return straysOfFormerLeader(cluster);
 }
 
@@ -130,7 +130,7 @@ test('a leader that does not report its unclean epochs may have had one, which i
 
 test('a batch is kept without a claim if a killed leader has not waited for its replica', async () => {
   const cluster = await clusterWithoutLeader((elected) => {
-    replica(elected, 2).log.doubtEnd();
+    replica(elected, 2).log.evidence.doubtEnd();
     elected.controller.fence(2);
     elected.controller.unfence(2);
   });
@@ -255,7 +255,7 @@ test('a follower without checkpoints sets aside what a restored leader of the sa
   await cluster.startNode(1, undefined, { metadataOffset, isOutdated: true });
   const follower = replica(cluster, 1);
   await cluster.until(() => follower.isOpen, 'the log is open');
-  assert.deepEqual([hasUncertainTail(follower), follower.log.latestEpoch], [true, cluster.state(0).leaderEpoch]);
+  assert.deepEqual([hasUncertainTail(follower), follower.log.epochs.latest], [true, cluster.state(0).leaderEpoch]);
   cluster.controller.unfence(1);
   cluster.publish();
   await cluster.until(() => cluster.state(0).isr.includes(1), 'the replica is in sync');

@@ -62,7 +62,7 @@ export class History {
     await this.cluster.restart(id);
     const { log } = await this.world.replica(id);
     await this.cluster.until(
-      () => this.reasons.length > 0 && !log.isSettingAside && log.logEndOffset >= offset,
+      () => this.reasons.length > 0 && !log.copies.isSettingAside && log.logEndOffset >= offset,
       'a copy',
     );
     assert.ok(!this.cluster.state(0).isr.includes(id));

@@ -34,7 +34,7 @@ for (const kind of ['commit', 'abort'] as const) {
     await history.join(3);
     history.assertAgree(1, 3);
     assert.match(history.reasons.join(), /^[^,]*marker[^,]*$/);
-    assert.equal((await history.world.replica(3)).log.hasOpenTransaction, false);
+    assert.equal((await history.world.replica(3)).log.producers.hasOpenTransaction, false);
   });
 }
 
@@ -48,7 +48,7 @@ test('a replica is not replicated again if its open transaction still has its ma
   await history.inSync();
   (await history.world.replica(1)).log.removeExpiredProducers(Number.MAX_SAFE_INTEGER);
   await history.purge(1);
-  assert.equal((await history.world.replica(1)).log.forCopies().state.purgedMarkerOffset, 4);
+  assert.equal((await history.world.replica(1)).log.copies.state.purgedMarkerOffset, 4);
   await history.cluster.restart(3);
   await history.join(3);
   history.assertAgree(1, 3);
@@ -61,7 +61,7 @@ test('a replica that has every purged tombstone is not replicated again, however
   await history.world.write(['-deleted']);
   await history.leave(3);
   await history.purge(1, 2);
-  assert.equal((await history.world.replica(1)).log.forCopies().state.purgedTombstoneOffset, 2);
+  assert.equal((await history.world.replica(1)).log.copies.state.purgedTombstoneOffset, 2);
   await history.cluster.restart(3);
   await history.join(3);
   history.assertAgree(1, 3);
@@ -145,9 +145,9 @@ test('a crash at any moment of a new copy leaves one that agrees, and no stray l
     const { cluster } = history;
     await cluster.restart(3);
     const { log } = await history.world.replica(3);
-    await cluster.until(() => log.expectedEnd?.loss === 'evident', 'the log is set aside');
+    await cluster.until(() => log.evidence.expectedEnd?.loss === 'evident', 'the log is set aside');
     await cluster.run(ms);
-    setAsideCount += Number(log.isSettingAside);
+    setAsideCount += Number(log.copies.isSettingAside);
     cluster.kill(3);
     await cluster.restart(3);
     await history.join(3);
@@ -193,5 +193,5 @@ test('a log move that was interrupted before a purge starts over', async () => {
   await cluster.until(() => own(target).length > 0, 'the move ends');
   const lines = viewOfFiles(Object.fromEntries(own(target)))!.lines;
   assert.deepEqual([lines.size, lines.has('deleted=0')], [14, false]);
-  assert.equal((await world.replica(1)).log.forCopies().state.purgedTombstoneOffset, 2);
+  assert.equal((await world.replica(1)).log.copies.state.purgedTombstoneOffset, 2);
 });

@@ -112,11 +112,11 @@ test("a follower expects its lost records until it has them or is at its leader'
     const { cluster, partition } = await durableFollower();
     cluster.kill(1);
     const { log } = partition;
-    await completed((done) => log.expectEnd(7, 0, done));
+    await completed((done) => log.evidence.expectEnd(7, 0, done));
     await respondTo(cluster, following(partition, false), 1);
-    assert.equal(log.expectedEnd?.offset, 7);
+    assert.equal(log.evidence.expectedEnd?.offset, 7);
     await respondTo(cluster, following(partition, false), lastBatchCount);
-    assert.equal(log.expectedEnd, null);
+    assert.equal(log.evidence.expectedEnd, null);
   }
 });
 
@@ -126,7 +126,7 @@ test('a follower counts as caught up once, when it is in the ISR and has its los
   const { mock } = t.mock.method(partition.host.uncleanRecovery!, 'caughtUp');
   await respondTo(cluster, following(partition, false), 0);
   assert.equal(mock.callCount(), 0);
-  await completed((done) => partition.log.expectEnd(7, 0, done));
+  await completed((done) => partition.log.evidence.expectEnd(7, 0, done));
   const followed = following(partition, true);
   const counts: number[] = [];
   for (let count = 0; count < 3; count++) {
@@ -157,9 +157,9 @@ test('a follower that is replicated again keeps its old copy until it is in the 
   await cluster.finish(completed((done) => setLogAside(partition, 'it has missed a purge', done)));
   for (let count = 0; count < 5; count++) await respondTo(cluster, following(partition, false), 1);
   await respondTo(cluster, following(partition, false), 0);
-  assert.equal(partition.log.oldCopies.length, 1);
+  assert.equal(partition.log.copies.oldCopies.length, 1);
   await respondTo(cluster, following(partition, true), 0);
-  assert.deepEqual([partition.log.oldCopies, partition.log.expectedEnd], [[], null]);
+  assert.deepEqual([partition.log.copies.oldCopies, partition.log.evidence.expectedEnd], [[], null]);
 });
 
 test('a log that has lost durable records opens only after the checkpoint file is updated', async () => {
@@ -196,7 +196,7 @@ test('fetching from a new leader waits until the truncation for the previous lea
   partition.follow(1);
   let endOffset = -1;
   new FollowedPartition(partition, 1, checksum).begin(() => {
-    assert.ok(log.isIdle);
+    assert.ok(log.lifecycle.isIdle);
     endOffset = log.logEndOffset;
   });
   await cluster.until(() => endOffset >= 0, 'the next leader is asked');

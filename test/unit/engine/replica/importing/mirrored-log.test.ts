@@ -107,7 +107,7 @@ for (const [what, action, change] of [
       const response = send(action, change);
       if (delayMs > 0) await cluster.run(delayMs);
       partition.forget(errorCode.UNKNOWN_TOPIC_OR_PARTITION);
-      await cluster.finish(new Promise((done) => log.retire('0'.repeat(32), done)));
+      await cluster.finish(new Promise((done) => log.lifecycle.retire('0'.repeat(32), done)));
       const retired = filesOf(cluster.disks.get(1)!);
       if ((await cluster.finish(response)).errorCode !== 0) interruptedCount++;
       const errors = cluster.logger.lines.filter(({ level }) => level === 'error');
@@ -177,7 +177,7 @@ test('a log that could not create its first segment publishes no new offset when
   const { row } = partition.identity;
   assert.deepEqual([metadata.runtime.logStartOffset(row), metadata.runtime.highWatermark(row)], [2, 2]);
   assert.ok(metadata.runtime.recoveryPoint(row) <= 2);
-  assert.equal(partition.log.summary, null);
+  assert.equal(partition.log.evidence.summary, null);
 });
 
 test('a timestamp beyond 2^53 is described as one that the mirror can decode', async () => {
@@ -195,7 +195,7 @@ test('stopping aborts the open transactions, and succeeds when the followers hav
   const stopped = await alter(stop);
   assert.deepEqual([offsetsOf(stopped), stopped.aborted], [[0, 0, 3], [{ producerId: 7n, firstOffset: 0 }]]);
   for (const { log } of replicas)
-    assert.deepEqual([log.logEndOffset, log.hasOpenTransaction, log.mayHaveAborts], [3, false, true]);
+    assert.deepEqual([log.logEndOffset, log.producers.hasOpenTransaction, log.lookup.mayHaveAborts], [3, false, true]);
 });
 
 test('a stop that times out still reports the transactions that it has aborted', async () => {

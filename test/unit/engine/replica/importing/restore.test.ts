@@ -35,8 +35,8 @@ test('restored batches keep their offsets and epochs on every replica, and a rep
   for (let attempt = 0; attempt < 2; attempt++) assert.deepEqual(await step({ batches: batchAt(0) }), restored(2));
   assert.deepEqual(await step({ afterOffset: 2, batches: batchAt(5, 4) }), restored(7));
   for (const { log } of replicas)
-    assert.deepEqual([log.logEndOffset, log.epochForOffset(0), log.epochForOffset(6)], [7, 3, 4]);
-  assert.deepEqual(partition.log.epochs.at(-1), { epoch: 9, startOffset: 7 });
+    assert.deepEqual([log.logEndOffset, log.epochs.forOffset(0), log.epochs.forOffset(6)], [7, 3, 4]);
+  assert.deepEqual(partition.log.epochs.entries.at(-1), { epoch: 9, startOffset: 7 });
 });
 
 test('only an empty log moves to the offset at which the backup begins', async () => {

@@ -78,7 +78,7 @@ test('a replica stays on its shard if it has state that a handoff would lose', a
     offline: ({ partition }) => partition.goOffline(errorCode.KAFKA_STORAGE_ERROR),
     'delayed records': ({ partition }) => partition.expectDelays(),
     corruption: ({ partition }) => {
-      const repair = partition.log.forRepair();
+      const repair = partition.log.repair;
       repair.quarantine(repair.segmentsFrom(0, 1)[0], [range]);
     },
     'an unusable log': ({ from, row }) => from.metadata.runtime.setUnusable(row, true),

@@ -24,7 +24,7 @@ test('other shards stop responding to ListOffsets before anything but an append 
   const changes: Record<string, (partition: Partition) => unknown> = {
     hold: (partition) => partition.hold(),
     offline: (partition) => partition.goOffline(errorCode.KAFKA_STORAGE_ERROR),
-    'log start': (partition) => partition.log.deleteRecordsBefore(1),
+    'log start': (partition) => partition.log.retention.deleteRecordsBefore(1),
     config: (partition) => partition.reconfigure(),
   };
   for (const [name, change] of Object.entries(changes)) {
@@ -83,8 +83,8 @@ test('a partition is not closed as idle while a lookup reads its files', async (
 test('a lookup whose log was replaced is repeated, and then leaves the partition idle', async (t) => {
   const { cluster, partition } = await soleLeader();
   t.mock.method(partition, 'hasLeft', () => true, { times: 1 });
-  const fail: PartitionLog['lookUpOffset'] = (_, done) => done(new LogError('closed', 'test'), null as never);
-  t.mock.method(partition.log, 'lookUpOffset', fail, { times: 1 });
+  const fail: PartitionLog['lookup']['offsetFor'] = (_, done) => done(new LogError('closed', 'test'), null as never);
+  t.mock.method(partition.log.lookup, 'offsetFor', fail, { times: 1 });
   const found = await cluster.finish(new Promise((done) => findOffset(partition, 0, 0, done)));
   assert.partialDeepStrictEqual(found, { offset: 0 });
   assert.equal(partition.isIdle, true);

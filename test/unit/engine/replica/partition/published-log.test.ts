@@ -35,7 +35,7 @@ test('an append publishes the true size although a removal of segments has not b
   const { log, row, runtime } = leaderIn(cluster);
   const beforeBytes = log.sizeBytes;
   // Retention and cleaning announce their changes only when they end, and retention only if it succeeds.
-  await cluster.finish(new Promise((resolve) => log.applyRetention(cluster.clock.wallMs(), resolve)));
+  await cluster.finish(new Promise((resolve) => log.retention.apply(cluster.clock.wallMs(), resolve)));
   assert.ok(log.sizeBytes < beforeBytes);
   await cluster.produceAndWait(1, 0, testBatch());
   assert.equal(runtime.sizeBytes(row), log.sizeBytes);

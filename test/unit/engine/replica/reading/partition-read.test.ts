@@ -96,9 +96,9 @@ test('uncommitted records are sent with sendfile only to a follower that would n
   const { partition, log, read } = await leader();
   let releasedCount = 0;
   let isShared = false;
-  const pin: PartitionLog['pin'] = ({ lengthBytes }, _minOne, done) =>
+  const pin: PartitionLog['lookup']['pin'] = ({ lengthBytes }, _minOne, done) =>
     done({ lengthBytes, release: () => releasedCount++, share: () => isShared } as never, 3);
-  t.mock.method(log, 'pin', pin);
+  t.mock.method(log.lookup, 'pin', pin);
   const sent = (options: Read) => {
     const { batches, words } = read({ sender: 'thisThread', ...options });
     return `${batches} ${words[fetchEntry.chunk] === fileRegionChunk ? 'from the file' : 'copied'}`;
@@ -138,11 +138,11 @@ test('a read_committed consumer gets no records without their aborted transactio
 test('a read is repeated a few times if its segment is replaced, and fails at once if it is corrupt', async (t) => {
   const { log, read } = await leader();
   const failing = (reason: 'gone' | 'corrupt', times: number) => {
-    const original = log.readInto.bind(log);
+    const original = log.reader.readInto.bind(log);
     let attempts = 0;
-    const fail: PartitionLog['readInto'] = (location, target, done) =>
+    const fail: PartitionLog['reader']['readInto'] = (location, target, done) =>
       ++attempts > times ? original(location, target, done) : done(new LogError(reason, 'test'), null as never);
-    const { mock } = t.mock.method(log, 'readInto', fail);
+    const { mock } = t.mock.method(log.reader, 'readInto', fail);
     const { batches, code, chunks, reads } = read();
     mock.restore();
     return [batches, code, chunks.size, reads.hasFailed];
@@ -189,7 +189,7 @@ test('the size of the first batch is known before the read, and is 0 at the boun
 
 test('a log with delayed records is never sent with sendfile, because they must be hidden', async (t) => {
   const { partition, log, read } = await leader();
-  const pin = t.mock.method(log, 'pin');
+  const pin = t.mock.method(log.lookup, 'pin');
   const delays = { hide: () => batchBytes, pageAt: () => null };
   Object.defineProperty(partition, 'delays', { value: delays });
   assert.deepEqual([read({ sender: 'thisThread' }).batches, pin.mock.callCount()], [1, 0]);

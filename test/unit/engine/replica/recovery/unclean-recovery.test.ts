@@ -312,7 +312,7 @@ test('an intact replica from outdated directories waits for absent ones when it 
   await restart(cluster, 2);
   await cluster.run(timeoutMs, 10);
   const { log, host } = replica(cluster, 2);
-  await cluster.finish(completed((done) => log.confirmEnd(done)));
+  await cluster.finish(completed((done) => log.evidence.confirmEnd(done)));
   host.uncleanRecovery!.started({ metadataOffset: 0, isOutdated: true });
   cluster.controller.electRecovering(2);
   cluster.publish();

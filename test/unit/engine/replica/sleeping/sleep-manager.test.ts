@@ -74,7 +74,7 @@ test('an idle partition goes to sleep, changes leader while asleep, and wakes wi
   assert.equal(await cluster.endOffsetAt(2, 0, -1), 3);
   assert.deepEqual(openOn(cluster), [2], 'a reader needs no follower');
   assert.equal(await produce(cluster, 2), 3);
-  for (const id of [1, 2, 3]) assert.deepEqual(logOf(cluster, id).endOffsetFor(0), { epoch: 0, endOffset: 3 });
+  for (const id of [1, 2, 3]) assert.deepEqual(logOf(cluster, id).epochs.endOffsetFor(0), { epoch: 0, endOffset: 3 });
 });
 
 test('followers learn that their leader sleeps without waiting for their long polls to expire', async () => {
@@ -242,7 +242,7 @@ test('DeleteRecords and retention reach sleeping followers', async () => {
   await untilAsleep(cluster);
   // Delete the records without a request, as retention does.
   const partition = leader.partition(clusterTopic, 0);
-  partition.log.deleteRecordsBefore(5);
+  partition.log.retention.deleteRecordsBefore(5);
   partition.logChanged('start');
   await untilAsleep(cluster);
   for (const id of [1, 2, 3]) assert.equal(logOf(cluster, id).logStartOffset, 5);
@@ -292,7 +292,7 @@ test('a sleeping leader wakes when its log start offset changes, but not on a co
   const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   leader.logChanged('config');
   assert.ok(leader.sleepState.isAsleep);
-  leader.log.deleteRecordsBefore(2);
+  leader.log.retention.deleteRecordsBefore(2);
   leader.logChanged('start');
   assert.ok(!leader.sleepState.isAsleep);
 });

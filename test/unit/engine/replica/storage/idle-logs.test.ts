@@ -87,7 +87,7 @@ test('segments below the log start offset may be deleted from a closed log', asy
   await closeLogs(cluster);
   const partition = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   await cluster.until(() => partition.isOpen, 'the log opens');
-  partition.log.deleteRecordsBefore(2);
+  partition.log.retention.deleteRecordsBefore(2);
   partition.logChanged('start');
   await closeLogs(cluster);
   assert.equal(segmentsOn(cluster, 1).length, recordCount);

@@ -19,7 +19,7 @@ import { firstDirectory, partitionState } from '../../../../support/worlds/parti
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 import { openStored, storedLog } from '../../log/stored-log.ts';
 
-const summary = (await openStored(await storedLog())).log.summary!;
+const summary = (await openStored(await storedLog())).log.evidence.summary!;
 const directoryIds = [firstDirectory, 'AAAAAAAAAAAAAAAAAAAAAw'];
 
 interface Start {

@@ -93,7 +93,7 @@ for (const nodes of [1, 2]) {
     await world.restartWith(1, (files) => {
       files[path] = Uint8Array.from(files[path]).fill(0, at, at + length);
     });
-    (await world.replica(1)).log.deleteRecordsBefore(2);
+    (await world.replica(1)).log.retention.deleteRecordsBefore(2);
     assert.deepEqual(await world.scrub(1), ['1-1 repaired']);
     const offsets = world.batches(1).map(({ offset }) => offset);
     assert.deepEqual(offsets.slice(0, 3), [0, 2, 3]);

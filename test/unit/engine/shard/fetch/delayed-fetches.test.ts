@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ringLimitsFor } from '#engine/base/limits.ts';
-import { PartitionLog } from '#engine/log/partition-log.ts';
+import { LogReader } from '#engine/log/read/reader.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { encodeFetchRequest } from '#engine/protocol/generated/fetch-request.js';
 import { decodeFetchResponse, type PartitionData } from '#engine/protocol/generated/fetch-response.js';
@@ -69,7 +69,7 @@ test('a readable size that overflows 32 bits still satisfies min_bytes', async (
   client.send(produceTo(partitions));
   await group.settle();
   client.respondsTo();
-  t.mock.method(PartitionLog.prototype, 'bytesBetween', () => 2 ** 29);
+  t.mock.method(LogReader.prototype, 'bytesBetween', () => 2 ** 29);
   const options = { maxWaitMs: 60_000, partitionMaxBytes: 2 ** 30 };
   client.send(fetchFrom(new Map(partitions.map((partition) => [partition, 0])), options));
   await group.settle();

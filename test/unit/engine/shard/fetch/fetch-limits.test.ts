@@ -94,7 +94,7 @@ test('the bytes below a bound far from the log end are never underestimated', as
   const batchBytes = testBatch({ valueBytes: 10_000 }).length;
   for (let batch = 0; batch < 100; batch++) await appendTo(log, { valueBytes: 10_000 });
   for (let bound = 1; bound <= 100; bound++) {
-    const bytes = log.bytesBetween(0, bound);
+    const bytes = log.reader.bytesBetween(0, bound);
     assert.ok(bytes >= bound * batchBytes && bytes <= (bound + 2) * batchBytes, `${bytes} bytes below ${bound}`);
   }
 });
@@ -164,8 +164,8 @@ test('a fetch below the log start is out of range, even if its last epoch diverg
   const group = new ShardGroup(1, [topic]);
   await fill(group, 10, 10);
   const [{ log }] = group.shards[0].replicas.live();
-  log.assignEpoch(2);
-  log.deleteRecordsBefore(5);
+  log.epochs.assign(2);
+  log.retention.deleteRecordsBefore(5);
   const fetchFrom = async (fetchOffset: bigint) =>
     (await exchange(group, group.connect(0), fetchOf([{ partition: 0, fetchOffset, lastFetchedEpoch: 1 }])))![0];
   assert.equal((await fetchFrom(7n)).divergingEpoch.epoch, 0);

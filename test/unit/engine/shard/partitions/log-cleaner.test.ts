@@ -219,7 +219,7 @@ for (const [state, closesLog] of [
     await write(group, 0, 10);
     for (let checks = 0; checks < 3; checks++) await runCleanerCheck(group);
     assert.equal(cleanedCount(group), 1);
-    assert.ok(partition.log.deleteRecordsBefore(cleanedOffset));
+    assert.ok(partition.log.retention.deleteRecordsBefore(cleanedOffset));
     await applyRetention(group, closesLog);
     for (let checks = 0; checks < 3; checks++) await runCleanerCheck(group);
     assert.equal(cleanedCount(group), 2);

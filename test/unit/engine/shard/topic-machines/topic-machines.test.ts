@@ -42,10 +42,10 @@ async function withOffset() {
 /** Reloads the partition, and makes the first read fail. */
 async function readWithFailure(error: Error) {
   const { group, owner, row, log, fetched } = await withOffset();
-  const failing: typeof log.readInto = (_location, _target, done) => {
+  const failing: typeof log.reader.readInto = (_location, _target, done) => {
     done(error as LogError, { lengthBytes: 0, nextOffset: -1, requiredBytes: 0 });
   };
-  mock.method(log, 'readInto', failing, { times: 1 });
+  mock.method(log.reader, 'readInto', failing, { times: 1 });
   await reloadPartition(group, owner, row);
   return { group, fetched };
 }
@@ -90,13 +90,13 @@ test('a failed partition load is retried on a timer', async () => {
 test('a partition is not closed as idle while it is loading', async () => {
   const { group, owner, row, log, fetched } = await withOffset();
   const { replicas } = group.shards[owner]!;
-  const readInto = log.readInto.bind(log);
+  const readInto = log.reader.readInto.bind(log);
   const wasIdle: boolean[] = [];
-  const watched: typeof log.readInto = (location, target, done) => {
+  const watched: typeof log.reader.readInto = (location, target, done) => {
     wasIdle.push(replicas.peek(row)!.isIdle);
     readInto(location, target, done);
   };
-  mock.method(log, 'readInto', watched, { times: 1 });
+  mock.method(log.reader, 'readInto', watched, { times: 1 });
   await reloadPartition(group, owner, row);
   assert.deepEqual([wasIdle, await fetched(), replicas.peek(row)!.isIdle], [[false], ['kept'], true]);
 });

@@ -68,7 +68,7 @@ async function started(disk: SimulatedDisk) {
   }
   const open = (): number[] => {
     const live = group.shards.flatMap(({ replicas }) => [...replicas.live()]);
-    const held = live.filter(({ isOnline, log }) => isOnline && log.hasOpenTransaction);
+    const held = live.filter(({ isOnline, log }) => isOnline && log.producers.hasOpenTransaction);
     return held.map(({ identity }) => identity.partition).sort();
   };
   /** Time passes in steps that are shorter than the pause between two checks. */
@@ -121,5 +121,5 @@ test('nothing is aborted while the coordinator is unreachable', async () => {
   }
   const live = group.shards.flatMap(({ replicas }) => [...replicas.live()]);
   const partition = live.find(({ identity }) => identity.topic === orders.name && identity.partition === 0);
-  assert.equal(partition?.log.hasOpenTransaction, true);
+  assert.equal(partition?.log.producers.hasOpenTransaction, true);
 });

@@ -14,7 +14,7 @@ test('one check aborts all hanging transactions, however many there are', () => 
     const producer = { producerId: BigInt(id), producerEpoch: 0, baseSequence: 0 };
     producers.apply(testBatch({ ...producer, isTransactional: true, baseOffset: id }), 0);
   }
-  const log = { hasOpenTransaction: true, producers };
+  const log = { producers };
   const partition = { isOnline: true, isOpen: true, role: 'leader', identity: { topic: 't', partition: 0 }, log };
   let aborted = 0;
   const hanging = new HangingTransactions({

@@ -54,7 +54,7 @@ test('a turn decompresses a limited number of bytes, and offloads further batche
   const inflatedBytes = 8 * 60_000;
   let here = 0;
   let away = 0;
-  const log = { checkProducer: () => 'ok', nextOffset: 0, stage: () => here++, write: () => undefined };
+  const log = { producers: { check: () => 'ok' }, nextOffset: 0, stage: () => here++, write: () => undefined };
   const host = {
     clock: { wallMs: () => Date.now() },
     checksum,
@@ -138,7 +138,7 @@ test('batches that need the background pool are not decompressed on the shard fi
       jobs: { checkBatch },
       needsSubmit() {},
     };
-    const log = { checkProducer: () => 'ok', nextOffset: 0, stage: () => staged++, write() {} };
+    const log = { producers: { check: () => 'ok' }, nextOffset: 0, stage: () => staged++, write() {} };
     const target = { log, leaderEpoch: 0, validation, appendError: () => 0, countAppended() {} };
     const queue = new AppendQueue(target as unknown as AppendTarget, host as unknown as ReplicaHost);
     const sink = appendSink(() => assert.fail('rejected'));
@@ -164,7 +164,7 @@ function turnOf(batches: readonly Uint8Array[], config: Partial<ValidationConfig
   const turn = { staged: [] as Uint8Array[], errorCodes: [] as number[], offloadedCount: 0 };
   const stage = (bytes: Uint8Array, from: number, length: number) =>
     turn.staged.push(bytes.subarray(from, from + length));
-  const log = { checkProducer: () => 'ok', nextOffset: 0, stage };
+  const log = { producers: { check: () => 'ok' }, nextOffset: 0, stage };
   const jobs = { checkBatch: () => turn.offloadedCount++ };
   const host = { clock: { wallMs: Date.now }, checksum, compression, jobs, needsSubmit() {} };
   const target = {

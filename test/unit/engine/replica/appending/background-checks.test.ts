@@ -40,7 +40,7 @@ function recompressingPartition(cost: number, rate?: number) {
     state.staged.push({ recordCount: batchRecordCount(bytes, from), timestampMs: batchMaxTimestamp(bytes, from) });
   };
   const target = {
-    log: { checkProducer: () => 'ok', nextOffset: 0, stage, write() {} },
+    log: { producers: { check: () => 'ok' }, nextOffset: 0, stage, write() {} },
     leaderEpoch: 0,
     validation: validationConfig({ targetCodec: gzip, isLogAppendTime: true }),
     appendError: () => state.error,

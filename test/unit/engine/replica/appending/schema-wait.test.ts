@@ -25,10 +25,9 @@ function fixture() {
   const staged: number[] = [];
   const refused: number[] = [];
   const log = {
-    checkProducer: () => 'ok',
     nextOffset: 0,
     stage: (bytes: Uint8Array) => staged.push(bytes.at(-3)!),
-    producers: { entryOf: () => undefined },
+    producers: { check: () => 'ok', entryOf: () => undefined },
   };
   const host = { clock, checksum, compression, recordWalk: plainRecordWalk, needsSubmit: () => undefined };
   const target = {

@@ -22,8 +22,6 @@ function partition() {
   const log = {
     producers,
     nextOffset: 0,
-    checkProducer: (bytes: Uint8Array, at: number, origin: AppendOrigin, version: number) =>
-      producers.check(bytes, at, origin, version),
     stage(bytes: Uint8Array, at: number) {
       producers.apply(bytes, at);
       log.nextOffset += batchLastOffsetDelta(bytes, at) + 1;

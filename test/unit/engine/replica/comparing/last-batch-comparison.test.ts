@@ -14,10 +14,7 @@ import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 /** Compares a log with this one batch with a peer that has the same one. `searches` means that this did not suffice. */
 async function compare(batch: Uint8Array, error: Error | null = null, isCurrent = true) {
   const seen = { readBytes: 0, searches: false, startsRepair: false };
-  const log = {
-    localLogStartOffset: 0,
-    logEndOffset: 1,
-    epochForOffset: () => 0,
+  const reader = {
     locate: (...request: unknown[]) =>
       (request.at(-1) as (error: null, found: object) => void)(null, { status: 'found', lengthBytes: batch.length }),
     readPart: (_found: unknown, _skipBytes: number, target: Uint8Array, done: (error: Error | null) => void) => {
@@ -26,6 +23,7 @@ async function compare(batch: Uint8Array, error: Error | null = null, isCurrent 
       done(error);
     },
   };
+  const log = { localLogStartOffset: 0, logEndOffset: 1, epochs: { forOffset: () => 0 }, reader };
   const partition = { log, hasLeft: () => false, readFailed: () => (seen.startsRepair = true) };
   const peers = {
     identityAt: async () => batchIdentity(batch, 0),

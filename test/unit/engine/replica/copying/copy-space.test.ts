@@ -16,7 +16,7 @@ function logsWith(usablePages: number, shards = [0, 0, 0]) {
   const volumeSpace = (_: string, done: (space: VolumeSpace) => void) => done(space);
   const hosts = [0, 1].map((shard) => ({ shard, clock, volumeSpace }));
   const disk = { root: '/data', health: new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(2))) };
-  const logs = shards.map(() => ({ sizeBytes: 100 * page, oldCopies: [] as { sizeBytes: number }[] }));
+  const logs = shards.map(() => ({ sizeBytes: 100 * page, copies: { oldCopies: [] as { sizeBytes: number }[] } }));
   const partitions = logs.map(
     (log, at) => ({ host: hosts[shards[at]], disk, log, isOnline: true }) as unknown as Partition,
   );
@@ -26,7 +26,7 @@ function logsWith(usablePages: number, shards = [0, 0, 0]) {
 test('copies that do not fit together take turns, and one that has progressed needs less', async () => {
   const { logs, partitions } = logsWith(170);
   assert.deepEqual(await Promise.all(partitions.map(reserve)), ['reserved', 'busy', 'busy']);
-  Object.assign(logs[0], { sizeBytes: 0, oldCopies: [{ sizeBytes: 100 * page }] });
+  Object.assign(logs[0], { sizeBytes: 0, copies: { oldCopies: [{ sizeBytes: 100 * page }] } });
   trackCopy(partitions[0]);
   assert.equal(await reserve(partitions[1]), 'busy');
   logs[0].sizeBytes = 60 * page;
@@ -37,10 +37,10 @@ test('a copy that has ended, or was not begun, needs nothing', async () => {
   const { logs, partitions } = logsWith(120);
   assert.equal(await reserve(partitions[0]), 'reserved');
   trackCopy(partitions[0]);
-  Object.assign(logs[1], { sizeBytes: 0, oldCopies: [{ sizeBytes: 100 * page }] });
+  Object.assign(logs[1], { sizeBytes: 0, copies: { oldCopies: [{ sizeBytes: 100 * page }] } });
   trackCopy(partitions[1]);
   assert.equal(await reserve(partitions[2]), 'busy');
-  logs[1].oldCopies = [];
+  logs[1].copies.oldCopies = [];
   assert.equal(await reserve(partitions[2]), 'reserved');
 });
 
@@ -51,11 +51,11 @@ test('a copy that does not fit by itself lacks space', async () => {
 test('copies on different shards take turns', async () => {
   const { logs, partitions, clock } = logsWith(170, [0, 1]);
   assert.deepEqual(await Promise.all(partitions.map(reserve)), ['reserved', 'busy']);
-  Object.assign(logs[0], { sizeBytes: 0, oldCopies: [{ sizeBytes: 100 * page }] });
+  Object.assign(logs[0], { sizeBytes: 0, copies: { oldCopies: [{ sizeBytes: 100 * page }] } });
   trackCopy(partitions[0]);
   clock.advance(1000);
   assert.equal(await reserve(partitions[1]), 'busy');
-  logs[0].oldCopies = [];
+  logs[0].copies.oldCopies = [];
   clock.advance(1000);
   assert.equal(await reserve(partitions[1]), 'reserved');
 });
@@ -63,7 +63,7 @@ test('copies on different shards take turns', async () => {
 test('two partial copies that must start over do not wait for each other', async () => {
   const { logs, partitions } = logsWith(170, [0, 0]);
   for (const [at, log] of logs.entries()) {
-    log.oldCopies = [{ sizeBytes: 300 * page }];
+    log.copies.oldCopies = [{ sizeBytes: 300 * page }];
     trackCopy(partitions[at]);
   }
   assert.deepEqual([await reserve(partitions[0]), await reserve(partitions[1])], ['busy', 'reserved']);
@@ -72,7 +72,7 @@ test('two partial copies that must start over do not wait for each other', async
 test('a copy needs room for its source, however large its own log is', async () => {
   const { logs, partitions } = logsWith(50);
   assert.equal(await reserveCopy(partitions[0], 30 * page), 'reserved');
-  Object.assign(logs[0], { sizeBytes: 0, oldCopies: [{ sizeBytes: 100 * page }] });
+  Object.assign(logs[0], { sizeBytes: 0, copies: { oldCopies: [{ sizeBytes: 100 * page }] } });
   trackCopy(partitions[0]);
   assert.equal(await reserveCopy(partitions[1], 10 * page), 'reserved');
   assert.equal(await reserveCopy(partitions[2], 10 * page), 'busy');

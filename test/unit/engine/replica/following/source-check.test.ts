@@ -8,7 +8,7 @@ import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 /** Whether a follower of a compacted topic may fetch after its leader has responded to the probe with this code. */
 function outcomeOf(code: number, { isThrottling = false, isCurrent = true } = {}) {
   const offsets = { logStartOffset: 0, logEndOffset: 10 };
-  const log = { ...offsets, oldCopies: [], mayBeCompacted: true, forCopies: () => ({ state: neverCompacted }) };
+  const log = { ...offsets, cleaner: { mayBeCompacted: true }, copies: { oldCopies: [], state: neverCompacted } };
   const follower = { partition: { log }, isCurrent, logStartOffset: 0, endOffset: 10, lastEpoch: 0 };
   const peers = { probe: async () => ({ errorCode: code, diverging: null }), isThrottling: () => isThrottling };
   return new SourceCheck(follower as never).beforeFetching(peers as never, 1);
@@ -32,7 +32,7 @@ test('the response of a former leader does not let a follower fetch', async () =
 test("the markers that one source has say nothing about another's, even in the same generation", async () => {
   const producers = { openTransactions: [{ producerId: 7, firstOffset: 5 }], entryOf: () => undefined };
   const offsets = { logStartOffset: 0, logEndOffset: 10 };
-  const log = { ...offsets, producers, hasOpenTransaction: true, forCopies: () => ({ state: neverCompacted }) };
+  const log = { ...offsets, producers: { ...producers, hasOpenTransaction: true }, copies: { state: neverCompacted } };
   const asked: number[] = [];
   const read = async (node: number) => {
     asked.push(node);

@@ -16,7 +16,9 @@ function failuresOf(changes: object = {}) {
   const suspected: number[] = [];
   const partition = {
     host: { clock, logger, suspectLog: (_log: unknown, offset: number) => suspected.push(offset) },
-    log: { precedesStoredRecords: () => false, isKnownCorrupt: (offset: number) => offset === knownCorruptOffset },
+    log: {
+      lookup: { precedesStoredRecords: () => false, isKnownCorrupt: (offset: number) => offset === knownCorruptOffset },
+    },
     logConfig: { cleanupCompact: false },
     hasLog: true,
     isOnline: true,

@@ -40,7 +40,7 @@ function fetchAs(replicaId: number, fetchOffset: number) {
   const holders: number[] = [];
   const sourceState = { ...neverCompacted, compactedOffset: 10 };
   const partition = {
-    log: { mayBeCompacted: true, compactedOffset: 10, forCopies: () => ({ sourceState }) },
+    log: { cleaner: { mayBeCompacted: true, compactedOffset: 10 }, copies: { sourceState } },
     replication: {
       retainedOffset: Number.POSITIVE_INFINITY,
       purgeHolds: { fetched: (id: number) => holders.push(id) },

@@ -15,7 +15,7 @@ function electedBelowItsLog() {
   const alterPartition = (current: () => object, done: () => void) => requests.push({ current, done });
   const partition = {
     ...{ isOnline: true, isReadOnly: false, identity: {}, follow() {} },
-    log: { logEndOffset: 5, epochForOffset: () => 7 },
+    log: { logEndOffset: 5, epochs: { forOffset: () => 7 } },
     host: { replication: { lines: { info() {} }, alterPartition } },
   } as unknown as Partition;
   const leaders: Partition[] = [];
@@ -57,8 +57,9 @@ test('a replica in doubt leads at once if it is the only one, or its loss is onl
   const comparison = new Error('it follows, to compare its log');
   const leadsAtOnce = (timeoutMs: number, loss: string, replicas: number[]): boolean => {
     let isConfirmed = false;
-    const epochs = { uncleanEpochs: noUncleanEpochs, setUncleanEpochs() {}, epochForOffset: () => 0 };
-    const log = { ...epochs, expectedEnd: { loss }, oldCopies: [], confirmEnd: () => (isConfirmed = true) };
+    const epochs = { uncleanEpochs: noUncleanEpochs, setUncleanEpochs() {} };
+    const evidence = { ...epochs, expectedEnd: { loss }, confirmEnd: () => (isConfirmed = true) };
+    const log = { evidence, epochs: { forOffset: () => 0 }, copies: { oldCopies: [] } };
     const published = { endConfirmed: () => {} };
     const partition = { isOnline: true, log, published, follow: () => assert.fail(comparison) } as unknown as Partition;
     const recovery = new UncleanRecovery({ timeoutMs: () => timeoutMs } as UncleanRecoveryOptions);

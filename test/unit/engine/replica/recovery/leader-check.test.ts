@@ -26,10 +26,10 @@ test("a follower without a fork is truncated only to drop an empty epoch above i
 /** A follower in epoch 4 asks a leader whose disk fails the first requests, and which has no unclean epoch. */
 async function adoptAfter(failureCount: number, maxPauses = Number.POSITIVE_INFINITY) {
   const counts = { requests: 0, pauses: 0 };
-  const log = {
+  const evidence = {
     uncleanEpochs: noUncleanEpochs,
     setUncleanEpochs: (epochs: UncleanEpochs, done: (error: null) => void) => {
-      log.uncleanEpochs = epochs;
+      evidence.uncleanEpochs = epochs;
       done(null);
     },
   };
@@ -38,14 +38,14 @@ async function adoptAfter(failureCount: number, maxPauses = Number.POSITIVE_INFI
     follower.isCurrent = ++counts.pauses < maxPauses;
     fire();
   };
-  const partition = { log, host: { clock: { schedule } } };
+  const partition = { log: { evidence }, host: { clock: { schedule } } };
   const follower = { partition, isCurrent: true, leaderEpoch: 4, endOffset: 10 };
   const latestOf = async () =>
     ++counts.requests <= failureCount
       ? { code: errorCode.KAFKA_STORAGE_ERROR, offset: -1 }
       : { code: errorCode.NONE, offset: 10, uncleanEpochs: noUncleanEpochs };
   const mayFetch = await awaitUncleanEpochs({ latestOf } as never, 1, follower as never);
-  return { mayFetch, unclean: log.uncleanEpochs.unclean, ...counts };
+  return { mayFetch, unclean: evidence.uncleanEpochs.unclean, ...counts };
 }
 
 test("a follower takes its leader's epoch for unclean only once the leader's failure has outlasted all retries", async () => {
@@ -66,7 +66,7 @@ test('a follower stops asking for the unclean epochs once it has another leader'
 test('an empty log begins again only if the partition may have gone on below its start offset', async () => {
   const beginsOf = async (own: object, rest: object = {}, knowsUncleanEpochs = true, starts = [-1, 2, 2]) => {
     const offsets: number[] = [];
-    const log = { uncleanEpochs: { unclean: 4 }, logStartOffset: 9, logEndOffset: 9, ...own };
+    const log = { evidence: { uncleanEpochs: { unclean: 4 } }, logStartOffset: 9, logEndOffset: 9, ...own };
     const host = { clock: { schedule: (_delayMs: number, fire: () => void) => fire() } };
     const beginAt: FollowedPartition['beginAt'] = (offset, done) => done(offsets.push(offset) === 1 ? 'later' : 'ok');
     const partition = { log, host, logConfig: { isTiered: false }, ...rest };
@@ -76,7 +76,11 @@ test('an empty log begins again only if the partition may have gone on below its
   };
   assert.deepEqual(await beginsOf({}), [2, 2]);
   assert.deepEqual(await beginsOf({}, {}, true, [9]), [], 'the leader starts there too');
-  for (const own of [{ logEndOffset: 10 }, { logStartOffset: 0, logEndOffset: 0 }, { uncleanEpochs: { unclean: 3 } }])
+  for (const own of [
+    { logEndOffset: 10 },
+    { logStartOffset: 0, logEndOffset: 0 },
+    { evidence: { uncleanEpochs: { unclean: 3 } } },
+  ])
     assert.deepEqual(await beginsOf(own), []);
   for (const rest of [{ logConfig: { isTiered: true } }, { mirror: {} }])
     assert.deepEqual(await beginsOf({}, rest), []);

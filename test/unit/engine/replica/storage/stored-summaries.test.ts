@@ -49,7 +49,7 @@ async function started({ file, highWatermark = 0, logStartOffset = 0, intactEpoc
   const reading = { checksum, directoryIds, brokerEpoch: 5, intactEpoch, nodeId: 1, metadata, logger };
   for (const [index, directory] of directories.entries()) await inheritSummaries(directory as never, index, reading);
   const summaries = new ShardSummaries(metadata, directories, checksum);
-  const state = { hasLog: true, published: {}, delays: null, move: null, log: { summary } };
+  const state = { hasLog: true, published: {}, delays: null, move: null, log: { evidence: { summary } } };
   const partition = { ...state, identity: identityOf(metadata, row), logDirectory: 1 };
   return {
     moveTo: (directory: number) => runtime.setFuture(row, { ...noFutureLog, directory }),

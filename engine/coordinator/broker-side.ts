@@ -25,7 +25,7 @@ import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-requ
 import { randomUuid } from '../protocol/uuid.ts';
 import { Publisher } from '../publisher/publisher.ts';
 import { foreignSnapshotText, OwnRegistrations } from '../quorum/own-registrations.ts';
-import { isOutdated } from '../replica/recovery/unclean-recovery.ts';
+import { isOutdated } from '../replica/common/broker-restart.ts';
 import { CoordinatorThread } from './coordinator-thread.ts';
 import type { DirectoryJournals } from './directory-journals.ts';
 import { DirectoryMonitor } from './directory-monitor.ts';

@@ -7,9 +7,9 @@ import { connectionCeiling, descriptorBudget, openFileLimit } from '../io/open-f
 import type { ShardPlacement } from '../metadata/columns/shard-placement.ts';
 import type { MetadataDescription } from '../metadata/columns/shared-metadata.ts';
 import type { PublisherMessage } from '../metadata/delta.ts';
+import type { LastStop } from '../replica/common/broker-restart.ts';
 import type { CheckpointFiles } from '../replica/common/host.ts';
 import { crashOf } from '../replica/common/log-directory.ts';
-import type { LastStop } from '../replica/recovery/unclean-recovery.ts';
 import { flushService } from '../shard/flush-service.ts';
 import { journalService } from '../shard/partitions/shard-journals.ts';
 import { type ShardStats, statsService } from '../shard/shard-stats.ts';

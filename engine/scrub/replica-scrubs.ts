@@ -83,7 +83,7 @@ export class ReplicaScrubs {
     const { replicas, verify } = this.options;
     const { partitions, topics } = replicas.metadata;
     return this.visit(item, async (partition) => {
-      const comparison = partition.host.uncleanRecovery?.comparisonOf(partition);
+      const comparison = replicas.uncleanRecovery?.comparisonOf(partition);
       if (acceptedLoss !== null) comparison?.acceptLoss(acceptedLoss);
       if (comparison?.missingEnd != null) return [comparison.missingEnd];
       const pace = async (read: Uint8Array | undefined): Promise<void> => {
@@ -135,7 +135,7 @@ export class ReplicaScrubs {
     return new Promise<T | null>((resolve) => {
       let result: Promise<T | null> | null = null;
       const isCurrent =
-        replicas.hasStarted(row) && replicas.metadata.partitions.topicGeneration(row) === topicGeneration;
+        replicas.table.hasStarted(row) && replicas.metadata.partitions.topicGeneration(row) === topicGeneration;
       const visit = (partition: Partition, next: () => void): void => {
         result = work(partition);
         result.then(next, next);

@@ -6,8 +6,9 @@ import { isCordoned } from '../metadata/config/cordoned.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { CheckpointFiles, DeadLetterSink, ReplicaHost } from '../replica/common/host.ts';
+import type { ReplicaTier } from '../replica/common/replica-tier.ts';
 import { ShardReplicas } from '../replica/manager/shard-replicas.ts';
-import type { ReplicaTier } from '../replica/reading/tier.ts';
+import type { PartitionHost } from '../replica/partition/partition.ts';
 import { UncleanRecovery } from '../replica/recovery/unclean-recovery.ts';
 import type { BrokerCalls } from './broker-calls.ts';
 import type { CheckpointRequests } from './partitions/checkpoint-requests.ts';
@@ -35,7 +36,7 @@ export interface ReplicaParts {
   readonly suspectLog: ReplicaHost['suspectLog'];
   readonly abandoned: ReplicaHost['abandoned'];
   readonly mayVerify: ReplicaHost['mayVerify'];
-  readonly needsTicks: NonNullable<ReplicaHost['needsTicks']>;
+  readonly needsTicks: NonNullable<PartitionHost['needsTicks']>;
   /** A getter, because the tier is created after the replicas. */
   readonly tier: () => ReplicaTier | undefined;
   readonly cluster: () => ClusterView;
@@ -58,7 +59,7 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       isInIsr: ({ identity }) => metadata.partitions.isInSync(identity.row, start.nodeId),
       fatal: environment.fatal,
     });
-  if (start.lastStop !== undefined) uncleanRecovery?.started(start.lastStop);
+  if (start.lastStop !== undefined) uncleanRecovery?.restart.started(start.lastStop);
   const replicas: ShardReplicas = new ShardReplicas({
     nodeId: start.nodeId,
     shard: self,

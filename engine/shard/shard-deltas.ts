@@ -81,7 +81,7 @@ function* applyDelta(parts: DeltaTargets, delta: ShardDelta): Generator<void> {
   if (delta.brokerConfigs !== null) {
     config.setDynamic(delta.brokerConfigs);
     configChanged(parts);
-    for (const partition of replicas.live()) {
+    for (const partition of replicas.table.live()) {
       reconfigure(parts, partition);
       yield;
     }
@@ -89,7 +89,7 @@ function* applyDelta(parts: DeltaTargets, delta: ShardDelta): Generator<void> {
   const changed = new Set(delta.topicConfigs);
   if (changed.size > 0) {
     configChanged(parts);
-    for (const partition of replicas.live()) {
+    for (const partition of replicas.table.live()) {
       if (changed.has(partition.identity.topicRow)) reconfigure(parts, partition);
       yield;
     }

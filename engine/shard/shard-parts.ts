@@ -21,7 +21,8 @@ function requestParts(shard: Shard, clock: Clock): ShardPart[] {
       close: () => connections.closeAll(),
     },
     {
-      tick: () => fetchSessions.suspendUnused(clock.monotonicMs() - Math.min(replicas.idleMs, limits.unusedWatchMs)),
+      tick: () =>
+        fetchSessions.suspendUnused(clock.monotonicMs() - Math.min(replicas.table.idleMs, limits.unusedWatchMs)),
       gauges: () => ({
         fetchCalls: fetch.counts().calls,
         fetchSessions: fetchSessions.size,
@@ -64,7 +65,7 @@ function storageParts(shard: Shard): ShardPart[] {
     { tick: () => logMemory.tick(replicas, slices), gauges: () => logMemory.gauges },
     { gauges: () => shard.journals.gauges() },
     { tick: () => replication.tick(replicas, slices) },
-    { tick: () => replicas.moves.tick(), gauges: () => ({ openPartitions: replicas.liveCount }) },
+    { tick: () => replicas.moves.tick(), gauges: () => ({ openPartitions: replicas.table.liveCount }) },
   ];
 }
 

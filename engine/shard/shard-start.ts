@@ -21,9 +21,9 @@ import type { MetadataDescription } from '../metadata/columns/shared-metadata.ts
 import type { ClusterView } from '../metadata/delta.ts';
 import type { ClientPush } from '../protocol/client-push.ts';
 import type { MirrorThreadCalls } from '../protocol/mirror-report.ts';
+import type { LastStop } from '../replica/common/broker-restart.ts';
 import type { BatchJobs, CheckpointFiles } from '../replica/common/host.ts';
 import type { LogDirectory } from '../replica/common/log-directory.ts';
-import type { LastStop } from '../replica/recovery/unclean-recovery.ts';
 import type { OpenLog } from '../security/audit.ts';
 import type { EventLog } from '../security/event-log.ts';
 import type { NodeClientsOptions } from '../security/sasl/node-clients.ts';

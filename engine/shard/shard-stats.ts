@@ -66,7 +66,7 @@ export function countStats({ mesh, fetch, connections, waiters, heapBudget, repl
     fetchGuests: peerFetches,
     waiting: waiters.size,
     ...heapBudget.stats(),
-    partitions: replicas.liveCount,
+    partitions: replicas.table.liveCount,
   };
 }
 

@@ -13,9 +13,9 @@ import { type SegmentMessage, SharedMetadata } from '../metadata/columns/shared-
 import type { ClusterView, ShardDelta } from '../metadata/delta.ts';
 import { Metrics } from '../metrics/metrics.ts';
 import { recordShardGauges } from '../metrics/shard-gauges.ts';
+import type { LastStop } from '../replica/common/broker-restart.ts';
 import type { CheckpointFiles } from '../replica/common/host.ts';
 import type { ShardReplicas } from '../replica/manager/shard-replicas.ts';
-import type { LastStop } from '../replica/recovery/unclean-recovery.ts';
 import { Sleeper } from '../ring/wait.ts';
 import { CredentialTable } from '../security/sasl/credential-table.ts';
 import type { SaslListeners } from '../security/sasl/sasl-listeners.ts';
@@ -249,14 +249,14 @@ export class Shard {
 
   /** Rechecks time-based work after the wall clock has jumped ahead. */
   clockAdvanced(): void {
-    for (const partition of this.replicas.live()) partition.delays?.logChanged();
+    for (const partition of this.replicas.table.live()) partition.delays?.logChanged();
     for (const clockAdvanced of this.handlers.clockAdvanced) clockAdvanced();
     this.tick();
   }
 
   /** The logs of this shard were found: those that were not closed properly are recovered in the background. */
   recover(directoryIds: readonly (DirectoryId | undefined)[] = [], lastStop?: LastStop): void {
-    if (lastStop !== undefined) this.replicas.uncleanRecovery?.started(lastStop);
+    if (lastStop !== undefined) this.replicas.uncleanRecovery?.restart.started(lastStop);
     this.journals.lossCount = lastStop?.journalLosses ?? 0;
     this.slices.run(this.replicas.start(directoryIds), () => {
       for (const logsFound of this.handlers.logsFound) logsFound();
@@ -444,7 +444,7 @@ export class Shard {
       shares: this.shares.services,
       credentials,
       cluster: () => this.cluster,
-      directoryIds: () => this.replicas.choice.ids,
+      directoryIds: () => this.replicas.table.choice.ids,
     });
   }
 

@@ -1,5 +1,9 @@
+import type { ProducerKey } from '../../log/producers/producer-key.ts';
+import { readProducerKey } from '../../log/producers/producer-key.ts';
 import type { AppendOrigin } from '../../log/producers/producer-state.ts';
+import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import type { ProduceDetail } from '../../protocol/produce-entry.ts';
+import { batchIsControl } from '../../protocol/records/batch-view.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 
 /**
@@ -105,4 +109,13 @@ export class Append {
   fail(errorCode: number, detail?: ProduceDetail): void {
     this.sink.completed(this.tag, errorCode, -1, -1, detail, this.isWritten);
   }
+}
+
+/** -1 if the batch has no producer, or is too short to name one. */
+export function producerOf({ bytes, from, length }: Append): ProducerKey {
+  return length < batchHeaderBytes ? -1 : readProducerKey(bytes, from + batchLayout.producerId);
+}
+
+export function isMarker({ origin, bytes, from }: Append): boolean {
+  return origin === 'coordinator' && batchIsControl(bytes, from);
 }

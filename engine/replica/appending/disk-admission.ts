@@ -1,4 +1,6 @@
 /** Decides which records a full or hung log directory still accepts (docs/decisions/0057). */
+
+import type { NodeId } from '../../base/brands.ts';
 import { reserveShares } from '../../base/directory-health.ts';
 import { isSystemTopic } from '../../metadata/image/states.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -7,14 +9,18 @@ import { batchIsControl } from '../../protocol/records/batch-view.ts';
 import { hasDelayBits } from '../../protocol/records/delay-marks.ts';
 import { isLegacyBatch } from '../../protocol/records/old-batches.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
-import type { Partition } from '../partition/partition.ts';
+import type { LocalReplica } from '../common/local-replica.ts';
 import type { Append } from './append.ts';
+
+export interface DiskUser extends LocalReplica {
+  readonly leadership: { readonly isr: readonly NodeId[] } | null;
+}
 
 /**
  * The error for an append that the directory rejects, or 0. Coordinators may use part of the reserve. Deliveries of
  * delayed records may not, because they copy producers' data.
  */
-export function diskError(partition: Partition, { origin, bytes, from, length }: Append): number {
+export function diskError(partition: DiskUser, { origin, bytes, from, length }: Append): number {
   if (origin !== 'coordinator' || hasDelayBits(bytes, from)) {
     return diskRejectsBytes(partition, length) ? errorCode.KAFKA_STORAGE_ERROR : 0;
   }
@@ -27,7 +33,7 @@ export function diskError(partition: Partition, { origin, bytes, from, length }:
  * While writes hang, a batch is rejected only if another replica could take over, so that the producer looks for a new
  * leader.
  */
-export function diskRejectsBytes({ disk, leadership, identity }: Partition, bytes: number): boolean {
+export function diskRejectsBytes({ disk, leadership, identity }: DiskUser, bytes: number): boolean {
   const health = disk?.health;
   if (health === undefined) return false;
   if (health.areWritesHung && leadership !== null && leadership.isr.length > 1) return true;
@@ -38,7 +44,7 @@ export function diskRejectsBytes({ disk, leadership, identity }: Partition, byte
 }
 
 /** Explains a KAFKA_STORAGE_ERROR that `diskError` has caused. */
-export function diskRejection(partition: Partition): ProduceDetail | undefined {
+export function diskRejection(partition: DiskUser): ProduceDetail | undefined {
   const { disk, host } = partition;
   if (disk?.health === undefined || !partition.isOnline || partition.log.failure !== null) return undefined;
   const problem = disk.health.areWritesHung ? 'does not respond.' : 'is full. Writes resume when space is freed.';
@@ -52,7 +58,7 @@ export function diskRejection(partition: Partition): ProduceDetail | undefined {
  * Whether a follower lacks room for `bytes`. An in-sync follower may use half of the reserve, so that records that the
  * leader has accepted can still be committed.
  */
-export function followerLacksSpace({ disk, identity }: Partition, isInIsr: boolean, bytes: number): boolean {
+export function followerLacksSpace({ disk, identity }: DiskUser, isInIsr: boolean, bytes: number): boolean {
   const health = disk?.health;
   if (health === undefined) return false;
   if (health.fits(bytes) && (isInIsr || !health.isFull)) return false;
@@ -61,7 +67,7 @@ export function followerLacksSpace({ disk, identity }: Partition, isInIsr: boole
 }
 
 /** The transaction markers at the start of fetched records, which a follower without room for others appends. */
-export function leadingMarkers({ disk }: Partition, records: Uint8Array): Uint8Array | null {
+export function leadingMarkers({ disk }: DiskUser, records: Uint8Array): Uint8Array | null {
   const walk = walkStored(records);
   let endBytes = 0;
   while (walk.next() && !isLegacyBatch(records, walk.at) && batchIsControl(records, walk.at))

@@ -1,4 +1,4 @@
-import type { NodeId, PartitionRow, ThreadIndex, TopicId, TopicRow } from '../../base/brands.ts';
+import type { NodeId, PartitionRow, ThreadIndex, TopicRow } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Checksum, Compression } from '../../base/codec.ts';
 import type { VolumeSpace } from '../../base/disk.ts';
@@ -11,12 +11,11 @@ import type { CompletedBatch } from '../../log/validation/complete-batch.ts';
 import type { ValidationConfig } from '../../log/validation/validation-types.ts';
 import type { SentExpansions } from '../../metadata/columns/sent-expansions.ts';
 import type { RecordContent } from '../../protocol/records/delay-marks.ts';
-import type { AlterPartitionResult, BrokerStates, ProposedChange } from '../leading/leadership.ts';
-import type { ThrottledPartitions } from '../leading/throttle.ts';
-import type { Partition } from '../partition/partition.ts';
-import type { ReplicaTier } from '../reading/tier.ts';
-import type { UncleanRecovery } from '../recovery/unclean-recovery.ts';
+import type { AlterPartitionResult, IsrChange } from './isr-change.ts';
 import type { PartitionLogBatcher } from './partition-log-batcher.ts';
+
+/** The partitions of a topic whose replicas on this node are throttled, as leaders or as followers (KIP-73). */
+export type ThrottledPartitions = 'all' | ReadonlySet<number>;
 
 /** A topic's effective configuration, as its partitions need it. Rebuilt when it changes. */
 export interface TopicSettings {
@@ -75,12 +74,14 @@ export interface DeadLetterSink {
   ): void;
 }
 
-/** A change of a partition's ISR that its leader asks the controller for (AlterPartition, KIP-497). */
-export interface IsrChange extends ProposedChange {
-  readonly topicId: TopicId;
-  readonly partition: number;
-  /** Asks for a leader epoch above this one, instead of another ISR (recovery/epoch-raises.ts). */
-  readonly logEpoch?: number;
+/** What a leader knows about the other brokers. */
+export interface BrokerStates {
+  /** The broker epoch; undefined if the broker is unregistered, fenced or shutting down. */
+  activeEpoch(id: NodeId): number | undefined;
+  /** Whether the broker is registered and not fenced. */
+  isAlive(id: NodeId): boolean;
+  /** The broker's rack (see `rackHash`), 0 without one. */
+  rackOf(id: NodeId): number;
 }
 
 /** What partitions with followers need from the node. */
@@ -148,16 +149,10 @@ export interface ReplicaHost {
   readonly moves: MoveBounds;
   /** Used by retry topics. Without it, their dead letters stay pending. */
   readonly deadLetters?: DeadLetterSink;
-  /** Absent unless tiered storage is on. */
-  readonly tier?: ReplicaTier | undefined;
-  /** Absent if the shard cannot reach other brokers. */
-  readonly uncleanRecovery?: UncleanRecovery | undefined;
   readonly shard: ThreadIndex;
   settingsOf(topicRow: TopicRow): TopicSettings;
   /** The partition has staged batches: `submit` must be called before the turn ends. */
   needsSubmit(submittable: { submit(): void }): void;
-  /** The partition has `flush.ms` or delayed records, which need a check at every tick. */
-  needsTicks?(partition: Partition): void;
   /** The broker's `file.delete.delay.ms`, for files that outlive their topic. */
   fileDeleteDelayMs(): number;
   /**

@@ -1,9 +1,16 @@
 import { Fifo } from '../../base/fifo.ts';
-import type { Partition } from '../partition/partition.ts';
+import type { ValidationConfig } from '../../log/validation/validation-types.ts';
+import type { ReadableReplica } from '../common/local-replica.ts';
+
+interface ComparedReplica extends ReadableReplica {
+  /** Null unless the log may have delayed records. */
+  readonly delays: object | null;
+  readonly validation: ValidationConfig;
+}
 
 /** The partition in the epoch for which it compares its log. A peer responds only once it is in that epoch too. */
 export interface ComparedLog {
-  readonly partition: Partition;
+  readonly partition: ComparedReplica;
   readonly leaderEpoch: number;
   readonly isCurrent: boolean;
 }
@@ -53,7 +60,7 @@ export class LookupQueue<L extends Lookup, R> {
 
   /** A request may name each partition only once. */
   private take() {
-    const taken = new Map<Partition, NonNullable<typeof this.waiting.first>>();
+    const taken = new Map<ComparedReplica, NonNullable<typeof this.waiting.first>>();
     let logBytes = 0;
     let batchBytes = 0;
     while (

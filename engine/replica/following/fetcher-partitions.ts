@@ -1,7 +1,6 @@
 import type { PartitionRow, TopicId } from '../../base/brands.ts';
 import { Deadline, Deadlines } from '../../base/deadlines.ts';
-import type { FollowedLog } from './follower.ts';
-import type { ReportedStart } from './tier-start.ts';
+import type { FollowedLog } from './followed-log.ts';
 
 /** A followed partition in one leader epoch. */
 export interface FollowedReplica {
@@ -20,6 +19,14 @@ export interface FollowedReplica {
  * offset. The other states restart the log after the tiered segments (tier-start.ts).
  */
 export type FollowedState = 'fetching' | 'needsEnd' | 'needsStart' | 'needsLocalStart' | 'needsTierEnd' | 'needsEpoch';
+
+/** What the leader has reported so far about the start after the tiered segments. */
+interface ReportedStart {
+  logStartOffset: number;
+  /** The first offset to replicate, and its epoch. */
+  offset: number;
+  epoch: number;
+}
 
 export class FollowedEntry {
   readonly followed: FollowedReplica;

@@ -3,7 +3,7 @@ import { TopicPartitionMap } from '../../base/topic-partition-map.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { awaitsCommitTag, detectsOverwritesTag } from '../../protocol/views/fetch-request-view.ts';
 import { Writer } from '../../protocol/writer.ts';
-import type { FetcherSettings } from './fetcher.ts';
+import type { FetcherSettings } from './fetcher-options.ts';
 import type { FetcherPartitions, FollowedEntry } from './fetcher-partitions.ts';
 
 /** This version has topic IDs, diverging epochs in responses, and the follower's broker epoch in ReplicaState. */

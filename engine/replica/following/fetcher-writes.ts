@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import { fetcherWriteLimits } from '../../base/io-limits.ts';
 import type { FetcherPartitions, FollowedEntry } from './fetcher-partitions.ts';
-import type { ReplicationOutcome } from './follower.ts';
+import type { ReplicationOutcome } from './followed-log.ts';
 
 type OnOutcome = (outcome: ReplicationOutcome) => void;
 type Changes = Set<{ readonly entry: FollowedEntry }>;

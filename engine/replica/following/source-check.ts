@@ -14,7 +14,7 @@ import { hasBatchHeader } from '../../protocol/records/old-batches.ts';
 import { retriableErrors } from '../comparing/fork-check.ts';
 import type { PeerLogs, PeerRecords } from '../comparing/peer-logs.ts';
 import { type CopySpace, reserveCopy, trackCopy } from '../copying/copy-space.ts';
-import type { FollowedPartition, ReplicationOutcome } from './follower.ts';
+import type { FollowerLog, ReplicationOutcome } from './followed-log.ts';
 
 /** Why a replica must be replicated again. */
 const disagreements = {
@@ -38,12 +38,12 @@ export type SourceOutcome = ReplicationOutcome | 'emptied';
  * separately. If it may not, it is replicated again.
  */
 export class SourceCheck {
-  private readonly follower: FollowedPartition;
+  private readonly follower: FollowerLog;
   /** The source and its generation when it last had the markers of all open transactions. */
   private confirmed = '';
   private reportedSpace: CopySpace | undefined;
 
-  constructor(follower: FollowedPartition) {
+  constructor(follower: FollowerLog) {
     this.follower = follower;
   }
 

@@ -5,14 +5,6 @@
 import type { FollowedEntry } from './fetcher-partitions.ts';
 import type { LeaderOffset } from './leader-offsets.ts';
 
-/** What the leader has reported so far. */
-export interface ReportedStart {
-  logStartOffset: number;
-  /** The first offset to replicate, and its epoch. */
-  offset: number;
-  epoch: number;
-}
-
 /** The leader has returned OFFSET_MOVED_TO_TIERED_STORAGE, or the follower may skip what the tier has. */
 export function requestTierStart(entry: FollowedEntry, logStartOffset: number): void {
   entry.tierStart = { logStartOffset: Math.max(logStartOffset, 0), offset: -1, epoch: -1 };

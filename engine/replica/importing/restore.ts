@@ -14,16 +14,6 @@ import { isReplicated, stageCopies, truncateLeader, validationError } from './co
 
 type Done = (response: RestoreBatchesResponse) => void;
 
-/**
- * Consumers wait until a restore has ended, and until a replica in doubt has compared its log with the others. They would
- * mistake the partial log for the whole, and reset their offsets.
- */
-export function consumerError(partition: Partition): number {
-  if (partition.role === 'follower' && partition.host.uncleanRecovery?.isUnconfirmed(partition))
-    return errorCode.NOT_LEADER_OR_FOLLOWER;
-  return partition.restoreSource === '' ? 0 : errorCode.OFFSET_NOT_AVAILABLE;
-}
-
 /** Responds when the in-sync replicas have the whole log, whether this step has added to it or not. */
 export function restoreStep(partition: Partition, step: RestoreBatchesRequest, done: Done): void {
   const completed = (_tag: number, code: number): void =>
@@ -67,8 +57,9 @@ function validateRequest(
 ): RestoreBatchesResponse | null {
   const code = partition.appendError(wait);
   if (code !== 0) return restoreError(code, partition.appendErrorDetail(code)?.message);
-  if (source !== '' && source === partition.restoreSource) return null;
-  const why = partition.restoreSource === '' ? `has no ${restoreKey}` : 'is being restored from another source';
+  if (source !== '' && source === partition.settings.restoreSource) return null;
+  const why =
+    partition.settings.restoreSource === '' ? `has no ${restoreKey}` : 'is being restored from another source';
   return restoreError(errorCode.POLICY_VIOLATION, `The topic ${topic} ${why}.`);
 }
 

@@ -1,7 +1,8 @@
 import type { PartitionRow } from '../../base/brands.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import type { IsrChange, ReplicaHost } from '../common/host.ts';
-import type { AlterPartitionResult, Leadership } from './leadership.ts';
+import type { ReplicaHost } from '../common/host.ts';
+import type { AlterPartitionResult, IsrChange } from '../common/isr-change.ts';
+import type { Leadership } from './leadership.ts';
 
 /** The part of a partition that ISR changes need. */
 export interface IsrPartition {

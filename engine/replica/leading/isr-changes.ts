@@ -16,8 +16,7 @@ import { nullIfMalformed } from '../../protocol/null-if-malformed.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { Init } from '../../protocol/types.ts';
 import { Writer } from '../../protocol/writer.ts';
-import type { IsrChange } from '../common/host.ts';
-import type { AlterPartitionResult } from './leadership.ts';
+import type { AlterPartitionResult, IsrChange } from '../common/isr-change.ts';
 
 export interface IsrChangesOptions {
   readonly nodeId: NodeId;

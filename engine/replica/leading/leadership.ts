@@ -1,6 +1,8 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brands.ts';
 import type { SentExpansion } from '../../metadata/columns/sent-expansions.ts';
+import type { BrokerStates } from '../common/host.ts';
+import type { AlterPartitionResult, IsrMember, ProposedChange } from '../common/isr-change.ts';
 
 /** The committed metadata of a partition that this node leads. */
 export interface Assignment {
@@ -10,16 +12,6 @@ export interface Assignment {
   readonly partitionEpoch: number;
   /** The election was unclean. */
   readonly isRecovering?: boolean;
-}
-
-/** What a leader knows about the other brokers. */
-export interface BrokerStates {
-  /** The broker epoch; undefined if the broker is unregistered, fenced or shutting down. */
-  activeEpoch(id: NodeId): number | undefined;
-  /** Whether the broker is registered and not fenced. */
-  isAlive(id: NodeId): boolean;
-  /** The broker's rack (see `rackHash`), 0 without one. */
-  rackOf(id: NodeId): number;
 }
 
 /** A follower's position, according to its last fetch (Kafka's ReplicaState). */
@@ -44,25 +36,6 @@ type ProposedIsr =
   | { readonly kind: 'expansion'; readonly isr: readonly NodeId[]; readonly follower: IsrMember }
   /** The controller has made changes that the metadata does not show yet, so any replica may be in the ISR. */
   | { readonly kind: 'unpublished'; readonly isr: readonly NodeId[] };
-
-export interface IsrMember {
-  readonly brokerId: NodeId;
-  /** -1: not known, and therefore not checked. */
-  readonly brokerEpoch: number;
-}
-
-export interface ProposedChange {
-  readonly leaderEpoch: number;
-  readonly partitionEpoch: number;
-  readonly isr: readonly IsrMember[];
-}
-
-export interface AlterPartitionResult {
-  readonly errorCode: number;
-  readonly isr: readonly NodeId[];
-  readonly leaderEpoch: number;
-  readonly partitionEpoch: number;
-}
 
 /** The leader's state, serialized for transfer between threads. */
 export interface LeadershipData

@@ -1,9 +1,14 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { CleaningJobs } from '../../log/compaction/cleaning-request.ts';
-import type { Partition } from '../partition/partition.ts';
+import type { LocalReplica } from '../common/local-replica.ts';
+import type { Leadership } from './leadership.ts';
 
 /** Under a replication throttle, a copy may wait for minutes behind those of other partitions. */
 export const maxStallMs = 300_000;
+
+export interface LeadingReplica extends LocalReplica {
+  readonly leadership: Leadership | null;
+}
 
 interface Hold {
   readonly offset: number;
@@ -18,12 +23,12 @@ interface Hold {
  * because a replica finds out by itself when it has missed a purge.
  */
 export class PurgeHolds {
-  private readonly partition: Partition;
+  private readonly partition: LeadingReplica;
   private readonly followers = new Map<NodeId, Hold>();
   /** What the last leader has reported. It still applies after an election, until the copying replica has fetched. */
   private ofLeader: Hold | null = null;
 
-  constructor(partition: Partition) {
+  constructor(partition: LeadingReplica) {
     this.partition = partition;
   }
 
@@ -70,7 +75,10 @@ export class PurgeHolds {
 }
 
 /** Stops a cleaning at its next purge if a copy has begun since, which would otherwise have to start over. */
-export function heedingHolds(jobs: CleaningJobs, { replication }: Partition): CleaningJobs {
+export function heedingHolds(
+  jobs: CleaningJobs,
+  { replication }: { replication: { readonly retainedOffset: number } },
+): CleaningJobs {
   return {
     clean: (root, request, replace, done) => {
       const heeding: typeof replace = (cleaned, respond) => {

@@ -1,9 +1,6 @@
 import type { NodeId } from '../../base/brands.ts';
-import type { ReplicationHost, TopicSettings } from '../common/host.ts';
+import type { ReplicationHost, ThrottledPartitions, TopicSettings } from '../common/host.ts';
 import type { Leadership } from './leadership.ts';
-
-/** The partitions of a topic whose replicas on this node are throttled, as leaders or as followers (KIP-73). */
-export type ThrottledPartitions = 'all' | ReadonlySet<number>;
 
 /** Reads `leader.` or `follower.replication.throttled.replicas`: pairs `partition:broker`, or a single `*`. */
 export function throttledPartitions(list: readonly string[], nodeId: NodeId): ThrottledPartitions {

@@ -18,7 +18,7 @@ export function alterLogDirectory(
   const isOnline = replicas.directories[directory]?.disk.isOnline() === true;
   if (isTooLongForFuture(topic, partition)) respond(errorCode.INVALID_TOPIC_EXCEPTION);
   else if (!isOnline) respond(errorCode.KAFKA_STORAGE_ERROR);
-  else if (replicas.choice.isCordoned(directory)) respond(errorCode.INVALID_REPLICA_ASSIGNMENT);
+  else if (replicas.table.choice.isCordoned(directory)) respond(errorCode.INVALID_REPLICA_ASSIGNMENT);
   else {
     const found = find(replicas, topic, partition, directory);
     if (typeof found === 'number') respond(found);
@@ -31,7 +31,7 @@ function find(replicas: ShardReplicas, topic: string, partition: number, directo
   const topicRow = topics.findByNameString(topic);
   const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
   if (row < 0 || runtime.logDirectory(row) === -1) {
-    replicas.choice.prefer(partitionDirectoryName(topic, partition), directory);
+    replicas.table.choice.prefer(partitionDirectoryName(topic, partition), directory);
   }
   if (row < 0) return errorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const found = replicas.findReplica(row, partitions.topicGeneration(row));
@@ -46,7 +46,7 @@ function enqueueMove(
 ): void {
   partition.usage.startingMoveCount++;
   partition.whenOpen(() =>
-    replicas.names.run(partition.name, (release) => {
+    replicas.table.names.run(partition.name, (release) => {
       moveTo(replicas, partition, directory, (code) => {
         partition.usage.startingMoveCount--;
         release();

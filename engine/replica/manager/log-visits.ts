@@ -59,11 +59,11 @@ function visitOne(
 ): void {
   const { partitions, runtime } = replicas.metadata;
   // Rows may have been reused, and logs deleted, since the list was built.
-  if (!partitions.isLive(row) || runtime.logDirectory(row) < 0 || !replicas.owns(row)) {
+  if (!partitions.isLive(row) || runtime.logDirectory(row) < 0 || !replicas.table.owns(row)) {
     next();
     return;
   }
-  const wasLive = replicas.isLive(row);
+  const wasLive = replicas.table.isLive(row);
   const found = replicas.open(row, partitions.topicGeneration(row));
   if (typeof found === 'number') {
     next();

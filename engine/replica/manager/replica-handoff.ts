@@ -8,8 +8,9 @@ import { errorCode } from '../../protocol/errors.ts';
 import { identityOf } from '../common/partition-identity.ts';
 import { Leadership, type LeadershipData } from '../leading/leadership.ts';
 import { Partition } from '../partition/partition.ts';
+import type { SleepManager } from '../sleeping/sleep-manager.ts';
 import { logFailed } from '../storage/close-log.ts';
-import type { ShardReplicas } from './shard-replicas.ts';
+import type { ReplicaTable } from '../storage/replica-table.ts';
 import type { ShardReplicasOptions } from './shard-replicas-options.ts';
 
 /**
@@ -37,25 +38,26 @@ export interface ReleasedReplicas {
   readonly lastMarkerMs: number;
 }
 
-/** The tables of a shard's replicas that a handoff changes. */
-interface ReplicaTables {
-  readonly partitions: Map<PartitionRow, Partition>;
-  readonly closedHere: Set<PartitionRow>;
-}
-
 /**
  * Releases replicas to another shard, and adopts those of others. The metadata does not change meanwhile, so a replica
  * has the same role and epoch on both sides.
  */
 export class ReplicaHandoff {
-  private readonly replicas: ShardReplicas;
+  private readonly replicas: ReplicaTable;
   private readonly options: ShardReplicasOptions;
-  private readonly tables: ReplicaTables;
+  private readonly sleepManager: SleepManager | undefined;
+  private readonly adopted: (row: PartitionRow) => void;
 
-  constructor(replicas: ShardReplicas, options: ShardReplicasOptions, tables: ReplicaTables) {
+  constructor(
+    replicas: ReplicaTable,
+    options: ShardReplicasOptions,
+    sleepManager: SleepManager | undefined,
+    adopted: (row: PartitionRow) => void,
+  ) {
     this.replicas = replicas;
     this.options = options;
-    this.tables = tables;
+    this.sleepManager = sleepManager;
+    this.adopted = adopted;
   }
 
   readinessOf(row: PartitionRow): Readiness {
@@ -64,7 +66,7 @@ export class ReplicaHandoff {
     // Coordinators keep their state with the logs of internal topics.
     if (topics.isInternal(partitions.topicRow(row)) || !replicas.hasStarted(row)) return 'pinned';
     if (replicas.needsRecovery(row) || runtime.futureDirectory(row) >= 0 || runtime.isUnusable(row)) return 'pinned';
-    if (replicas.sleepManager?.isJoining(row) === true) return 'busy';
+    if (this.sleepManager?.isJoining(row) === true) return 'busy';
     const partition = replicas.peek(row);
     if (partition === undefined) return 'ready';
     if (!partition.isOpen) return 'busy';
@@ -79,13 +81,13 @@ export class ReplicaHandoff {
 
   /** Every row must be ready. `done` is called when this thread no longer uses their files. */
   release(rows: readonly PartitionRow[], done: (released: ReleasedReplicas) => void): void {
-    const { sleepManager } = this.replicas;
+    const { sleepManager } = this;
     const open: OpenReplica[] = [];
     const closed = countdown(1, () => done({ rows, open, lastMarkerMs: sleepManager?.lastMarkerMs ?? 0 }));
     sleepManager?.released(rows);
     for (const row of rows) {
       assert(this.readinessOf(row) === 'ready', 'handoff: a replica is released before it is ready');
-      this.tables.closedHere.delete(row);
+      this.replicas.closedHere.delete(row);
       const partition = this.replicas.peek(row);
       if (partition === undefined) continue;
       closed.add();
@@ -96,14 +98,14 @@ export class ReplicaHandoff {
 
   /** This shard owns the rows now. */
   adopt({ rows, open, lastMarkerMs }: ReleasedReplicas): void {
-    const { replicas } = this;
-    const { sleepManager, metadata, directories } = replicas;
+    const { sleepManager } = this;
+    const { metadata, directories } = this.replicas;
     if (sleepManager !== undefined) sleepManager.lastMarkerMs = Math.max(sleepManager.lastMarkerMs, lastMarkerMs);
     for (const replica of open) this.adoptOpen(replica);
     for (const row of rows) {
       // A replica that needs recovery is not released.
-      if (directories[metadata.runtime.logDirectory(row)]?.isClean === false) this.tables.closedHere.add(row);
-      replicas.update(row, true);
+      if (directories[metadata.runtime.logDirectory(row)]?.isClean === false) this.replicas.closedHere.add(row);
+      this.adopted(row);
     }
   }
 
@@ -117,7 +119,7 @@ export class ReplicaHandoff {
       return true;
     const { log, identity } = partition;
     if (log.failure !== null || log.cleaner.isRunning) return true;
-    if (this.options.host.uncleanRecovery?.comparisonOf(partition) !== undefined) return true;
+    if (this.options.host.uncleanRecovery?.isComparing(partition) === true) return true;
     if (log.producers.size > handoffLimits.producers || partition.hasRejectedProducers) return true;
     return this.options.followers?.refusesTruncation?.(identity.row) === true;
   }
@@ -131,7 +133,7 @@ export class ReplicaHandoff {
   private releaseOpen(partition: Partition, closed: () => void): OpenReplica {
     const { identity, leadership, markersKnownSinceMs, sleepState, published, disk } = partition;
     const { row } = identity;
-    this.tables.partitions.delete(row);
+    this.replicas.partitions.delete(row);
     this.options.followers?.remove(row);
     published.recoveryPoint();
     const log = partition.log.lifecycle.export((error) => {
@@ -161,8 +163,8 @@ export class ReplicaHandoff {
     const inherited = { leadership: leadership && new Leadership(nodeId, brokers, lagTimeMaxMs), markersKnownSinceMs };
     if (leadership !== null) inherited.leadership!.import(leadership, -this.sharedMinusOwnMs);
     const partition = new Partition(identity, host, metadata.runtime, inherited);
-    this.tables.partitions.set(row, partition);
-    replicas.sleepManager?.made(partition);
+    this.replicas.partitions.set(row, partition);
+    this.sleepManager?.made(partition);
     const term = metadata.partitions.leaderAndIsrOf(row);
     if (term.leader === nodeId) partition.lead(term);
     else partition.follow(term.leaderEpoch);

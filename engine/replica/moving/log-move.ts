@@ -84,7 +84,7 @@ export class LogMove implements MovingLog {
   /** `buffer` belongs to the move until `done`. */
   step(buffer: Uint8Array, done: StepDone): void {
     const { partition, future } = this;
-    partition.checkDirectory();
+    partition.offlineError();
     if (partition.disk?.isOnline() !== true || partition.log.failure !== null) {
       done('source-lost', 0);
       return;

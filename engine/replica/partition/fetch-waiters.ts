@@ -1,5 +1,4 @@
 import { Roster, type RosterMember } from '../../base/roster.ts';
-import type { FetchWatch } from '../reading/fetch-watches.ts';
 
 /**
  * A reader on the partition's own shard that is notified of every change, such as a coordinator or a share partition.
@@ -19,10 +18,19 @@ export class FetchWaiter implements RosterMember {
   }
 }
 
+/** A fetch session's request to be notified once, of the next change. */
+export interface Watch extends RosterMember {
+  /** See `FetchReader.replicaId`. */
+  readonly replicaId: number;
+  fire(): void;
+  /** Tells the leader that the session's follower was still caught up at its last fetch. */
+  creditFollower(): void;
+}
+
 /** The readers and fetch sessions that wait for a change of one partition. */
 export class FetchWaiters {
   readonly #waiters = new Roster<FetchWaiter>();
-  readonly watches = new Roster<FetchWatch>();
+  readonly watches = new Roster<Watch>();
 
   get isEmpty(): boolean {
     return this.#waiters.size === 0 && this.watches.size === 0;
@@ -50,6 +58,6 @@ function notifyOne(waiter: FetchWaiter): void {
   waiter.moved();
 }
 
-function fireOne(watch: FetchWatch): void {
+function fireOne(watch: Watch): void {
   watch.fire();
 }

@@ -4,15 +4,31 @@ import { errorCode } from '../../protocol/errors.ts';
 import type { Append } from '../appending/append.ts';
 import { submitAlterPartition } from '../leading/alter-partition.ts';
 import { type Assignment, Leadership } from '../leading/leadership.ts';
+import type { LeadingReplica } from '../leading/purge-holds.ts';
 import { PurgeHolds } from '../leading/purge-holds.ts';
 import { WaitingAppends } from '../leading/waiting-appends.ts';
 import { type DeletionDone, WaitingDeletions } from '../leading/waiting-deletions.ts';
-import type { LogChange, Partition } from './partition.ts';
+import type { FetchWaiters } from './fetch-waiters.ts';
+import type { MovingLog } from './moving-log.ts';
+import type { LogChange, PublishedLog } from './published-log.ts';
+import type { SleepState } from './sleep-state.ts';
 
 export type ReplicaRole = 'leader' | 'follower';
 
 /** Consumers that have missed this many high watermarks of a follower are gone, or have enough to read. */
 const maxUnreadCommits = 16;
+
+/** What replication needs from its partition. */
+interface ReplicatedPartition extends LeadingReplica {
+  readonly minInsyncReplicas: number;
+  readonly move: MovingLog | null;
+  readonly waiters: FetchWaiters;
+  readonly followerWaiters: FetchWaiters;
+  readonly published: Pick<PublishedLog, 'unlist'>;
+  readonly sleepState: Pick<SleepState, 'isAsleep' | 'caughtUpIn'>;
+  logChanged(reason: LogChange): void;
+  goOffline(code: number): void;
+}
 
 /** What a new `Partition` takes over from an earlier object for the same replica, on this shard or another. */
 export interface InheritedState {
@@ -34,7 +50,7 @@ export class PartitionReplication {
   isCommitAwaited = false;
   /** As a leader: a waiting consumer can be sent to a follower in its rack once that has reported its position. */
   isRedirectPending = false;
-  private readonly partition: Partition;
+  private readonly partition: ReplicatedPartition;
   private readonly unreplicated: WaitingAppends;
   /** Appends that wait only for this replica's flush. Created for the first one. */
   private unflushed: WaitingAppends | undefined;
@@ -51,7 +67,7 @@ export class PartitionReplication {
   /** As a follower: how often the high watermark has advanced since a consumer last fetched. */
   private unreadCommitCount = maxUnreadCommits;
 
-  constructor(partition: Partition, inherited?: InheritedState) {
+  constructor(partition: ReplicatedPartition, inherited?: InheritedState) {
     this.partition = partition;
     this.unreplicated = new WaitingAppends(partition.host.clock);
     this.waitingDeletions = new WaitingDeletions(partition.host.clock, () => this.lowWatermark);

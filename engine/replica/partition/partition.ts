@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import type { NodeId } from '../../base/brands.ts';
 import type { Disk } from '../../base/disk.ts';
 import type { LogConfig } from '../../base/log-config.ts';
 import { LogError } from '../../log/common/log-error.ts';
@@ -8,36 +9,54 @@ import type { PartitionRuntime } from '../../metadata/columns/partition-runtime.
 import { errorCode } from '../../protocol/errors.ts';
 import { leaderEpochError } from '../../protocol/leader-epoch-error.ts';
 import type { ProduceDetail } from '../../protocol/produce-entry.ts';
+import { admissionDetail, admissionError } from '../appending/admission.ts';
 import type { Append } from '../appending/append.ts';
-import { AppendQueue, type AppendTarget } from '../appending/append-queue.ts';
-import { diskError, diskRejection } from '../appending/disk-admission.ts';
-import { isReadOnly, readOnlyDetail, readOnlyError } from '../appending/read-only.ts';
-import type { ReplicaHost, TopicMirror, TopicSettings } from '../common/host.ts';
+import { AppendQueue } from '../appending/append-queue.ts';
+import type { AppendTarget } from '../appending/append-target.ts';
+import type { BrokerRestart } from '../common/broker-restart.ts';
+import type { ReplicaHost, TopicMirror } from '../common/host.ts';
 import type { PartitionIdentity } from '../common/partition-identity.ts';
+import type { ReplicaTier } from '../common/replica-tier.ts';
+import type { PeerLogs } from '../comparing/peer-logs.ts';
 import type { DelayState } from '../delays/delay-state.ts';
 import { PartitionDelays } from '../delays/partition-delays.ts';
 import type { Assignment, Leadership } from '../leading/leadership.ts';
 import { ReplicationThrottle } from '../leading/throttle.ts';
-import type { DeletionDone } from '../leading/waiting-deletions.ts';
 import { FetchWaiters } from './fetch-waiters.ts';
 import { Gate } from './gate.ts';
 import type { MovingLog } from './moving-log.ts';
 import { type InheritedState, PartitionReplication, type ReplicaRole } from './partition-replication.ts';
+import type { PartitionSettings } from './partition-settings.ts';
+import { partitionSettings } from './partition-settings.ts';
 import { PartitionUsage } from './partition-usage.ts';
+import type { LogChange } from './published-log.ts';
 import { PublishedLog } from './published-log.ts';
 import { ReadFailures } from './read-failures.ts';
-import { resignInconsistent } from './resignation.ts';
 import { SleepState } from './sleep-state.ts';
 
-/**
- * What has changed in a log:
- * - `appended`: batches may have been appended, and the high watermark may have moved.
- * - `end`: the log end offset, the high watermark or the size, in any other way.
- * - `start`: the log start offset, or the set of segments on disk.
- * - `truncated`: records were removed from the end, or the whole log was replaced by an empty one.
- * - `config`: only the configuration.
- */
-export type LogChange = 'appended' | 'end' | 'start' | 'truncated' | 'config';
+/** Decides when a replica that may lack committed records leads and serves. */
+export interface PartitionRecovery {
+  readonly peers: PeerLogs;
+  readonly restart: BrokerRestart;
+  /** Returns whether the elected replica, whose log is open, must not lead yet. It is then a follower. */
+  defers(partition: Partition, assignment: Assignment): boolean;
+  /** Whether the replica was elected, and is still comparing its log with the others. */
+  isComparing(partition: Partition): boolean;
+  /** Whether a follower is about to lead, or may be a restored copy with records that the partition has replaced. */
+  isUnconfirmed(partition: Partition): boolean;
+  /** The replica has joined the ISR of `leader`, or leads. */
+  caughtUp(partition: Partition, leader?: NodeId): void;
+}
+
+/** The services of a thread that act on whole partitions. */
+export interface PartitionHost extends ReplicaHost {
+  /** Absent unless tiered storage is on. */
+  readonly tier?: ReplicaTier | undefined;
+  /** Absent if the shard cannot reach other brokers. */
+  readonly uncleanRecovery?: PartitionRecovery | undefined;
+  /** The partition has `flush.ms` or delayed records, which need a check at every tick. */
+  needsTicks?(partition: Partition): void;
+}
 
 /**
  * A partition with a replica on this shard. The object is created for the first request, or because the replica has to
@@ -49,7 +68,7 @@ export type LogChange = 'appended' | 'end' | 'start' | 'truncated' | 'config';
  */
 export class Partition implements AppendTarget {
   readonly identity: PartitionIdentity;
-  readonly host: ReplicaHost;
+  readonly host: PartitionHost;
   readonly replication: PartitionReplication;
   /** Consumers wait for records below the high watermark. Followers, and this replica's own fetcher, wait for any. */
   readonly waiters = new FetchWaiters();
@@ -57,13 +76,13 @@ export class Partition implements AppendTarget {
   readonly sleepState: SleepState = new SleepState(this);
   readonly usage = new PartitionUsage();
   readonly throttle: ReplicationThrottle;
+  /** Replaced by `reconfigure`. */
+  settings: PartitionSettings;
   private readonly publisher: PublishedLog;
   private readonly runtime: PartitionRuntime;
   private readonly queue: AppendQueue;
   private readonly gate = new Gate();
   readonly readFailures = new ReadFailures(this);
-  private settings: TopicSettings;
-  private validationConfig: ValidationConfig;
   private openLog: PartitionLog | undefined;
   private logDisk: Disk | undefined;
   private futureLog: MovingLog | null = null;
@@ -72,18 +91,15 @@ export class Partition implements AppendTarget {
   /** The error for all requests once the directory is offline or the partition is removed; otherwise 0. */
   private errorCode = 0;
   private hasLostRecords = false;
-  private hasOtherWriter: boolean;
 
-  constructor(identity: PartitionIdentity, host: ReplicaHost, runtime: PartitionRuntime, inherited?: InheritedState) {
+  constructor(identity: PartitionIdentity, host: PartitionHost, runtime: PartitionRuntime, inherited?: InheritedState) {
     this.identity = identity;
     this.publisher = new PublishedLog(identity.row, runtime);
     this.host = host;
     this.runtime = runtime;
     this.replication = new PartitionReplication(this, inherited);
-    this.settings = host.settingsOf(identity.topicRow);
-    this.hasOtherWriter = isReadOnly(this.settings);
+    this.settings = partitionSettings(host.settingsOf(identity.topicRow), this.name);
     this.throttle = new ReplicationThrottle(identity.partition, host.replication, this.settings);
-    this.validationConfig = { ...this.settings.validation, topicPartition: this.name };
     this.queue = new AppendQueue(this, host);
   }
 
@@ -109,7 +125,7 @@ export class Partition implements AppendTarget {
   }
 
   get validation(): ValidationConfig {
-    return this.validationConfig;
+    return this.settings.validation;
   }
 
   get minInsyncReplicas(): number {
@@ -148,25 +164,12 @@ export class Partition implements AppendTarget {
     return this.openLog !== undefined && this.errorCode === 0;
   }
 
-  /**
-   * This node was just elected and its high watermark may still lag, so the end offset is not reported to consumers.
-   */
-  get isEndUncertain(): boolean {
-    return this.leadership !== null && this.log.highWatermark < this.leadership.epochStartOffset;
-  }
-
-  /** The restore that fills the log; empty if none is in progress. */
-  get restoreSource(): string {
-    return this.settings.restoreSource ?? '';
-  }
-
   get mirror(): TopicMirror | undefined {
     return this.settings.mirror;
   }
 
-  /** Only a restore or a mirror may append. */
   get isReadOnly(): boolean {
-    return this.hasOtherWriter;
+    return this.settings.isReadOnly;
   }
 
   /** This node will lead as soon as everything that it replicated is in its log. */
@@ -178,34 +181,17 @@ export class Partition implements AppendTarget {
   get isIdle(): boolean {
     if (!this.gate.isOpen || !this.waiters.isEmpty || this.replication.hasWaitingRequests) return false;
     if (this.move !== null || this.delays?.isIdle === false || this.openLog?.lifecycle.isUnderRepair) return false;
-    if (this.host.uncleanRecovery?.comparisonOf(this) !== undefined || this.usage.isBusy) return false;
+    if (this.host.uncleanRecovery?.isComparing(this) === true || this.usage.isBusy) return false;
     if (!this.queue.isIdle || (this.hasOtherReplicas && !this.sleepState.allowsClosing)) return false;
     return this.openLog === undefined || (this.openLog.lifecycle.isIdle && !this.openLog.producers.hasOpenTransaction);
   }
 
   get hasRejectedProducers(): boolean {
-    return this.queue.refusedProducers.hasAny;
+    return this.queue.hasRejectedProducers;
   }
 
   get hasOtherReplicas(): boolean {
     return this.role === 'follower' || this.leadership !== null;
-  }
-
-  /** DeleteRecords is not allowed on a compact-only or mirrored topic. */
-  get mayDeleteRecords(): boolean {
-    const { log, mirror } = this.settings;
-    return mirror === undefined && (log.cleanupDelete || !log.cleanupCompact);
-  }
-
-  /** DeleteRecords: calls `done` when all live replicas have deleted the records, and no crash can bring them back. */
-  deleteRecordsBefore(offset: number, timeoutMs: number, done: DeletionDone): void {
-    if (this.log.retention.deleteRecordsBefore(offset)) this.logChanged('start');
-    // Even if nothing was deleted here, the response needs the log start offsets of the followers.
-    this.sleepState.wake();
-    this.host.writeCheckpoints('log-starts', () => {
-      if (this.offlineError() !== 0) done(this.errorCode, -1);
-      else this.replication.awaitDeletion(offset, timeoutMs, done);
-    });
   }
 
   /** Index of the log directory, -1 without one. */
@@ -275,7 +261,7 @@ export class Partition implements AppendTarget {
 
   private useLog(log: PartitionLog): LogChange {
     this.publisher.begin(log);
-    const invariantViolated = (): void => resignInconsistent(this);
+    const invariantViolated = (): void => this.resignInconsistent();
     log.observe({ beforeStartChange: () => this.publisher.unlist(), invariantViolated });
     return this.configureLog(log);
   }
@@ -330,24 +316,11 @@ export class Partition implements AppendTarget {
   }
 
   appendError(append: Append): number {
-    const refused = this.offlineError();
-    if (refused !== 0) return refused;
-    if (this.role !== 'leader') return errorCode.NOT_LEADER_OR_FOLLOWER;
-    if (this.log.failure !== null) return errorCode.KAFKA_STORAGE_ERROR;
-    if (this.hasOtherWriter && append.origin !== 'replication') return readOnlyError(this.mirror, append);
-    const rejected = diskError(this, append);
-    if (rejected !== 0) return rejected;
-    const { leadership } = this;
-    if (leadership === null || append.acks !== -1) return 0;
-    const isEnough = leadership.isr.length >= leadership.effectiveMinIsr(this.settings.minInsyncReplicas);
-    // After a restart, followers queue to rejoin their ISRs. Waking the partition gives its followers priority.
-    if (!isEnough) this.sleepState.wake();
-    return isEnough ? 0 : errorCode.NOT_ENOUGH_REPLICAS;
+    return this.offlineError() || admissionError(this, append);
   }
 
   appendErrorDetail(code: number): ProduceDetail | undefined {
-    if (code === errorCode.KAFKA_STORAGE_ERROR) return diskRejection(this);
-    return readOnlyDetail(this.identity.topic, this.mirror, code);
+    return admissionDetail(this, code);
   }
 
   /**
@@ -362,25 +335,15 @@ export class Partition implements AppendTarget {
     return onlyOfLeader && this.role !== 'leader' ? errorCode.NOT_LEADER_OR_FOLLOWER : 0;
   }
 
-  /** 0, or the code that every request gets. Any thread may have taken the directory offline. */
-  private offlineError(): number {
+  /** 0, or the code that every request gets. Any thread may have taken the directory offline, and waiting requests then fail. */
+  offlineError(): number {
     if (this.errorCode === 0 && this.disk?.isOnline() === false) this.goOffline(errorCode.KAFKA_STORAGE_ERROR);
     return this.errorCode;
-  }
-
-  /** Checks whether the directory went offline, so that waiting requests fail at once. */
-  checkDirectory(): void {
-    this.offlineError();
   }
 
   countAppended(bytes: number, records: number): void {
     const { topicRow, topicGeneration } = this.identity;
     this.host.countAppended(topicRow, topicGeneration, bytes, records);
-  }
-
-  /** Counts a batch that a follower has staged. */
-  countReplicated(bytes: number): void {
-    this.host.replication.countReplicated(bytes);
   }
 
   written(appends: readonly Append[], code: number): void {
@@ -399,10 +362,8 @@ export class Partition implements AppendTarget {
 
   /** The topic's configuration changed. */
   reconfigure(): void {
-    this.settings = this.host.settingsOf(this.identity.topicRow);
-    this.hasOtherWriter = isReadOnly(this.settings);
+    this.settings = partitionSettings(this.host.settingsOf(this.identity.topicRow), this.name);
     this.throttle.configure(this.settings);
-    this.validationConfig = { ...this.settings.validation, topicPartition: this.name };
     if (this.openLog !== undefined) this.logChanged(this.configureLog(this.openLog));
     if (!this.isOnline) return;
     if (this.role === 'leader' && this.gate.isOpen) this.replication.advanceHighWatermark();
@@ -465,6 +426,15 @@ export class Partition implements AppendTarget {
   /** The log is unusable although its directory works. The controller is notified, so that it elects another leader. */
   reportLost(): void {
     if (this.published.lost()) this.host.logLost(this.identity.row);
+  }
+
+  /**
+   * The log violates an invariant. Its row keeps the last consistent offsets, or a checkpoint would store the wrong ones.
+   * Another replica is elected, and the files stay as they are for the next start.
+   */
+  private resignInconsistent(): void {
+    this.reportLost();
+    this.forget(errorCode.KAFKA_STORAGE_ERROR);
   }
 
   /** From now on every request fails with `code`. */

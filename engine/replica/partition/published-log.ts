@@ -2,7 +2,16 @@ import { assert } from '../../base/assert.ts';
 import type { PartitionRow } from '../../base/brands.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { endDoubt, type PartitionRuntime } from '../../metadata/columns/partition-runtime.ts';
-import type { LogChange } from './partition.ts';
+
+/**
+ * What has changed in a log:
+ * - `appended`: batches may have been appended, and the high watermark may have moved.
+ * - `end`: the log end offset, the high watermark or the size, in any other way.
+ * - `start`: the log start offset, or the set of segments on disk.
+ * - `truncated`: records were removed from the end, or the whole log was replaced by an empty one.
+ * - `config`: only the configuration.
+ */
+export type LogChange = 'appended' | 'end' | 'start' | 'truncated' | 'config';
 
 /** Publishes a log's state to all threads through the shared runtime columns. */
 export class PublishedLog {

@@ -1,7 +1,7 @@
 import { LogError } from '../../log/common/log-error.ts';
 import { type ReadLocation, verifiedBytes } from '../../log/read/reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import type { Partition } from './partition.ts';
+import type { LocalReplica, ReadableReplica } from '../common/local-replica.ts';
 
 /** Consumers retry a broken batch at once, so it is logged only this often. */
 const unreadableIntervalMs = 10_000;
@@ -21,7 +21,7 @@ class RepeatedFetch {
   waitMs = 0;
 
   /** Counts a fetch, and returns whether a check is due. The clock is read only for a repetition. */
-  add(offset: number, { host }: Partition): boolean {
+  add(offset: number, { host }: LocalReplica): boolean {
     if (offset !== this.offset) {
       this.offset = offset;
       this.count = 1;
@@ -47,12 +47,12 @@ export interface RepeatedFetches {
 export class ReadFailures {
   /** Undefined until records are fetched. A partition that is opened again continues with them (`SleepManager`). */
   repeated: RepeatedFetches | undefined = undefined;
-  private readonly partition: Partition;
+  private readonly partition: ReadableReplica & { readonly isDamaged: boolean };
   private saysUnreadableAtMs = Number.NEGATIVE_INFINITY;
   private suspectsAtMs = Number.NEGATIVE_INFINITY;
   private seekCount = 0;
 
-  constructor(partition: Partition) {
+  constructor(partition: ReadableReplica & { readonly isDamaged: boolean }) {
     this.partition = partition;
   }
 

@@ -14,15 +14,6 @@ export function resignDamaged(partition: Partition): void {
 }
 
 /**
- * The log violates an invariant. Its row keeps the last consistent offsets, or a checkpoint would store the wrong ones.
- * Another replica is elected, and the files stay as they are for the next start.
- */
-export function resignInconsistent(partition: Partition): void {
-  partition.reportLost();
-  partition.forget(errorCode.KAFKA_STORAGE_ERROR);
-}
-
-/**
  * A truncation that has failed halfway leaves a log that is not safe to use. If it has met corrupt bytes, every retry
  * would fail too, and no repair in place reaches an offline log. So that replica is replicated again.
  */

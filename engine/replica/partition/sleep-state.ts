@@ -1,13 +1,22 @@
 import { assert } from '../../base/assert.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
-import type { Partition } from './partition.ts';
+import type { LeadingReplica } from '../leading/purge-holds.ts';
+import type { FetchWaiters } from './fetch-waiters.ts';
+
+/** What the sleep state needs from its partition. */
+export interface SleepingPartition extends LeadingReplica {
+  readonly isQuiescent: boolean;
+  readonly isBecomingLeader: boolean;
+  readonly followerWaiters: FetchWaiters;
+  readonly replication: { readonly retainedOffset: number };
+}
 
 /** What the sleep state of a partition needs from its shard. */
 export interface SleepStateHost {
   /** The leader has woken, so its followers must be woken too. */
-  onWoken(partition: Partition): void;
+  onWoken(partition: SleepingPartition): void;
   /** Whether the metadata has the current ISR, so that nothing is lost if the object is dropped. */
-  isIsrPublished(partition: Partition): boolean;
+  isIsrPublished(partition: SleepingPartition): boolean;
   /** How long a replica stays open after its log has changed. */
   idleMs(): number;
 }
@@ -33,9 +42,9 @@ export class SleepState {
   private seenEndOffset = -1;
   private seenStartOffset = -1;
   private keeper: SleepStateHost | undefined;
-  private readonly partition: Partition;
+  private readonly partition: SleepingPartition;
 
-  constructor(partition: Partition) {
+  constructor(partition: SleepingPartition) {
     this.partition = partition;
   }
 

@@ -1,13 +1,12 @@
 import { getWide, putWide } from '../../base/words.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type FetchReader, readsToLogEnd } from '../../protocol/fetch-reader.ts';
-import { consumerError } from '../importing/restore.ts';
+import type { TierPage } from '../common/replica-tier.ts';
 import type { Partition } from '../partition/partition.ts';
 import { diverges, failEntry } from './fetch-entries.ts';
 import { fetchEntry } from './fetch-entry.ts';
 import { evaluateInTier } from './fetch-from-tier.ts';
 import { evaluateCompaction } from './fetched-compaction.ts';
-import type { TierPage } from './tier.ts';
 
 /**
  * Writes the offsets of a partition into its entry of a fetch, with the number of readable bytes or an error. Returns
@@ -71,4 +70,19 @@ export function readBound(partition: Partition, reader: FetchReader): number {
 /** Whether a follower in the consumer's rack could take over, now or later (KIP-392). */
 export function mayRedirect({ leadership }: Partition, { rack }: FetchReader): boolean {
   return rack !== 0 && leadership?.hasOnlyFollowersIn(rack) === true;
+}
+
+/**
+ * Consumers wait until a restore has ended, and until a replica in doubt has compared its log with the others. They would
+ * mistake the partial log for the whole, and reset their offsets.
+ */
+export function consumerError(partition: Partition): number {
+  if (partition.role === 'follower' && partition.host.uncleanRecovery?.isUnconfirmed(partition))
+    return errorCode.NOT_LEADER_OR_FOLLOWER;
+  return partition.settings.restoreSource === '' ? 0 : errorCode.OFFSET_NOT_AVAILABLE;
+}
+
+/** This node was just elected and its high watermark may still lag, so the end offset is not reported to consumers. */
+export function isEndUncertain(partition: Partition): boolean {
+  return partition.leadership !== null && partition.log.highWatermark < partition.leadership.epochStartOffset;
 }

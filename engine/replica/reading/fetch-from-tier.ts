@@ -1,10 +1,11 @@
 import { getWide, putWide } from '../../base/words.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { FetchReader } from '../../protocol/fetch-reader.ts';
+import type { TierPage } from '../common/replica-tier.ts';
 import type { Partition } from '../partition/partition.ts';
 import { failEntry } from './fetch-entries.ts';
 import { fetchEntry } from './fetch-entry.ts';
-import { partOf, type TierPage, tierPage } from './tier.ts';
+import { partOf, tierPage } from './tier.ts';
 
 /**
  * Fills the entry of a fetch below the local log start offset, and returns the page to respond from if it is loaded.

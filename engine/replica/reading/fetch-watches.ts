@@ -1,11 +1,12 @@
-import type { Roster, RosterMember } from '../../base/roster.ts';
+import type { Roster } from '../../base/roster.ts';
+import type { Watch } from '../partition/fetch-waiters.ts';
 import type { Partition } from '../partition/partition.ts';
 
 /**
  * A one-shot notification to a fetch session that a partition has changed (docs/decisions/0055). The next visit rearms
  * it.
  */
-export class FetchWatch implements RosterMember {
+export class FetchWatch implements Watch {
   place = -1;
   readonly session: SessionWatches;
   private readonly id: number;
@@ -17,6 +18,10 @@ export class FetchWatch implements RosterMember {
   constructor(session: SessionWatches, id: number) {
     this.session = session;
     this.id = id;
+  }
+
+  get replicaId(): number {
+    return this.session.replicaId;
   }
 
   get isCaughtUp(): boolean {
@@ -38,7 +43,7 @@ export class FetchWatch implements RosterMember {
     this.arm(partition);
     this.caughtUp = isCaughtUp;
     this.rosterOf(partition).each((other) => {
-      if (other !== this && other.session.replicaId === this.session.replicaId) other.fire();
+      if (other !== this && other.replicaId === this.replicaId) other.fire();
     });
   }
 
@@ -60,7 +65,7 @@ export class FetchWatch implements RosterMember {
     if (this.caughtUp) this.partition!.leadership?.wasCaughtUpAt(this.session.replicaId, this.session.lastFetchMs);
   }
 
-  private rosterOf(partition: Partition): Roster<FetchWatch> {
+  private rosterOf(partition: Partition): Roster<Watch> {
     return (this.session.replicaId >= 0 ? partition.followerWaiters : partition.waiters).watches;
   }
 }

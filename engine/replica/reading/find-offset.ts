@@ -1,6 +1,7 @@
 import { lookupTimestamp, searchesRecord } from '../../log/read/offset-lookup.ts';
+import type { OffsetOrError } from '../common/replica-tier.ts';
 import type { Partition } from '../partition/partition.ts';
-import { missingTier, type OffsetOrError } from './tier.ts';
+import { missingTier } from './tier.ts';
 
 /** Resolves a ListOffsets timestamp, locally and in tiered storage. A `timeoutMs` of 0 uses the broker's limit. */
 export function findOffset(

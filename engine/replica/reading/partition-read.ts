@@ -6,6 +6,7 @@ import type { AbortedTransaction } from '../../log/producers/aborted-transaction
 import type { ReadLocation } from '../../log/read/reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type FetchReader, readsStored } from '../../protocol/fetch-reader.ts';
+import type { TierPage } from '../common/replica-tier.ts';
 import { pausedMaxBytes } from '../following/fetcher-session.ts';
 import type { Partition } from '../partition/partition.ts';
 import { abortedBytes, writeAborted } from './aborted-list.ts';
@@ -14,7 +15,7 @@ import { failEntry } from './fetch-entries.ts';
 import { atLeastOneBatch, fetchEntry } from './fetch-entry.ts';
 import type { FetchMemory } from './fetch-memory.ts';
 import { reevaluateCompaction } from './fetched-compaction.ts';
-import { copyVisible, partOf, type TierPage } from './tier.ts';
+import { copyVisible, partOf } from './tier.ts';
 
 /** How often a lookup is repeated because a segment was replaced before the read. */
 const maxAttempts = 4;

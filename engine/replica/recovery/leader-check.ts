@@ -3,8 +3,9 @@ import type { NodeId } from '../../base/brands.ts';
 import { pause } from '../../base/pause.ts';
 import { ForkCheck, type ForkFinding, maxFailedAttempts } from '../comparing/fork-check.ts';
 import type { PeerLogs } from '../comparing/peer-logs.ts';
-import { adoptUncleanEpochs } from '../comparing/unclean-history.ts';
-import type { FollowedPartition, ReplicationOutcome } from '../following/follower.ts';
+import type { ReplicationOutcome } from '../following/followed-log.ts';
+import type { FollowedPartition } from '../following/follower.ts';
+import { adoptUncleanEpochs } from '../following/unclean-history.ts';
 
 const firstRetryMs = 50;
 const maxRetryMs = 1000;

@@ -8,8 +8,8 @@ import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.t
 import { ForkCheck } from '../comparing/fork-check.ts';
 import type { ComparedLog } from '../comparing/lookup-queue.ts';
 import type { PeerEnd, PeerLogs, PeerRecords } from '../comparing/peer-logs.ts';
-import { adoptUncleanEpochs } from '../comparing/unclean-history.ts';
 import { FollowedPartition } from '../following/follower.ts';
+import { adoptUncleanEpochs } from '../following/unclean-history.ts';
 import type { Partition } from '../partition/partition.ts';
 
 export interface ComparisonOptions {

@@ -4,12 +4,13 @@ import { DiskError } from '../../base/disk.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import type { UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
 import type { ReplicaWaits } from '../../protocol/scrub-report.ts';
+import { BrokerRestart } from '../common/broker-restart.ts';
 import { type PeerCalls, PeerLogs } from '../comparing/peer-logs.ts';
-import { raiseUncleanEpochs } from '../comparing/unclean-history.ts';
 import { confirmEnd } from '../copying/confirm-end.ts';
 import type { FollowedPartition } from '../following/follower.ts';
+import { raiseUncleanEpochs } from '../following/unclean-history.ts';
 import type { Assignment } from '../leading/leadership.ts';
-import type { Partition } from '../partition/partition.ts';
+import type { Partition, PartitionRecovery } from '../partition/partition.ts';
 import { EpochRaises } from './epoch-raises.ts';
 import { awaitUncleanEpochs, checkAgainstLeader, rewindEmptyLog } from './leader-check.ts';
 import { LogComparison } from './log-comparison.ts';
@@ -25,27 +26,6 @@ export interface UncleanRecoveryOptions {
   fatal(error: unknown): void;
 }
 
-/** What a broker knows at startup about its last process. */
-export interface LastStop {
-  /**
-   * The end of the metadata which that process knew, without what was truncated since. Restored controllers use those
-   * offsets again, and a broker that registers there would seem to have been running all the time.
-   */
-  readonly metadataOffset: number;
-  /** The log directories are not as that process left them, so they may lack records without showing it. */
-  readonly isOutdated: boolean;
-  /** How many of its journals were lost or damaged in a system crash. */
-  readonly journalLosses?: number;
-}
-
-/**
- * Whether the directories were last used under another broker epoch than the registered one, as those of a restored copy
- * were. A system crash and a new disk leave no epoch at all.
- */
-export function isOutdated(epochOfDirectories: number, registeredEpoch: number | undefined): boolean {
-  return registeredEpoch !== undefined && epochOfDirectories !== registeredEpoch;
-}
-
 const maxNamed = 5;
 /** The death of a process loses nothing, so only brokers that restart together are waited for: this share of the timeout. */
 const processCrashShare = 1 / 10;
@@ -55,20 +35,19 @@ const processCrashShare = 1 / 10;
  * (docs/decisions/0064). Unlike the unclean recovery of KIP-966, it runs on the elected broker, and so works with any
  * controller.
  */
-export class UncleanRecovery {
+export class UncleanRecovery implements PartitionRecovery {
   readonly peers: PeerLogs;
+  readonly restart: BrokerRestart;
   private readonly options: UncleanRecoveryOptions;
   private readonly raises: EpochRaises;
   private readonly running = new Map<Partition, LogComparison>();
   private readonly comparedEpochs = new WeakMap<Partition, number>();
   private readonly settling = new Set<Partition>();
-  private stoppedAtOffset = 0;
-  private crashRecoveredMs = Number.NEGATIVE_INFINITY;
-  private outdatedSinceMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: UncleanRecoveryOptions) {
     this.options = options;
     this.raises = new EpochRaises(options.compared);
+    this.restart = new BrokerRestart(options.clock, options.timeoutMs);
     this.peers = new PeerLogs(options.calls, options.clock);
   }
 
@@ -78,30 +57,18 @@ export class UncleanRecovery {
     return comparison?.isCurrent === true ? comparison : undefined;
   }
 
-  /** Whether a follower is about to lead, or may be a restored copy with records that the partition has replaced. */
+  isComparing(partition: Partition): boolean {
+    return this.comparisonOf(partition) !== undefined;
+  }
+
   isUnconfirmed(partition: Partition): boolean {
-    if (this.comparisonOf(partition) !== undefined) return true;
+    if (this.isComparing(partition)) return true;
     return (
-      this.areDirectoriesOutdated &&
+      this.restart.areDirectoriesOutdated &&
       partition.hasLog &&
       partition.log.evidence.expectedEnd !== null &&
       !this.options.isInIsr(partition)
     );
-  }
-
-  started({ metadataOffset, isOutdated: mayLackRecords }: LastStop): void {
-    this.stoppedAtOffset = metadataOffset;
-    if (mayLackRecords) this.outdatedSinceMs = this.options.clock.monotonicMs();
-  }
-
-  /** See `LastStop.isOutdated`. */
-  get areDirectoriesOutdated(): boolean {
-    return this.outdatedSinceMs > Number.NEGATIVE_INFINITY;
-  }
-
-  /** Whether a replica without any files must still wait for fenced brokers, because it may have lost those files. */
-  get awaitsAbsentBrokers(): boolean {
-    return this.options.clock.monotonicMs() < this.outdatedSinceMs + this.options.timeoutMs();
   }
 
   /**
@@ -118,16 +85,13 @@ export class UncleanRecovery {
       .catch(this.options.fatal);
   }
 
-  /**
-   * The replica has joined the ISR of `leader`, or leads. Only now is it known whether the stray logs of a power failure
-   * have records that the partition lacks.
-   */
+  /** Only now is it known whether the stray logs of a power failure have records that the partition lacks. */
   caughtUp(partition: Partition, leader?: NodeId): void {
     const { log, host, identity, leaderEpoch, name } = partition;
     if (!log.evidence.hasRecoveredStrays || !partition.isOnline || this.settling.has(partition)) return;
     const brokerEpoch = leader === undefined ? undefined : host.replication.brokers.activeEpoch(leader);
     const isIntact =
-      this.hasKeptRunning(brokerEpoch) && host.settingsOf(identity.topicRow).allowsUncleanElection !== true;
+      this.restart.hasKeptRunning(brokerEpoch) && host.settingsOf(identity.topicRow).allowsUncleanElection !== true;
     // A power failure of all replicas may take committed records, so only a cleanly elected successor proves anything.
     const isUncommitted = (epoch: number) =>
       isIntact && leaderEpoch === epoch + 1 && log.evidence.uncleanEpochs.unclean <= epoch;
@@ -157,25 +121,6 @@ export class UncleanRecovery {
     for (const comparison of this.running.values()) comparison.endWait();
   }
 
-  /** Whether a broker has been running since before this node stopped. Its epoch is the offset of its registration. */
-  hasKeptRunning(brokerEpoch: number | undefined): boolean {
-    return brokerEpoch !== undefined && brokerEpoch < this.stoppedAtOffset;
-  }
-
-  /**
-   * Whether the leader may be an older copy that was restored with the controllers, which then have an older registration
-   * of this broker too. A system crash hides that, because it leaves no broker epoch to compare.
-   */
-  mayFollowRestored(hasLeaderKeptRunning: boolean): boolean {
-    return this.areDirectoriesOutdated && !(hasLeaderKeptRunning && Number.isFinite(this.crashRecoveredMs));
-  }
-
-  /** A log was recovered after a system crash. It may be closed again before it is elected. */
-  recoveredAfterCrash(): void {
-    this.crashRecoveredMs = this.options.clock.monotonicMs();
-  }
-
-  /** Returns whether the elected replica, whose log is open, must not lead yet. It is then a follower. */
   defers(partition: Partition, assignment: Assignment): boolean {
     if (this.compares(partition, assignment) || this.raises.defers(partition, assignment)) return true;
     this.caughtUp(partition);
@@ -195,7 +140,7 @@ export class UncleanRecovery {
       return false;
     }
     partition.follow(leaderEpoch);
-    if (this.comparisonOf(partition) !== undefined) return true;
+    if (this.isComparing(partition)) return true;
     const others = replicas.filter((id) => id !== host.replication.nodeId);
     const absentUntilMs = this.absentUntilMs(partition, timeoutMs);
     const comparison = new LogComparison({
@@ -224,19 +169,19 @@ export class UncleanRecovery {
 
   private kindOfDoubt({ log }: Partition, isUnclean: boolean): keyof UncleanEpochs {
     const showsNoLoss = log.evidence.expectedEnd?.loss === 'suspected' && !log.evidence.hadBrokenEnd;
-    const isAsLeft = !this.areDirectoriesOutdated && !Number.isFinite(this.crashRecoveredMs);
+    const isAsLeft = !this.restart.areDirectoriesOutdated && !this.restart.followsSystemCrash;
     return showsNoLoss && isAsLeft && !isUnclean ? 'unverified' : 'unclean';
   }
 
   /** Unless its topic allows unclean elections, a replica that the controller elects after a crash was in sync before. */
   private hasOnlyCrashed({ log, host, identity }: Partition, isUnclean: boolean): boolean {
     const mayHaveLagged = isUnclean && host.settingsOf(identity.topicRow).allowsUncleanElection === true;
-    return Number.isFinite(this.crashRecoveredMs) && log.evidence.expectedEnd?.loss !== 'evident' && !mayHaveLagged;
+    return this.restart.followsSystemCrash && log.evidence.expectedEnd?.loss !== 'evident' && !mayHaveLagged;
   }
 
   /** Only evidence of a loss, a system crash or outdated directories justify a long wait for fenced brokers. */
   private absentUntilMs({ log }: Partition, timeoutMs: number): number {
     if (log.evidence.expectedEnd?.loss === 'evident') return this.options.clock.monotonicMs() + timeoutMs;
-    return Math.max(this.crashRecoveredMs, this.outdatedSinceMs) + timeoutMs;
+    return this.restart.absentUntilMs;
   }
 }

@@ -7,14 +7,14 @@ import { type LogSummary, logVerdict } from '../../protocol/log-summary.ts';
 import type { ReplicaHost } from '../common/host.ts';
 import { identityOf } from '../common/partition-identity.ts';
 import { RowQueue } from '../common/row-queue.ts';
-import type { ShardReplicas } from '../manager/shard-replicas.ts';
 import { FileChecks } from '../storage/file-checks.ts';
+import type { ReplicaTable } from '../storage/replica-table.ts';
 import { OpenQueue } from './open-queue.ts';
 import type { SleepOptions } from './sleep-options.ts';
 import type { WakeListener } from './wake-listener.ts';
 
 export interface ClosedFollowersOptions extends Pick<SleepOptions, 'slices'> {
-  readonly replicas: ShardReplicas;
+  readonly replicas: ReplicaTable;
   readonly host: ReplicaHost;
   /** Undefined: no other node leads the partition. */
   listenerFor(row: PartitionRow): WakeListener | undefined;

@@ -4,8 +4,8 @@ import { endDoubt } from '../../metadata/columns/partition-runtime.ts';
 import { summaryFlag } from '../../metadata/columns/summary-table.ts';
 import { hasAllOf, type LogVerdict, logVerdict, type SummaryEnds } from '../../protocol/log-summary.ts';
 import type { ReplicaHost } from '../common/host.ts';
-import type { ShardReplicas } from '../manager/shard-replicas.ts';
 import type { Partition } from '../partition/partition.ts';
+import type { ReplicaTable } from '../storage/replica-table.ts';
 import { summaryOf } from '../storage/shard-summaries.ts';
 import type { ClosedReplicaJoins } from './closed-replica-joins.ts';
 
@@ -26,7 +26,7 @@ export interface FollowerSummary extends SummaryEnds {
  * leader does so by waiting for their summaries, and confirms no follower meanwhile. If they do not come, it is opened.
  */
 export class ClosedLeaders {
-  private readonly replicas: ShardReplicas;
+  private readonly replicas: ReplicaTable;
   private readonly host: ReplicaHost;
   private readonly joins: ClosedReplicaJoins;
   private readonly open: (row: PartitionRow) => void;
@@ -34,12 +34,7 @@ export class ClosedLeaders {
   private readonly doubted = new Map<PartitionRow, readonly NodeId[]>();
   private progressMs = 0;
 
-  constructor(
-    replicas: ShardReplicas,
-    host: ReplicaHost,
-    joins: ClosedReplicaJoins,
-    open: (row: PartitionRow) => void,
-  ) {
+  constructor(replicas: ReplicaTable, host: ReplicaHost, joins: ClosedReplicaJoins, open: (row: PartitionRow) => void) {
     this.replicas = replicas;
     this.host = host;
     this.joins = joins;

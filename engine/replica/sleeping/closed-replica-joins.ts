@@ -1,10 +1,9 @@
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
-import type { ReplicaHost } from '../common/host.ts';
 import { type IsrPartition, submitAlterPartition } from '../leading/alter-partition.ts';
 import { Leadership } from '../leading/leadership.ts';
-import type { Partition } from '../partition/partition.ts';
+import type { Partition, PartitionHost } from '../partition/partition.ts';
 
 const noLog = { logStartOffset: 0, logEndOffset: 0 };
 
@@ -34,13 +33,13 @@ class JoiningPartition implements IsrPartition {
  */
 export class ClosedReplicaJoins {
   private readonly metadata: SharedMetadata;
-  private readonly host: ReplicaHost;
+  private readonly host: PartitionHost;
   private readonly peek: (row: PartitionRow) => Partition | undefined;
   private readonly joining = new Map<PartitionRow, JoiningPartition>();
   /** The followers that have asked to join a leader that was elected uncleanly. */
   private readonly knownEmpty = new Map<PartitionRow, readonly NodeId[]>();
 
-  constructor(metadata: SharedMetadata, host: ReplicaHost, peek: (row: PartitionRow) => Partition | undefined) {
+  constructor(metadata: SharedMetadata, host: PartitionHost, peek: (row: PartitionRow) => Partition | undefined) {
     this.metadata = metadata;
     this.host = host;
     this.peek = peek;
@@ -84,7 +83,7 @@ export class ClosedReplicaJoins {
     const known = this.knownEmpty.get(row) ?? [nodeId];
     const empty = known.includes(follower) ? known : [...known, follower];
     this.knownEmpty.set(row, empty);
-    const awaitsAbsent = this.host.uncleanRecovery?.awaitsAbsentBrokers === true;
+    const awaitsAbsent = this.host.uncleanRecovery?.restart.awaitsAbsentBrokers === true;
     return replicas.every((id) => empty.includes(id) || !(awaitsAbsent || brokers.isAlive(id)));
   }
 

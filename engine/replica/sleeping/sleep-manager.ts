@@ -3,19 +3,24 @@ import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import { summaryFlag } from '../../metadata/columns/summary-table.ts';
 import type { WakeListCursor } from '../../protocol/wake-list.ts';
-import type { ReplicaHost } from '../common/host.ts';
 import { confirmEnd } from '../copying/confirm-end.ts';
-import type { ShardReplicas } from '../manager/shard-replicas.ts';
-import type { ShardReplicasOptions } from '../manager/shard-replicas-options.ts';
-import type { Partition } from '../partition/partition.ts';
+import type { Followers } from '../following/followers.ts';
+import type { Partition, PartitionHost } from '../partition/partition.ts';
 import type { InheritedState } from '../partition/partition-replication.ts';
 import type { RepeatedFetches } from '../partition/read-failures.ts';
-import type { SleepStateHost } from '../partition/sleep-state.ts';
+import type { SleepingPartition, SleepStateHost } from '../partition/sleep-state.ts';
+import type { ReplicaTable, ReplicaTableOptions } from '../storage/replica-table.ts';
 import { ClosedLeaders } from './closed-leaders.ts';
 import { ClosedReplicaJoins } from './closed-replica-joins.ts';
 import type { SleepOptions } from './sleep-options.ts';
+import type { ReplicaWaker } from './sleeping-followers.ts';
 import { SleepingFollowers } from './sleeping-followers.ts';
 import { WakeList } from './wake-list.ts';
+
+interface ShardParts extends ReplicaTableOptions {
+  readonly restartedAtMs?: number | undefined;
+  readonly followers?: Followers;
+}
 
 /** How many closed partitions remember their last fetches. Each takes under a kilobyte. */
 const maxRememberedFetches = 1024;
@@ -29,9 +34,9 @@ export class SleepManager implements SleepStateHost {
   readonly wakeList: WakeList;
   readonly followers: SleepingFollowers;
   readonly leaders: ClosedLeaders;
-  private readonly replicas: ShardReplicas;
-  private readonly parts: ShardReplicasOptions;
-  private readonly host: ReplicaHost;
+  private readonly replicas: ReplicaTable;
+  private readonly parts: ShardParts;
+  private readonly host: PartitionHost;
   private readonly options: SleepOptions;
   private readonly joins: ClosedReplicaJoins;
   /** When each broker last polled the wake list. */
@@ -49,14 +54,14 @@ export class SleepManager implements SleepStateHost {
   private isChecking = false;
   private checkedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(replicas: ShardReplicas, parts: ShardReplicasOptions, options: SleepOptions) {
+  constructor(replicas: ReplicaTable, waker: ReplicaWaker, parts: ShardParts, options: SleepOptions) {
     this.replicas = replicas;
     this.parts = parts;
     this.host = parts.host;
     this.options = options;
     this.lastMarkerMs = parts.restartedAtMs ?? 0;
     this.wakeList = new WakeList(parts.shard, 1 + parts.environment.random.below(0x7ffffffe));
-    this.followers = new SleepingFollowers(replicas, parts.host, options, (partition) => this.check(partition));
+    this.followers = new SleepingFollowers(replicas, waker, parts.host, options, (partition) => this.check(partition));
     this.joins = new ClosedReplicaJoins(parts.metadata, parts.host, (row) => replicas.peek(row));
     this.leaders = new ClosedLeaders(replicas, parts.host, this.joins, (row) => this.followers.openLater(row));
   }
@@ -135,7 +140,7 @@ export class SleepManager implements SleepStateHost {
     }
   }
 
-  onWoken(partition: Partition): void {
+  onWoken(partition: SleepingPartition): void {
     const { identity, leadership } = partition;
     if (leadership === null || this.replicas.peek(identity.row) !== partition) return;
     // A long poll began up to ten seconds ago, which must not shorten the follower's time to catch up.
@@ -146,7 +151,7 @@ export class SleepManager implements SleepStateHost {
     this.wakeList.add(identity.row, identity, [leadership.nodeId, ...leadership.followers.map(({ id }) => id)]);
   }
 
-  isIsrPublished({ identity, leadership }: Partition): boolean {
+  isIsrPublished({ identity, leadership }: SleepingPartition): boolean {
     const published = this.parts.metadata.partitions.partitionEpoch(identity.row);
     return leadership === null || (!leadership.isChanging && leadership.partitionEpoch <= published);
   }

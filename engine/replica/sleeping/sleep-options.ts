@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/brands.ts';
 import type { Slices } from '../../base/slices.ts';
-import type { FetcherSettings, LeaderConnection } from '../following/fetcher.ts';
+import type { FetcherSettings, LeaderConnection } from '../following/fetcher-options.ts';
 
 /** What a shard's replicas need to sleep. */
 export interface SleepOptions {

@@ -6,12 +6,19 @@ import { summaryFlag } from '../../metadata/columns/summary-table.ts';
 import type { EmptyReplicaJoin, WakeListPartition } from '../../protocol/wake-list.ts';
 import type { ReplicaHost } from '../common/host.ts';
 import { stalledAfterMs } from '../following/fetcher.ts';
-import type { ShardReplicas } from '../manager/shard-replicas.ts';
 import type { Partition } from '../partition/partition.ts';
+import type { ReplicaTable } from '../storage/replica-table.ts';
 import { ClosedFollowers } from './closed-followers.ts';
 import { OpenQueue } from './open-queue.ts';
 import type { SleepOptions } from './sleep-options.ts';
 import { WakeListener } from './wake-listener.ts';
+
+/** Opens replicas, and starts fetching for them. */
+export interface ReplicaWaker {
+  wake(row: PartitionRow): void;
+  /** Clients are using the replica. */
+  wakeFirst(row: PartitionRow): void;
+}
 
 interface Leader {
   readonly listener: WakeListener;
@@ -30,7 +37,8 @@ interface Leader {
  */
 export class SleepingFollowers {
   readonly closed: ClosedFollowers;
-  private readonly replicas: ShardReplicas;
+  private readonly replicas: ReplicaTable;
+  private readonly waker: ReplicaWaker;
   private readonly host: ReplicaHost;
   private readonly options: SleepOptions;
   private readonly nodeId: NodeId;
@@ -50,13 +58,15 @@ export class SleepingFollowers {
   private isClosed = false;
 
   constructor(
-    replicas: ShardReplicas,
+    replicas: ReplicaTable,
+    waker: ReplicaWaker,
     host: ReplicaHost,
     options: SleepOptions,
     check: (partition: Partition) => void,
   ) {
     this.check = check;
     this.replicas = replicas;
+    this.waker = waker;
     this.host = host;
     this.options = options;
     this.nodeId = host.replication.nodeId;
@@ -288,11 +298,11 @@ export class SleepingFollowers {
         if (listener.state === 'unserved') options.slices().run(this.wakeAllOf(leader));
         else this.retryJoins(this.nowMs);
       },
-      wakeRequested: (name) => this.runIfLedBy(leader, this.rowOf(name), (row) => this.replicas.wakeFirst(row)),
+      wakeRequested: (name) => this.runIfLedBy(leader, this.rowOf(name), (row) => this.waker.wakeFirst(row)),
       refused: (name) =>
         this.runIfLedBy(leader, this.rowOf(name), (row) => {
           this.joining.remove(row);
-          if (this.tryToOpen(row)) this.replicas.wake(row);
+          if (this.tryToOpen(row)) this.waker.wake(row);
         }),
     });
     this.leaders.set(leader, { listener, epoch: options.brokerEpochOf(leader) });
@@ -318,7 +328,7 @@ export class SleepingFollowers {
   }
 
   private *wakeAllOf(leader: NodeId): Generator<void> {
-    const wake = (row: PartitionRow): void => this.replicas.wake(row);
+    const wake = (row: PartitionRow): void => this.waker.wake(row);
     for (let row = 0; row < this.replicas.metadata.partitions.rowCount && !this.isClosed; row++) {
       this.runIfLedBy(leader, row, wake);
       yield;
@@ -362,7 +372,7 @@ export class SleepingFollowers {
   private *open(count: number): Generator<void> {
     for (const row of this.opening.begin(count, this.nowMs)) {
       this.awaitingLeader.set(row, this.nowMs);
-      if (this.isOwn(row)) this.replicas.wake(row);
+      if (this.isOwn(row)) this.waker.wake(row);
       else this.opening.end(row);
       yield;
     }

@@ -20,7 +20,8 @@ import {
   type WakeListPartition,
 } from '../../protocol/wake-list.ts';
 import { Writer } from '../../protocol/writer.ts';
-import { type FetcherSettings, failureDelayMs, type LeaderConnection } from '../following/fetcher.ts';
+import { failureDelayMs } from '../following/fetcher.ts';
+import type { FetcherSettings, LeaderConnection } from '../following/fetcher-options.ts';
 
 export interface WakeListenerOptions {
   readonly nodeId: NodeId;

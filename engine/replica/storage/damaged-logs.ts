@@ -12,14 +12,13 @@ import type { PartitionLog } from '../../log/partition-log.ts';
 import { areOtherReplicasLost } from '../../metadata/columns/assigned-directory.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { type LogSummary, oldestTime } from '../../protocol/log-summary.ts';
-import type { ReplicaHost } from '../common/host.ts';
 import type { LogDirectory } from '../common/log-directory.ts';
-import type { Partition } from '../partition/partition.ts';
+import type { Partition, PartitionHost } from '../partition/partition.ts';
 
 export interface DamagedLogsOptions {
   readonly nodeId: NodeId;
   readonly metadata: SharedMetadata;
-  readonly host: ReplicaHost;
+  readonly host: PartitionHost;
 }
 
 /** What is known about how a log was left, before it is opened. */
@@ -115,8 +114,8 @@ export class DamagedLogs {
     const { metadata, host } = this.options;
     const committedOffset = metadata.runtime.highWatermark(partition.identity.row);
     // The checkpoint is seconds old, so even a file that was cut after the death of the process leaves no evidence.
-    if (crash !== undefined || host.uncleanRecovery?.areDirectoriesOutdated === true) log.evidence.doubtEnd();
-    if (crash === 'system') host.uncleanRecovery?.recoveredAfterCrash();
+    if (crash !== undefined || host.uncleanRecovery?.restart.areDirectoriesOutdated === true) log.evidence.doubtEnd();
+    if (crash === 'system') host.uncleanRecovery?.restart.recoveredAfterCrash();
     const missing = describeLoss(log, committedOffset, 0);
     if (missing === null) return done(null);
     if (crash === 'process' || log.evidence.durability === 'durable') {

@@ -8,20 +8,20 @@ import { summaryFlag } from '../../metadata/columns/summary-table.ts';
 import type { LogSummary } from '../../protocol/log-summary.ts';
 import { identityOf } from '../common/partition-identity.ts';
 import { RowQueue } from '../common/row-queue.ts';
-import type { ShardReplicas } from '../manager/shard-replicas.ts';
+import type { ReplicaTable } from './replica-table.ts';
 
 /**
  * Compares the files of closed logs with their summaries, without opening any. Each directory has its own queue, so that
  * a hung one does not hold up the others.
  */
 export class FileChecks {
-  private readonly replicas: ShardReplicas;
+  private readonly replicas: ReplicaTable;
   private readonly slices: () => Slices;
   private readonly checked: (row: PartitionRow) => void;
   private readonly queues: { readonly rows: RowQueue; runnerCount: number }[];
 
   /** `checked` is called once a row's flags show the result, or the row has no summary any more. */
-  constructor(replicas: ShardReplicas, slices: () => Slices, checked: (row: PartitionRow) => void) {
+  constructor(replicas: ReplicaTable, slices: () => Slices, checked: (row: PartitionRow) => void) {
     this.replicas = replicas;
     this.slices = slices;
     this.checked = checked;

@@ -9,37 +9,31 @@ import type { RemovedPartition } from '../../metadata/delta.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { LogDirectory } from '../common/log-directory.ts';
 import type { LogRetirement } from '../common/log-retirement.ts';
-import type { ShardReplicas } from '../manager/shard-replicas.ts';
-import type { ShardReplicasOptions } from '../manager/shard-replicas-options.ts';
+import type { LogMoves } from '../moving/log-moves.ts';
 import type { Partition } from '../partition/partition.ts';
 import { logFailed } from './close-log.ts';
 import type { DamagedLogs } from './damaged-logs.ts';
 import { PartitionLogOpener } from './partition-log-opener.ts';
+import type { ReplicaTable, ReplicaTableOptions } from './replica-table.ts';
 
-/** The state that `ReplicaStorage` shares with `ShardReplicas`. */
-interface StorageTables {
-  readonly partitions: Map<PartitionRow, Partition>;
-  readonly closedHere: ReadonlySet<PartitionRow>;
+export interface ReplicaStorageOptions extends ReplicaTableOptions {
+  readonly moves: LogMoves;
   readonly retirement: LogRetirement;
   readonly damaged: DamagedLogs;
-  isClosing(): boolean;
-  replicateAgainIfDamaged(row: PartitionRow): void;
+  openFailed(row: PartitionRow): void;
 }
 
 /** Places the logs of a shard's replicas in log directories, and removes them from there. */
 export class ReplicaStorage {
-  private readonly replicas: ShardReplicas;
-  private readonly options: ShardReplicasOptions;
-  private readonly tables: StorageTables;
+  private readonly replicas: ReplicaTable;
+  private readonly options: ReplicaStorageOptions;
   private readonly retirement: LogRetirement;
   private readonly opener: PartitionLogOpener;
 
-  constructor(replicas: ShardReplicas, options: ShardReplicasOptions, tables: StorageTables) {
-    const { metadata, environment, host } = options;
-    const { retirement, damaged } = tables;
+  constructor(replicas: ReplicaTable, options: ReplicaStorageOptions) {
+    const { metadata, environment, host, retirement, damaged } = options;
     this.replicas = replicas;
     this.options = options;
-    this.tables = tables;
     this.retirement = retirement;
     const { partitions, runtime } = metadata;
     this.opener = new PartitionLogOpener({ partitions, runtime, environment, host, retirement, damaged });
@@ -68,8 +62,8 @@ export class ReplicaStorage {
         else release();
       };
       const retireAll = (): void => {
-        if (partition !== undefined && this.replicas.moves.directoryOf(partition) >= 0)
-          this.replicas.moves.cancel(partition, retire);
+        if (partition !== undefined && this.options.moves.directoryOf(partition) >= 0)
+          this.options.moves.cancel(partition, retire);
         else if (futureDirectory === undefined) retire();
         else this.retirement.retireFuture(futureDirectory.disk, removed, retire);
       };
@@ -113,7 +107,7 @@ export class ReplicaStorage {
       Atomics.add(directory.logs, 0, 1);
     }
     const { summaries } = this.options.metadata;
-    const isClosedHere = this.tables.closedHere.has(row);
+    const isClosedHere = this.replicas.closedHere.has(row);
     const summary = isNew ? null : summaries.get(row, runtime);
     const isAsSummarized = summary !== null && !summaries.has(row, summaryFlag.changed);
     // Any files found for a new log were left by a shard that died while removing them.
@@ -128,8 +122,8 @@ export class ReplicaStorage {
       if (!partition.published.isForgotten) this.replicas.summaries.opened(partition, isAsSummarized ? summary : null);
       this.opener.publish(partition, log, this.replicas.peek(row) === partition, () => {
         partition.opened(log, 0, directory.disk);
-        if (this.tables.isClosing()) release();
-        else this.replicas.moves.resume(partition, isClosedHere, release);
+        if (this.replicas.isClosing) release();
+        else this.options.moves.resume(partition, isClosedHere, release);
       });
     };
     this.replicas.summaries.invalidate(row, (error) => {
@@ -146,7 +140,7 @@ export class ReplicaStorage {
     logFailed(partition, directory.disk, error, 'a log could not be opened');
     if (this.replicas.peek(row) === partition) {
       // The log is not known to be broken, or has no files: the next request tries again.
-      if (isNew || !(error instanceof LogError)) this.tables.partitions.delete(row);
+      if (isNew || !(error instanceof LogError)) this.replicas.partitions.delete(row);
       if (isNew) {
         this.options.metadata.runtime.setLogDirectory(row, -1);
         Atomics.sub(directory.logs, 0, 1);
@@ -154,6 +148,6 @@ export class ReplicaStorage {
       this.opener.failed(directory, partition, error);
     }
     partition.opened(undefined, errorCode.KAFKA_STORAGE_ERROR);
-    this.tables.replicateAgainIfDamaged(row);
+    this.options.openFailed(row);
   }
 }

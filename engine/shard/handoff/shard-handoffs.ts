@@ -54,7 +54,7 @@ export class ShardHandoffs {
 
   /** Directories are tracked by name, because their partition may be deleted or not yet created. */
   private busySlots(): ReadonlySet<Slot> {
-    const { names, choice, metadata } = this.options.replicas;
+    const { names, choice, metadata } = this.options.replicas.table;
     const ofDirectories = [...names.locked(), ...choice.preferredNames()].map((name) => {
       const { topic, partition } = parseDirectoryName(name);
       return metadata.placement.slotOf(topicNameHashOfString(topic), partition);
@@ -69,7 +69,7 @@ export class ShardHandoffs {
       role === 'follower' && isOnline && !sleepState.isAsleep;
     const isQueue = ({ role, isOnline, identity, delays }: Partition): boolean =>
       role === 'leader' && isOnline && (delays !== null || isShared(identity.row));
-    const observed = replicas
+    const observed = replicas.table
       .live()
       .filter((each) => isReplicating(each) || isQueue(each))
       .take(scalingLimits.sampledFlows);

@@ -7,6 +7,7 @@ import { errorCode } from '../../protocol/errors.ts';
 import { type ReadPosition, type UnreadInfo, unreadTime } from '../../protocol/unread-times.ts';
 import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
 import type { Partition } from '../../replica/partition/partition.ts';
+import { isEndUncertain } from '../../replica/reading/evaluate-entry.ts';
 
 /** The end offset and the timestamp of the first unread record, or an error code. */
 export type UnreadResponse = UnreadInfo | number;
@@ -106,7 +107,7 @@ function isAtEnd(runtime: PartitionRuntime, row: PartitionRow, offset: number): 
 
 function unreadIn(partition: Partition, offset: number, done: (response: UnreadResponse) => void): void {
   const refused = partition.readError(-1);
-  if (refused !== 0 || partition.isEndUncertain) {
+  if (refused !== 0 || isEndUncertain(partition)) {
     done(refused || errorCode.OFFSET_NOT_AVAILABLE);
     return;
   }

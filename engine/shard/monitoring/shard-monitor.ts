@@ -166,7 +166,7 @@ export class ShardMonitor implements MonitoringServices {
   /** A partition with pending records is never closed. */
   private *delayedRecords(): Generator<void, DelayedRecords[]> {
     const found: DelayedRecords[] = [];
-    for (const each of this.shard.replicas.live()) {
+    for (const each of this.shard.replicas.table.live()) {
       const delays = each.isOnline && each.isOpen && each.role === 'leader' ? each.delays : null;
       if (delays !== null && delays.waitingCount + delays.deadCount > 0) {
         found.push({

@@ -7,7 +7,7 @@ import type { ClusterView } from '../../metadata/delta.ts';
 import type { AllocateFrame } from '../../protocol/frame-assembler.ts';
 import { apiKey as keys } from '../../protocol/generated/api-rows.js';
 import { emptyBytes } from '../../protocol/types.ts';
-import type { LeaderConnection } from '../../replica/following/fetcher.ts';
+import type { LeaderConnection } from '../../replica/following/fetcher-options.ts';
 import type { RpcAuthentication } from '../../rpc/rpc-authentication.ts';
 import { RpcClient } from '../../rpc/rpc-client.ts';
 

@@ -214,7 +214,7 @@ export class LogCleaner {
         yield;
         const row = topics.partitionRow(topicRow, partition);
         if (row < 0 || !partitions.isLive(row) || !this.mayBeCleaned(row)) continue;
-        const summary = replicas.summaries.usable(row);
+        const summary = replicas.table.summaries.usable(row);
         if (summary !== null && !mayNeedCleaning(summary)) continue;
         const result = known.get(row);
         if (result !== undefined && this.isUnchanged(row, result, nowMs)) checkResults.set(row, result);
@@ -229,14 +229,14 @@ export class LogCleaner {
   private mayBeCleaned(row: PartitionRow): boolean {
     const { replicas } = this.options;
     const { partitions, runtime } = replicas.metadata;
-    if (runtime.logDirectory(row) < 0 || !replicas.owns(row) || replicas.needsRecovery(row)) return false;
+    if (runtime.logDirectory(row) < 0 || !replicas.table.owns(row) || replicas.table.needsRecovery(row)) return false;
     return !this.cleaning.has(row) && this.uncleanable.get(row) !== partitions.topicGeneration(row);
   }
 
   private isUnchanged(row: PartitionRow, result: CheckResult, nowMs: number): boolean {
     const { replicas } = this.options;
     const { partitions, runtime } = replicas.metadata;
-    const open = replicas.peek(row);
+    const open = replicas.table.peek(row);
     return (
       nowMs < result.nextCheckMs &&
       result.topicGeneration === partitions.topicGeneration(row) &&

@@ -57,7 +57,7 @@ export class LogMemory {
     const hasProducers = this.gauges.producerEntries + producers.addedCount > 0;
     const isRoutine = hasProducers && producers.nowSeconds >= this.nextCheckSeconds;
     // A measurement visits every open partition, so with many of them it waits for about as many new producers.
-    const hasGrown = producers.addedCount > Math.max(0, replicas.liveCount - partitionsPerStep);
+    const hasGrown = producers.addedCount > Math.max(0, replicas.table.liveCount - partitionsPerStep);
     const isDue = this.isOverBudget() || hasGrown || isRoutine;
     if (!isDue || this.isChecking) return;
     this.isChecking = true;
@@ -105,7 +105,7 @@ export class LogMemory {
   private *check(replicas: ShardReplicas): Generator<void> {
     const crowded: Readonly<ProducerState>[] = [];
     let [visited, producerEntries, producerBytes] = [0, 0, 0];
-    for (const partition of replicas.live()) {
+    for (const partition of replicas.table.live()) {
       if (++visited % partitionsPerStep === 0) yield;
       if (!partition.isOnline || !partition.isOpen) continue;
       const { producers } = partition.log;

@@ -85,13 +85,13 @@ export class PartitionMaintenance {
     const { replicas } = this;
     const idleMs = this.config.number('millrace.partition.idle.ms');
     const budget = openPartitionBudget(this.memoryBytes, replicas.metadata.placement.shardsInUse);
-    const isCrowded = replicas.liveCount > budget;
-    replicas.nowMs = now;
-    replicas.idleMs = isCrowded ? Math.min(idleMs, maintenanceLimits.crowdedIdleMs) : idleMs;
+    const isCrowded = replicas.table.liveCount > budget;
+    replicas.table.nowMs = now;
+    replicas.table.idleMs = isCrowded ? Math.min(idleMs, maintenanceLimits.crowdedIdleMs) : idleMs;
   }
 
   private get idleCheckMs(): number {
-    return Math.min(maintenanceLimits.idleCheckMs, this.replicas.idleMs);
+    return Math.min(maintenanceLimits.idleCheckMs, this.replicas.table.idleMs);
   }
 
   /** Directories that still hold logs in need of recovery. */
@@ -119,7 +119,7 @@ export class PartitionMaintenance {
    * Recovers the logs of uncleanly closed directories in the background, giving requests priority. Runs in `Slices`.
    */
   *recover(): Generator<void> {
-    const rows = yield* this.ownRows((row) => this.replicas.needsRecovery(row));
+    const rows = yield* this.ownRows((row) => this.replicas.table.needsRecovery(row));
     const { directories } = this.replicas;
     const atOnce = Math.max(1, Math.ceil(this.config.number('num.recovery.threads.per.data.dir') / this.shards));
     const counts = directories.map(() => 0);
@@ -153,8 +153,8 @@ export class PartitionMaintenance {
    * the segments. Recovery visits every log, used or not, so only the minimum budget of open partitions applies.
    */
   private keepForRetries(partition: Partition): void {
-    const isCrowded = this.replicas.liveCount > maintenanceLimits.minOpenPartitions;
-    if (!isCrowded && partition.log.producers.size > 0) partition.usage.keptSinceMs = this.replicas.nowMs;
+    const isCrowded = this.replicas.table.liveCount > maintenanceLimits.minOpenPartitions;
+    if (!isCrowded && partition.log.producers.size > 0) partition.usage.keptSinceMs = this.replicas.table.nowMs;
   }
 
   tick(): void {
@@ -179,7 +179,7 @@ export class PartitionMaintenance {
 
   /** Flushes the open logs. The others were flushed when they were closed. */
   flushAll(done: () => void): void {
-    const rows = Array.from(this.replicas.live(), ({ identity }) => identity.row);
+    const rows = Array.from(this.replicas.table.live(), ({ identity }) => identity.row);
     const flush = (partition: Partition, next: () => void): void => this.flush(partition, next);
     const oneDone = countdown(this.replicas.directories.length, done);
     visitLogs(this.replicas, this.slices, rows, maintenanceLimits.visitsAtOnce, flush, oneDone);
@@ -188,7 +188,7 @@ export class PartitionMaintenance {
   /** Looks for vanished files in one open log after the other. A closed log is checked when it is opened. */
   private checkFiles(): void {
     this.nextFileCheckMs = Number.POSITIVE_INFINITY;
-    const partitions = [...this.replicas.live()];
+    const partitions = [...this.replicas.table.live()];
     const walk = this.slices.walk();
     repeat((again) => {
       const partition = partitions.pop();
@@ -204,7 +204,7 @@ export class PartitionMaintenance {
       const wallMs = this.clock.wallMs();
       const gauges = { delayedRecords: 0, retryDeadLetters: 0 };
       const period = Math.min(
-        Math.max(1, Math.ceil(this.replicas.liveCount / maintenanceLimits.routineChecksPerTick)),
+        Math.max(1, Math.ceil(this.replicas.table.liveCount / maintenanceLimits.routineChecksPerTick)),
         maintenanceLimits.routineTicks,
       );
       const checksAll = this.flushCheckCount++ % period === 0;
@@ -217,7 +217,7 @@ export class PartitionMaintenance {
           gauges.delayedRecords += partition.delays.waitingCount;
           gauges.retryDeadLetters += partition.delays.deadCount;
         },
-        checksAll ? this.replicas.live() : this.timed,
+        checksAll ? this.replicas.table.live() : this.timed,
       );
       this.gauges = gauges;
     }
@@ -233,7 +233,7 @@ export class PartitionMaintenance {
 
   private *each(
     action: (partition: Partition) => void,
-    among: Iterable<Partition> = this.replicas.live(),
+    among: Iterable<Partition> = this.replicas.table.live(),
   ): Generator<void> {
     for (const partition of among) {
       if (this.isLive(partition) && partition.isOnline && partition.isOpen) action(partition);
@@ -249,14 +249,14 @@ export class PartitionMaintenance {
   }
 
   private isLive(partition: Partition): boolean {
-    return this.replicas.peek(partition.identity.row) === partition;
+    return this.replicas.table.peek(partition.identity.row) === partition;
   }
 
   private *ownRows(wanted: (row: PartitionRow) => boolean): Generator<void, PartitionRow[]> {
     const { partitions, runtime } = this.replicas.metadata;
     const rows: PartitionRow[] = [];
     const visit = (row: PartitionRow): void => {
-      const isOwn = partitions.isLive(row) && runtime.logDirectory(row) >= 0 && this.replicas.owns(row);
+      const isOwn = partitions.isLive(row) && runtime.logDirectory(row) >= 0 && this.replicas.table.owns(row);
       if (isOwn && wanted(row)) rows.push(row);
     };
     for (let first = 0; first < partitions.rowCount; first += maintenanceLimits.rowsPerStep) {
@@ -271,7 +271,7 @@ export class PartitionMaintenance {
     this.replicas.directories.forEach(({ disk }, index) => {
       if (disk.isOnline() || this.offline.has(index)) return;
       this.offline.add(index);
-      this.slices.run(this.each((partition) => partition.checkDirectory()));
+      this.slices.run(this.each((partition) => partition.offlineError()));
     });
   }
 
@@ -297,7 +297,7 @@ export class PartitionMaintenance {
     const rows = yield* this.ownRows((row) => {
       // A log that is not due yet stays closed and plans no new time, so its old one would hide it from later rounds.
       if (isPlanStale) runtime.setNextRetentionMs(row, 0);
-      return this.replicas.isLive(row) || (runtime.nextRetentionMs(row) <= wallMs && this.mayBeDue(row, wallMs));
+      return this.replicas.table.isLive(row) || (runtime.nextRetentionMs(row) <= wallMs && this.mayBeDue(row, wallMs));
     });
     const oneDone = countdown(this.replicas.directories.length, () => {
       this.isWalking = false;
@@ -314,7 +314,7 @@ export class PartitionMaintenance {
   }
 
   private mayBeDue(row: PartitionRow, wallMs: number): boolean {
-    const { summaries, metadata, directories } = this.replicas;
+    const { summaries, metadata, directories } = this.replicas.table;
     const summary = summaries.usable(row);
     // On a full disk, retention also deletes an active segment that lies below the log start offset.
     if (summary === null || directories[metadata.runtime.logDirectory(row)].disk.health?.isFull === true) return true;
@@ -350,11 +350,11 @@ export class PartitionMaintenance {
 
   /** Closes logs that were not used for a while. If there are too many, it continues once the first have closed. */
   private *closeIdle(now: number): Generator<void> {
-    const before = now - this.replicas.idleMs;
-    const unlistBefore = now + this.idleCheckMs - this.replicas.idleMs / 2;
+    const before = now - this.replicas.table.idleMs;
+    const unlistBefore = now + this.idleCheckMs - this.replicas.table.idleMs / 2;
     let [closes, lightCloses] = [0, 0];
     const closed = countdown(1, () => this.clock.schedule(0, () => this.slices.run(this.closeIdle(now))));
-    for (const partition of this.replicas.live()) {
+    for (const partition of this.replicas.table.live()) {
       yield;
       // Offsets that are read in place do not count as use, so a client that only lists them must reach the owner in time.
       if (partition.usage.lastUsedMs < unlistBefore) partition.published.unlist();

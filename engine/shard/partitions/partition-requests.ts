@@ -30,10 +30,12 @@ import { logVerdict } from '../../protocol/log-summary.ts';
 import { mirroredLogError } from '../../protocol/mirror-actions.ts';
 import { restoreError } from '../../protocol/restore-error.ts';
 import { alterMirroredLog, isAppendCheck } from '../../replica/importing/mirrored-log.ts';
-import { consumerError, restoreStep } from '../../replica/importing/restore.ts';
+import { restoreStep } from '../../replica/importing/restore.ts';
 import { alterLogDirectory } from '../../replica/manager/alter-log-directory.ts';
 import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
+import { deleteRecordsBefore, mayDeleteRecords } from '../../replica/partition/delete-records.ts';
 import type { Partition } from '../../replica/partition/partition.ts';
+import { consumerError, isEndUncertain } from '../../replica/reading/evaluate-entry.ts';
 import { findOffset } from '../../replica/reading/find-offset.ts';
 
 /** Serves other threads' requests about partitions that this shard owns: one result for each item, in order. */
@@ -210,7 +212,7 @@ function latestOfIdle(
   const { row, topicGeneration, timestampMs, currentLeaderEpoch } = item;
   if (request.replicaId !== readerId.consumer || timestampMs !== lookupTimestamp.latest) return undefined;
   if (replicas.metadata.partitions.topicGeneration(row) !== topicGeneration) return undefined;
-  const partition = replicas.peek(row);
+  const partition = replicas.table.peek(row);
   if (partition === undefined) {
     const latest = replicas.sleepManager?.leaders.latestOf(row) ?? null;
     if (latest === null) return undefined;
@@ -218,7 +220,7 @@ function latestOfIdle(
     return refused === 0 ? { errorCode: 0, timestampMs: -1, ...latest } : failedLookup(refused);
   }
   const isServing = partition.identity.topicGeneration === topicGeneration && partition.isOpen;
-  if (!isServing || partition.role !== 'leader' || !replicas.summaries.wouldHaveOne(partition)) return undefined;
+  if (!isServing || partition.role !== 'leader' || !replicas.table.summaries.wouldHaveOne(partition)) return undefined;
   // The latest offset is found without any I/O.
   let result: ListOffsetsResult | undefined;
   lookUpOffset(partition, item, request, (found) => {
@@ -247,7 +249,7 @@ function lookUpOffset(
   const bound = isConsumer ? committed : log.logEndOffset;
   // The next mirrored records have lower epochs than the leader, and some consumers order positions by their epochs.
   const epochFor = (epoch: number): number => (isConsumer && partition.mirror !== undefined ? -1 : epoch);
-  const isUncertain = isConsumer && partition.isEndUncertain;
+  const isUncertain = isConsumer && isEndUncertain(partition);
   // A mirror or a restore changes the epochs of its log while it appends.
   if (isConsumer && !isUncertain && partition.isOpen && !partition.isReadOnly)
     partition.published.list(partition.leaderEpoch);
@@ -295,7 +297,7 @@ function deleteRecords(
   item: DeleteRecordsItem,
   done: (response: DeleteRecordsResult) => void,
 ): void {
-  if (!partition.mayDeleteRecords) {
+  if (!mayDeleteRecords(partition)) {
     done(failedDelete(errorCode.POLICY_VIOLATION));
     return;
   }
@@ -305,7 +307,7 @@ function deleteRecords(
     done(failedDelete(errorCode.OFFSET_OUT_OF_RANGE));
     return;
   }
-  partition.deleteRecordsBefore(offset, item.timeoutMs, (code, lowWatermark) =>
+  deleteRecordsBefore(partition, offset, item.timeoutMs, (code, lowWatermark) =>
     done({ errorCode: code, lowWatermark }),
   );
 }

@@ -4,12 +4,14 @@ import { isDurable } from '../../base/log-config.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { AllocateFrame } from '../../protocol/frame-assembler.ts';
 import type { ReplicationQuota } from '../../replica/common/host.ts';
-import { hasUncertainTail } from '../../replica/comparing/unclean-history.ts';
 import { confirmEnd } from '../../replica/copying/confirm-end.ts';
-import { Fetcher, type FetcherSettings, stalledAfterMs } from '../../replica/following/fetcher.ts';
+import { Fetcher, stalledAfterMs } from '../../replica/following/fetcher.ts';
+import type { FetcherSettings } from '../../replica/following/fetcher-options.ts';
 import { FollowedPartition } from '../../replica/following/follower.ts';
-import type { Followers } from '../../replica/manager/shard-replicas-options.ts';
+import type { Followers } from '../../replica/following/followers.ts';
+import { hasUncertainTail } from '../../replica/following/unclean-history.ts';
 import type { Partition } from '../../replica/partition/partition.ts';
+import type { UncleanRecovery } from '../../replica/recovery/unclean-recovery.ts';
 import { BrokerConnection, type BrokerConnectionOptions } from './broker-connection.ts';
 import { FetcherAssignments } from './fetcher-assignments.ts';
 
@@ -20,6 +22,8 @@ export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   brokerEpoch(): Offset;
   settings(): FetcherSettings;
   readonly quota: ReplicationQuota;
+  /** A getter, because the replicas are created after their fetchers. */
+  recovery(): UncleanRecovery | undefined;
   readonly allocateResponse?: AllocateFrame | undefined;
   /** The number of fetchers per leader on this thread. More are added if a fetcher would get too many partitions. */
   fetchersPerLeader(): number;
@@ -137,12 +141,13 @@ export class ReplicaFetchers implements Followers {
    */
   private compareThenFetch(following: FollowedAssignment): void {
     const { log, leader, isInIsr } = following;
-    const { host, identity } = log.partition;
+    const { identity } = log.partition;
+    const recovery = this.options.recovery();
     const isSettled = isInIsr && log.partition.log.evidence.expectedEnd === null && !hasUncertainTail(log.partition);
-    if (isSettled || host.uncleanRecovery === undefined) this.fetch(following);
+    if (isSettled || recovery === undefined) this.fetch(following);
     else if (!this.isClosed && log.isCurrent) {
       this.comparingSinceMs.set(identity.row, this.options.clock.monotonicMs());
-      host.uncleanRecovery.checkFollower(log, leader, isInIsr, () => this.fetch(following));
+      recovery.checkFollower(log, leader, isInIsr, () => this.fetch(following));
     }
   }
 

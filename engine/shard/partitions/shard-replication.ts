@@ -10,10 +10,9 @@ import { rackHash } from '../../metadata/queries/rack-hash.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { AllocateFrame } from '../../protocol/frame-assembler.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
-import type { ReplicationHost } from '../../replica/common/host.ts';
+import type { BrokerStates, ReplicationHost } from '../../replica/common/host.ts';
 import { PartitionLogBatcher } from '../../replica/common/partition-log-batcher.ts';
 import { IsrChanges } from '../../replica/leading/isr-changes.ts';
-import type { BrokerStates } from '../../replica/leading/leadership.ts';
 import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
 import type { SleepOptions } from '../../replica/sleeping/sleep-options.ts';
 import { nodeAuthentication, type RpcAuthentication } from '../../rpc/rpc-authentication.ts';
@@ -149,6 +148,7 @@ export class ShardReplication {
       brokerEpoch,
       settings,
       quota: followerQuota,
+      recovery: () => parts.shard.replicas.uncleanRecovery,
       allocateResponse: parts.allocateResponse,
       fetchersPerLeader: () =>
         Math.max(
@@ -187,7 +187,7 @@ export class ShardReplication {
 }
 
 function* shrinkIsrs(replicas: ShardReplicas): Generator<void> {
-  for (const partition of replicas.live()) {
+  for (const partition of replicas.table.live()) {
     partition.replication.shrinkIsr();
     yield;
   }

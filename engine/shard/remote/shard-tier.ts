@@ -9,6 +9,7 @@ import { remoteMetadataTopic } from '../../remote/metadata-records.ts';
 import type { TieredPartition } from '../../remote/segment-metadata.ts';
 import * as services from '../../remote/shard-services.ts';
 import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
+import { deleteRecordsBefore } from '../../replica/partition/delete-records.ts';
 import type { Partition } from '../../replica/partition/partition.ts';
 import type { Link, LinkReply, Service } from '../../threads/link.ts';
 import { MovedError } from '../../threads/link-error.ts';
@@ -90,7 +91,7 @@ export class ShardTier {
       this.withLeader(term, (partition) => {
         if (partition === null || offset > partition.log.highWatermark) reply(null, false);
         // There is no need to wait for followers: a new leader finds the log start offset in the catalog.
-        else partition.deleteRecordsBefore(offset, 0, (_, lowWatermark) => reply(null, lowWatermark >= 0));
+        else deleteRecordsBefore(partition, offset, 0, (_, lowWatermark) => reply(null, lowWatermark >= 0));
       });
     });
   }
@@ -183,7 +184,7 @@ export class ShardTier {
     const { topics } = replicas.metadata;
     const topicRow = topics.findByIdUuid(topicId);
     const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
-    const found = row < 0 || !replicas.owns(row) ? -1 : replicas.findReplica(row, topics.generationOf(topicRow));
+    const found = row < 0 || !replicas.table.owns(row) ? -1 : replicas.findReplica(row, topics.generationOf(topicRow));
     if (typeof found === 'number') use(null);
     else found.whenOpen(() => use(found.isOnline && found.logConfig.isTiered ? found : null));
   }

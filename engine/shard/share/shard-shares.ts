@@ -224,7 +224,7 @@ export class ShardShares {
     partitions.begin(fetch, this.clock.monotonicMs(), (item) => {
       const share = this.open(groupId, item);
       // A partition that has been handed off gives no records now, and the next fetch goes to its new owner.
-      return share === errorCode.NOT_LEADER_OR_FOLLOWER && !this.replicas.owns(item.row) ? 0 : share;
+      return share === errorCode.NOT_LEADER_OR_FOLLOWER && !this.replicas.table.owns(item.row) ? 0 : share;
     });
     return () => fetch.finish();
   }

@@ -10,6 +10,7 @@ import { BatchBuilder } from '../../protocol/records/batch-builder.ts';
 import type { MachineEffect, Moment, TopicMachine } from '../../protocol/topic-machine.ts';
 import { Append, type AppendSink } from '../../replica/appending/append.ts';
 import type { ShardReplicas } from '../../replica/manager/shard-replicas.ts';
+import { deleteRecordsBefore, mayDeleteRecords } from '../../replica/partition/delete-records.ts';
 import type { FetchWaiter } from '../../replica/partition/fetch-waiters.ts';
 import type { Partition } from '../../replica/partition/partition.ts';
 import type { MachineKind, MachineResponse, PrunableSource } from './machine-kind.ts';
@@ -185,7 +186,7 @@ export class MachinePartition<Call, Reply, Rec, Message, Machine extends TopicMa
     const { replicas, row, topicGeneration, leaderEpoch } = this.options;
     const partition = replicas.find(row, topicGeneration);
     if (typeof partition === 'number' || !partition.hasLog || partition.readError(leaderEpoch) !== 0) return;
-    if (partition.mayDeleteRecords) partition.deleteRecordsBefore(offset, 0, () => {});
+    if (mayDeleteRecords(partition)) deleteRecordsBefore(partition, offset, 0, () => {});
   }
 
   /** Loops, because an append may complete synchronously and cause more effects. */

@@ -118,7 +118,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     const count = topicRow < 0 ? 0 : topics.partitionCountOf(topicRow);
     for (let partition = 0; partition < count; partition++) {
       const row = topics.partitionRow(topicRow, partition);
-      if (partitions.leader(row) === nodeId && replicas.owns(row)) this.lead(row);
+      if (partitions.leader(row) === nodeId && replicas.table.owns(row)) this.lead(row);
     }
   }
 
@@ -157,7 +157,9 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     const { replicas } = this.options;
     const { partitions, runtime } = replicas.metadata;
     // Before the logs are found, opening this one would create a second log, and the real one would become stray.
-    return runtime.logDirectory(row) >= 0 || (replicas.hasStarted(row) && partitions.leaderRecoveryState(row) !== 0);
+    return (
+      runtime.logDirectory(row) >= 0 || (replicas.table.hasStarted(row) && partitions.leaderRecoveryState(row) !== 0)
+    );
   }
 
   private mayTry(row: PartitionRow): boolean {
@@ -216,7 +218,7 @@ export class TopicMachines<Call, Reply, Rec, Message, Machine extends TopicMachi
     const partition = replicas.find(row, topicGeneration);
     if (typeof partition === 'number') {
       // The elected replica may still be comparing its log with the others.
-      if (partition === errorCode.NOT_LEADER_OR_FOLLOWER && replicas.isLive(row))
+      if (partition === errorCode.NOT_LEADER_OR_FOLLOWER && replicas.table.isLive(row))
         this.loadLater(row, limits.leaderRetryMs);
       ended();
       return null;

@@ -73,7 +73,7 @@ export class HangingTransactions {
   /** Notes the open transactions, and forgets those that have ended. */
   private scan(nowMs: number): void {
     const open = new Map<string, OpenTransaction>();
-    for (const partition of this.options.replicas.live()) {
+    for (const partition of this.options.replicas.table.live()) {
       if (!isLed(partition) || !partition.log.producers.hasOpenTransaction) continue;
       const { row, topicGeneration } = partition.identity;
       for (const { producerId, firstOffset } of partition.log.producers.openTransactions) {

@@ -24,6 +24,7 @@ import type { LogSummary } from '#engine/protocol/log-summary.ts';
 import { Append } from '#engine/replica/appending/append.ts';
 import { alterLogDirectory } from '#engine/replica/manager/alter-log-directory.ts';
 import { ShardReplicas } from '#engine/replica/manager/shard-replicas.ts';
+import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
 import { validationConfig } from '../../support/samples/validation-config.ts';
 import { appendSink } from '../../support/worlds/append-sink.ts';
@@ -108,7 +109,7 @@ export class SmallNode {
   #recover(topics: readonly SmallTopic[]): void {
     for (const { name, partitions } of topics) {
       for (let partition = 0; partition < partitions; partition++) {
-        if (this.#replicas.needsRecovery(this.#row(name, partition))) this.partition(name, partition);
+        if (this.#replicas.table.needsRecovery(this.#row(name, partition))) this.partition(name, partition);
       }
     }
   }
@@ -228,7 +229,7 @@ export class SmallNode {
 
   /** Null unless the log is closed. */
   summaryOf(topic: string, partition: number): LogSummary | null {
-    return this.#replicas.summaries.usable(this.#row(topic, partition));
+    return this.#replicas.table.summaries.usable(this.#row(topic, partition));
   }
 
   /** Starts moving a log to another directory. */
@@ -260,7 +261,7 @@ export class SmallNode {
   }
 
   deleteRecords(topic: string, partition: number, offset: number): void {
-    this.partition(topic, partition).deleteRecordsBefore(offset, 0, () => {});
+    deleteRecordsBefore(this.partition(topic, partition), offset, 0, () => {});
   }
 
   writeCheckpoints(): Promise<void> {

@@ -17,8 +17,8 @@ import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/s
 import type { ImageChanges } from '#engine/metadata/image/states.ts';
 import { Publisher } from '#engine/publisher/publisher.ts';
 import type { OwnRegistrations } from '#engine/quorum/own-registrations.ts';
+import { isOutdated } from '#engine/replica/common/broker-restart.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
-import { isOutdated } from '#engine/replica/recovery/unclean-recovery.ts';
 import type { ForwardMessage } from '#engine/threads/forwarding.ts';
 import { checksum } from '#native/checksum.ts';
 import { SeveralShards, type ThreadOptions } from '../handoffs/several-shards.ts';
@@ -174,11 +174,11 @@ export class ShardPart {
 
   /** The open replicas of all shards. */
   live(): Partition[] {
-    return this.threads.shards.flatMap(({ replicas }) => [...replicas.live()]);
+    return this.threads.shards.flatMap(({ replicas }) => [...replicas.table.live()]);
   }
 
   isOpen(row: number): boolean {
-    return this.threads.shards.some(({ replicas }) => replicas.isLive(row));
+    return this.threads.shards.some(({ replicas }) => replicas.table.isLive(row));
   }
 
   /** Whether a disk error has taken a partition offline until the next restart. */

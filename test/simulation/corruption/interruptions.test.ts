@@ -91,7 +91,7 @@ test('a crash at any moment of a repair loses nothing, and the next scrub comple
 test('a replica is not handed to another shard until its repair has ended', async () => {
   const { cluster, replica } = await startRepair();
   const { row } = replica.identity;
-  const { handoff } = cluster.nodes.get(1)!.shards.find(({ replicas }) => replicas.isLive(row))!.replicas;
+  const { handoff } = cluster.nodes.get(1)!.shards.find(({ replicas }) => replicas.table.isLive(row))!.replicas;
   for (; replica.log.lifecycle.isUnderRepair; await cluster.run(1)) assert.equal(handoff.readinessOf(row), 'pinned');
   await cluster.until(() => handoff.readinessOf(row) === 'ready', 'the replica may move');
 });

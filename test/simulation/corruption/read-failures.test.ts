@@ -5,6 +5,7 @@ import { completed } from '#engine/base/promised.ts';
 import { toDiskError } from '#engine/io/disk/errors.ts';
 import { strayDirectoryName } from '#engine/log/files/file-names.ts';
 import { pausedMaxBytes } from '#engine/replica/following/fetcher-session.ts';
+import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
 import { findingsOf, ScrubbedCluster } from '../../support/worlds/scrubbed-cluster.ts';
 
@@ -192,7 +193,7 @@ test('a repair that meets unknown damage in another segment has that repaired fi
   const world = await clusterWithRecords();
   const [[first], [second]] = world.files(1);
   // The copy then lacks some offsets of the segment, so the repair checks the transactions of the whole log.
-  (await world.replica(1)).deleteRecordsBefore(6, 1000, () => {});
+  deleteRecordsBefore(await world.replica(1), 6, 1000, () => {});
   await world.cluster.run(1000);
   for (const offset of world.committed.keys()) if (offset < 6) world.committed.delete(offset);
   await world.restartWith(1, (files) => {

@@ -28,7 +28,7 @@ export const durabilityMutations: readonly Mutation[] = [
   },
   {
     name: 'a follower reports an offset before it is durable',
-    file: 'engine/replica/following/follower.ts',
+    file: 'engine/replica/following/follower-appends.ts',
     from: 'partition.log.submit((error) => {',
     to: 'partition.log.write((error) => {',
     ...durable,

@@ -1,6 +1,6 @@
 import type { ListedKind, ListedOffset } from '#engine/metadata/columns/listed-offsets.ts';
-import { consumerError } from '#engine/replica/importing/restore.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
+import { consumerError, isEndUncertain } from '#engine/replica/reading/evaluate-entry.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -85,12 +85,12 @@ export class OffsetListing {
     const { partitions, placement, runtime } = data.columns;
     const owner = data.threads.shardAt(placement.ownerOf(placement.slotOfRow(row)));
     // The last offsets of a dead owner stay listed until its successor has started.
-    if (owner?.replicas.hasStarted(row) !== true) return;
+    if (owner?.replicas.table.hasStarted(row) !== true) return;
     const listed = { offset: -1, leaderEpoch: -1 };
     for (const kind of kinds) {
       if (!runtime.listed.read(row, partitions.leaderEpoch(row), kind, listed)) return;
       this.cluster.world.coverage.count('row is listed');
-      const [inPlace, ofOwner] = [textOf(listed), responseOf(owner.replicas.peek(row), kind)];
+      const [inPlace, ofOwner] = [textOf(listed), responseOf(owner.replicas.table.peek(row), kind)];
       if (inPlace === ofOwner) continue;
       const detail = `the ${kind} of ${index} on node ${id} is listed as ${inPlace}, and its owner has ${ofOwner}`;
       throw new InvariantViolated("listed offsets are their owner's", detail);
@@ -100,7 +100,7 @@ export class OffsetListing {
 
 function responseOf(partition: Partition | undefined, kind: ListedKind): string {
   if (partition?.isOpen !== true || !partition.isOnline) return 'no open log';
-  if (partition.role !== 'leader' || partition.isEndUncertain || consumerError(partition) !== 0) return 'an error';
+  if (partition.role !== 'leader' || isEndUncertain(partition) || consumerError(partition) !== 0) return 'an error';
   const { log, leaderEpoch } = partition;
   const offset = log[kind];
   return textOf({ offset, leaderEpoch: kind === 'logStartOffset' ? log.epochs.forOffset(offset) : leaderEpoch });

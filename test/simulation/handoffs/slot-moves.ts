@@ -121,7 +121,7 @@ export class SlotMoves {
       const threads = threadsOf(node);
       if (threads === undefined) continue;
       const { placement, shards } = threads;
-      const state = shards.reduce((sum, { replicas }) => sum + replicas.liveCount, placement.version * 1_000);
+      const state = shards.reduce((sum, { replicas }) => sum + replicas.table.liveCount, placement.version * 1_000);
       if (this.checked.get(threads) !== state) checkOwners(node, threads);
       this.checked.set(threads, state);
     }
@@ -261,7 +261,7 @@ function threadsOf({ data }: SimulatedNode): SeveralShards | undefined {
 function checkOwners({ id }: SimulatedNode, threads: SeveralShards): void {
   const { placement } = threads;
   for (let index = 0; index <= placement.runningShards; index++) {
-    for (const { identity, name } of threads.shardAt(index)?.replicas.live() ?? []) {
+    for (const { identity, name } of threads.shardAt(index)?.replicas.table.live() ?? []) {
       const slot = placement.slotOf(topicNameHashOfString(identity.topic), identity.partition);
       if (placement.isServedBy(slot, index)) continue;
       const detail = `${name} is open on shard ${index} of node ${id}; its owner is ${placement.ownerOf(slot)}`;

@@ -316,7 +316,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     name: 'a batch that was verified before the marker begins another transaction',
-    file: 'engine/replica/appending/append-queue.ts',
+    file: 'engine/replica/appending/staging.ts',
     from: 'if (verifiedAtMs <= (entry?.endedAtMs ?? 0)) return errorCode.INVALID_TXN_STATE;',
     to: '',
     seeds: 2000,

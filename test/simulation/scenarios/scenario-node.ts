@@ -181,7 +181,7 @@ export class ScenarioNode {
     return {
       metadata,
       directories: [{ disk: { isOnline: () => true } }],
-      owns: () => true,
+      table: { owns: () => true },
       find,
       append: (row: number, _generation: number, append: Append) => {
         const partition = find(row);

@@ -1,4 +1,4 @@
-import type { LeaderRecords } from '#engine/replica/following/follower.ts';
+import type { LeaderRecords } from '#engine/replica/following/followed-log.ts';
 
 /** Records as a follower finds them in a response: between other bytes, which it must not take for a batch. */
 export function leaderRecords(records: Uint8Array): LeaderRecords {

@@ -88,7 +88,7 @@ export class FullScan {
         !cached.needsVisit &&
         !this.isAboutToWake(meshOf(shard), (session.subscription as Subscription).id, cached)
       ) {
-        miss = this.missIn(this.shards[cached.shard].replicas.peek(cached.row), cached, reader);
+        miss = this.missIn(this.shards[cached.shard].replicas.table.peek(cached.row), cached, reader);
       }
       const name = `${cached.topic}-${cached.partition} of reader ${reader.replicaId}`;
       if (miss !== undefined) this.failed(new Error(`a fetch has missed a ready partition: ${name} ${miss}`));

@@ -11,7 +11,7 @@ import { decodeProduceResponse } from '#engine/protocol/generated/produce-respon
 import { Reader } from '#engine/protocol/reader.ts';
 import { directoryId } from '#engine/protocol/uuid.ts';
 import { Writer } from '#engine/protocol/writer.ts';
-import type { LastStop } from '#engine/replica/recovery/unclean-recovery.ts';
+import type { LastStop } from '#engine/replica/common/broker-restart.ts';
 import { RpcClient } from '#engine/rpc/rpc-client.ts';
 import { SeededRandom } from '../samples/seeded-random.ts';
 import { FakeNetwork } from './fake-network.ts';

@@ -14,11 +14,11 @@ import type { ClusterView, RemovedPartition, ShardDelta } from '#engine/metadata
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
+import type { LastStop } from '#engine/replica/common/broker-restart.ts';
 import type { CheckpointFiles } from '#engine/replica/common/host.ts';
 import { directoryWord, type LogDirectory } from '#engine/replica/common/log-directory.ts';
 import { alterLogDirectory } from '#engine/replica/manager/alter-log-directory.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
-import type { LastStop } from '#engine/replica/recovery/unclean-recovery.ts';
 import { Shard } from '#engine/shard/shard.ts';
 import { ProcessMemory } from '#engine/threads/thread-memory.ts';
 import { checksum } from '#native/checksum.ts';
@@ -288,7 +288,9 @@ export class ReplicaNode {
   /** Whether the replica is open. Checking does not open it. */
   isOpen(topic: string, index: number): boolean {
     const { topics } = this.#metadata;
-    return this.#shardOf(topic, index).replicas.isLive(topics.partitionRow(topics.findByNameString(topic), index));
+    return this.#shardOf(topic, index).replicas.table.isLive(
+      topics.partitionRow(topics.findByNameString(topic), index),
+    );
   }
 
   /** Returns the topic's partitions whose logs are in the given directory. */

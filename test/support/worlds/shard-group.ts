@@ -111,7 +111,7 @@ export class ShardGroup {
 
   /** Makes the next reads go to the files, as if other logs had been written for a long time. */
   evictTails(): void {
-    for (const { log } of this.shards.flatMap(({ replicas }) => [...replicas.live()]))
+    for (const { log } of this.shards.flatMap(({ replicas }) => [...replicas.table.live()]))
       privateField<LogState>(log, 'state').tail.clear();
   }
 

@@ -139,7 +139,7 @@ export class ShareWorld {
     const state = partitionState({ leader, leaderEpoch, replicas, isr: replicas, directories });
     this.group.metadata.updatePartition(row, state, 1);
     for (const shard of this.group.shards) {
-      if (shard.replicas.owns(row)) shard.apply({ ...unchanged, [leader === 1 ? 'lead' : 'follow']: [row] });
+      if (shard.replicas.table.owns(row)) shard.apply({ ...unchanged, [leader === 1 ? 'lead' : 'follow']: [row] });
     }
     return this.group.settle();
   }

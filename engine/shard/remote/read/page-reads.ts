@@ -11,8 +11,8 @@ import {
   searchBytes,
 } from '../../../remote/read/requests.ts';
 import { Slab } from '../../../remote/read/slab.ts';
-import type { Partition } from '../../../replica/partition/partition.ts';
-import type { TierPage } from '../../../replica/reading/tier.ts';
+import type { ReadableReplica } from '../../../replica/common/local-replica.ts';
+import type { TierPage } from '../../../replica/common/replica-tier.ts';
 import type { Link } from '../../../threads/link.ts';
 
 const mib = 1024 * 1024;
@@ -48,7 +48,7 @@ const successors: Readonly<Record<ReadState, readonly ReadState[]>> = {
 
 interface Read {
   state: ReadState;
-  readonly partition: Partition;
+  readonly partition: ReadableReplica;
   readonly of: PartitionPages;
   readonly offset: number;
   readonly maxBytes: number;
@@ -83,7 +83,7 @@ export class PageReads {
   private readonly clock: Clock;
   private readonly timeoutMs: () => number;
   private readonly cache: BoundedCache;
-  private readonly byPartition = new WeakMap<Partition, PartitionPages>();
+  private readonly byPartition = new WeakMap<ReadableReplica, PartitionPages>();
   private readonly slab = new Slab(maxKeptBytes, SharedArrayBuffer);
   private readonly queue = new Fifo<Read>();
   private memoryTimer: Timer | undefined;
@@ -96,7 +96,12 @@ export class PageReads {
     this.cache = new BoundedCache(clock, { maxBytes: () => maxKeptBytes, promisedMs: 2000, keptMs: () => 30_000 });
   }
 
-  page(partition: Partition, offset: number, maxBytes: number, readsCommitted: boolean): TierPage | number | null {
+  page(
+    partition: ReadableReplica,
+    offset: number,
+    maxBytes: number,
+    readsCommitted: boolean,
+  ): TierPage | number | null {
     const of = this.byPartition.get(partition) ?? { pages: new Set(), reads: new Set() };
     this.byPartition.set(partition, of);
     const page = pageWith(of, offset, readsCommitted);
@@ -111,19 +116,19 @@ export class PageReads {
     return nowMs - read.failure.toldAtMs <= tellingMs ? read.failure.code : null;
   }
 
-  served(partition: Partition, served: TierPage, nextOffset: number): void {
+  served(partition: ReadableReplica, served: TierPage, nextOffset: number): void {
     const page = served as Page;
     if (nextOffset >= page.upTo) this.cache.use(page);
     this.sendQueued();
     if (page.runBytes > 0) this.readAhead(partition, page, pagesAhead);
   }
 
-  forget(partition: Partition): void {
+  forget(partition: ReadableReplica): void {
     for (const page of this.byPartition.get(partition)?.pages ?? []) this.cache.drop(page);
     this.byPartition.delete(partition);
   }
 
-  private readAhead(partition: Partition, last: Page, depth: number): void {
+  private readAhead(partition: ReadableReplica, last: Page, depth: number): void {
     const of = this.byPartition.get(partition);
     const readsCommitted = last.aborted !== null;
     const { upTo, maxBytes } = last;
@@ -137,7 +142,7 @@ export class PageReads {
   }
 
   private begin(
-    partition: Partition,
+    partition: ReadableReplica,
     of: PartitionPages,
     offset: number,
     maxBytes: number,
@@ -335,11 +340,11 @@ function readOf({ reads }: PartitionPages, offset: number, readsCommitted: boole
 }
 
 /** All transactions below the last stable offset are complete, so the aborted list of a page below it never changes. */
-function boundOf({ log }: Partition, readsCommitted: boolean): number {
+function boundOf({ log }: ReadableReplica, readsCommitted: boolean): number {
   return readsCommitted ? log.lastStableOffset : log.highWatermark;
 }
 
-export function requestingLog({ identity, log }: Partition): RequestingLog {
+export function requestingLog({ identity, log }: ReadableReplica): RequestingLog {
   const { topic, topicId, partition } = identity;
   const { logStartOffset, localLogStartOffset, logEndOffset } = log;
   return {

@@ -8,8 +8,8 @@ import {
   type ReadRejection,
   timeService,
 } from '../../../remote/read/requests.ts';
-import type { Partition } from '../../../replica/partition/partition.ts';
-import type { OffsetOrError, ReplicaTier, TierPage } from '../../../replica/reading/tier.ts';
+import type { ReadableReplica } from '../../../replica/common/local-replica.ts';
+import type { OffsetOrError, ReplicaTier, TierPage } from '../../../replica/common/replica-tier.ts';
 import type { Link, Service } from '../../../threads/link.ts';
 import { PageReads, requestingLog } from './page-reads.ts';
 
@@ -35,7 +35,7 @@ export interface ReadSettings {
 
 /** One lookup of ListOffsets. */
 interface LookUp {
-  readonly partition: Partition;
+  readonly partition: ReadableReplica;
   readonly timestampMs: number;
   isOver: boolean;
   end(found: OffsetOrError): void;
@@ -60,19 +60,24 @@ export class ShardReads implements ReplicaTier {
     return this.settings().boolean('follower.fetch.last.tiered.offset.enable');
   }
 
-  page(partition: Partition, offset: number, maxBytes: number, readsCommitted: boolean): TierPage | number | null {
+  page(
+    partition: ReadableReplica,
+    offset: number,
+    maxBytes: number,
+    readsCommitted: boolean,
+  ): TierPage | number | null {
     return this.pages.page(partition, offset, maxBytes, readsCommitted);
   }
 
-  served(partition: Partition, page: TierPage, nextOffset: number): void {
+  served(partition: ReadableReplica, page: TierPage, nextOffset: number): void {
     this.pages.served(partition, page, nextOffset);
   }
 
-  forget(partition: Partition): void {
+  forget(partition: ReadableReplica): void {
     this.pages.forget(partition);
   }
 
-  timeAround(partition: Partition, offset: number, done: (timestampMs: number) => void): void {
+  timeAround(partition: ReadableReplica, offset: number, done: (timestampMs: number) => void): void {
     const end = this.withTimeout<number>(ageWaitMs, -1, done);
     this.link.ask(ageService, { log: requestingLog(partition), offset }, (_error, response) =>
       end(response !== undefined && 'timestampMs' in response ? response.timestampMs : -1),
@@ -87,7 +92,12 @@ export class ShardReads implements ReplicaTier {
     });
   }
 
-  lookUp(partition: Partition, timestampMs: number, timeoutMs: number, done: (found: OffsetOrError) => void): void {
+  lookUp(
+    partition: ReadableReplica,
+    timestampMs: number,
+    timeoutMs: number,
+    done: (found: OffsetOrError) => void,
+  ): void {
     const limitMs = timeoutMs > 0 ? timeoutMs : this.settings().number('remote.list.offsets.request.timeout.ms');
     const end = this.withTimeout<OffsetOrError>(
       Math.min(limitMs, 0x7fff_ffff),

@@ -77,7 +77,7 @@ export class NodeFaults {
 function catchUp({ maintenance, cleaner, replicas }: Shard, wallMs: number): boolean {
   cleaner.tick();
   if (maintenance.isRetentionPending || cleaner.isBusy) return false;
-  return [...replicas.live()].every(
+  return [...replicas.table.live()].every(
     ({ delays, role, hasLog, isReadOnly }) =>
       delays === null || role !== 'leader' || isReadOnly || !hasLog || delays.hasDelivered(wallMs),
   );

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FollowedPartition, type ReplicationOutcome } from '#engine/replica/following/follower.ts';
+import type { ReplicationOutcome } from '#engine/replica/following/followed-log.ts';
+import { FollowedPartition } from '#engine/replica/following/follower.ts';
 import { checksum } from '#native/checksum.ts';
 import { leaderRecords } from '../../../support/samples/leader-records.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';

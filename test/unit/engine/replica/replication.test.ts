@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import { configureShard } from '../../../support/nodes/configure-shard.ts';
 import { oldRecords } from '../../../support/samples/old-batches.ts';
 import { readFrom, testBatch } from '../../../support/worlds/log-fixture.ts';
@@ -290,7 +291,7 @@ test('DeleteRecords completes when all live replicas have advanced their log sta
   const deleteBefore = async (offset: number, timeoutMs: number): Promise<readonly [number, number]> => {
     let response: readonly [number, number] | undefined;
     const leader = cluster.nodes.get(1)!.partition(clusterTopic, 0);
-    leader.deleteRecordsBefore(offset, timeoutMs, (code, low) => {
+    deleteRecordsBefore(leader, offset, timeoutMs, (code, low) => {
       response = [code, low];
     });
     await cluster.until(() => response !== undefined, 'a response');

@@ -124,7 +124,7 @@ async function readByReplicas(asked: Set<string>): Promise<void> {
   for (const { shards } of cluster.nodes.values()) {
     const { replication } = shards[0]!;
     shards[0]!.recover();
-    for (const partition of shards[0]!.replicas.live()) replication.fetchers!.configChanged(partition);
+    for (const partition of shards[0]!.replicas.table.live()) replication.fetchers!.configChanged(partition);
     // Otherwise the quotas are read only for followers that are out of sync.
     replication.host.leaderQuota.isExceeded();
     replication.host.followerQuota.isExceeded();

@@ -20,7 +20,7 @@ test('one check aborts all hanging transactions, however many there are', () => 
   const hanging = new HangingTransactions({
     clock,
     logger,
-    replicas: { live: () => [partition] },
+    replicas: { table: { live: () => [partition] } },
     longestMs: () => 0,
     search: { search: (_ids: unknown, done: (found: unknown) => void) => done(new Map()) },
     write: () => aborted++,

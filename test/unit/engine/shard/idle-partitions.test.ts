@@ -47,22 +47,22 @@ test('idle partitions are closed after a while, and opened again by the next req
   const group = new ShardGroup(1, [{ name: 'idle', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions }]);
   const { replicas } = group.shards[0]!;
   assert.equal((await touchAll(group, 0, partitions)).errors.length, partitions);
-  assert.equal(replicas.liveCount, partitions);
+  assert.equal(replicas.table.liveCount, partitions);
   // The partitions exceed the shard's limit, so idle ones are closed early until the count is within it.
   await advanceTime(group, 180_000);
-  assert.ok(replicas.liveCount <= 4096, `${replicas.liveCount} objects are left after three minutes`);
+  assert.ok(replicas.table.liveCount <= 4096, `${replicas.table.liveCount} objects are left after three minutes`);
   await advanceTime(group, 300_000);
-  assert.equal(replicas.liveCount, 0);
+  assert.equal(replicas.table.liveCount, 0);
   const again = await touchAll(group, 0, 100);
   assert.deepEqual(new Set(again.offsets), new Set([1]));
-  assert.equal(replicas.liveCount, 100);
+  assert.equal(replicas.table.liveCount, 100);
 });
 
 test('a partition that is in use, or has an open transaction, stays open', async () => {
   const group = new ShardGroup(1, [{ name: 'idle', id: 'AAAAAAAAAAAAAAAAAAAAAQ', partitions: 3 }]);
   const { replicas } = group.shards[0]!;
   await touchAll(group, 0, 3);
-  const [first, second] = [...replicas.live()];
+  const [first, second] = [...replicas.table.live()];
   const open = testBatch({ isTransactional: true, producerId: 7n, producerEpoch: 0, baseSequence: 0, baseOffset: 1 });
   first!.log.stage(open, 0, open.length);
   first!.log.submit(() => {});
@@ -72,5 +72,5 @@ test('a partition that is in use, or has an open transaction, stays open', async
     await touchAll(group, second!.identity.partition, second!.identity.partition + 1);
     await advanceTime(group, 60_000);
   }
-  assert.deepEqual([...replicas.live()], [first, second]);
+  assert.deepEqual([...replicas.table.live()], [first, second]);
 });

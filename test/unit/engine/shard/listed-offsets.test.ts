@@ -8,6 +8,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import { Append } from '#engine/replica/appending/append.ts';
+import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
 import { shardDelta } from '../../../support/nodes/configure-shard.ts';
 import { pick, SeededRandom } from '../../../support/samples/seeded-random.ts';
@@ -44,7 +45,7 @@ class World {
   readonly topicRow = this.group.metadata.topics.findByNameString('t');
   readonly row = this.group.metadata.topics.partitionRow(this.topicRow, 0);
   readonly topicGeneration = this.group.metadata.topics.generationOf(this.topicRow);
-  readonly ownerIndex = this.group.shards.findIndex(({ replicas }) => replicas.owns(this.row));
+  readonly ownerIndex = this.group.shards.findIndex(({ replicas }) => replicas.table.owns(this.row));
   readonly owner = this.group.shards[this.ownerIndex]!;
   readonly client = this.group.connect(1 - this.ownerIndex);
   readonly messages = countMessages(this.group);
@@ -150,7 +151,7 @@ function changesOf(world: World, random: SeededRandom): Record<string, () => unk
     transact,
     transactAgain: transact,
     replicate,
-    deleteRecords: () => world.partition.deleteRecordsBefore(world.partition.log.highWatermark - 1, 0, () => {}),
+    deleteRecords: () => deleteRecordsBefore(world.partition, world.partition.log.highWatermark - 1, 0, () => {}),
     retention: () => world.partition.log.retention.apply(0, () => world.partition.logChanged('start')),
     newEpoch: () => world.setState(random.oneIn(2) ? [1] : [1, 2]),
     newReplicas: () => world.setState(random.oneIn(2) ? [1] : [1, 2], world.leaderEpoch),
@@ -225,17 +226,17 @@ test('a request waits while the log is held', async () => {
 test('a partition whose offsets are polled stays open, and a closed one is left to its owner', async () => {
   const world = await listedWorld();
   const { replicas } = world.owner;
-  const partition = replicas.peek(world.row);
+  const partition = replicas.table.peek(world.row);
   let inPlaceCount = 0;
   for (let count = 0; count < 30; count++) {
     await world.pass(30_000);
     if ((await world.list()).isInPlace) inPlaceCount += 1;
   }
-  assert.equal(replicas.peek(world.row), partition);
+  assert.equal(replicas.table.peek(world.row), partition);
   assert.ok(inPlaceCount >= 24, `${inPlaceCount} of 30 requests were served in place`);
   await world.compare();
   assert.ok(replicas.dropIdle(partition!, () => {}));
   assert.deepEqual(await world.list(), { isInPlace: false, result: [0, 6, 0] });
   await world.pass(310_000);
-  assert.equal(replicas.liveCount, 0);
+  assert.equal(replicas.table.liveCount, 0);
 });

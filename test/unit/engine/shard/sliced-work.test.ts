@@ -22,7 +22,7 @@ function startOne() {
     group.metadata.updatePartition(row, partitionState(state), offset++);
   };
   const roles = (): string[] => {
-    const live = new Map([...shard.replicas.live()].map(({ identity, role }) => [identity.row, role]));
+    const live = new Map([...shard.replicas.table.live()].map(({ identity, role }) => [identity.row, role]));
     return rows.map((row) => live.get(row) ?? 'none');
   };
   return { group, shard, rows, elect, roles };

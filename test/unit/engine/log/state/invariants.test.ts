@@ -255,7 +255,7 @@ test('a log that has violated an invariant is not opened again before a recovery
   const { replicas } = node.shards[0]!;
   const { row } = partition.identity;
   await cluster.finish(new Promise<void>((resolve) => replicas.drop(row, errorCode.NOT_LEADER_OR_FOLLOWER, resolve)));
-  assert.equal(replicas.peek(row), partition);
+  assert.equal(replicas.table.peek(row), partition);
   const failed = await cluster.finish(new Promise<ReadonlySet<number>>((resolve) => [...replicas.close(resolve)]));
   assert.deepEqual([...failed], [partition.logDirectory], 'the directory gets no clean shutdown marker');
 });

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lookupTimestamp } from '#engine/log/read/offset-lookup.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { type OffsetOrError, partOf } from '#engine/replica/reading/tier.ts';
+import type { OffsetOrError } from '#engine/replica/common/replica-tier.ts';
+import { partOf } from '#engine/replica/reading/tier.ts';
 import { type TestBatch, testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { TierFixture } from './tier-fixture.ts';
 

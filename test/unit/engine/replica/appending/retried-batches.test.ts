@@ -120,7 +120,7 @@ class History {
   async handOff(): Promise<void> {
     const node = this.cluster.nodes.get(this.leader)!;
     const { row } = node.partition(clusterTopic, 0).identity;
-    const home = node.shards.findIndex(({ replicas }) => replicas.isLive(row));
+    const home = node.shards.findIndex(({ replicas }) => replicas.table.isLive(row));
     for (const owner of [home, 1 - home]) {
       const [from, to] = [node.shards[owner].replicas, node.shards[1 - owner].replicas];
       const { placement } = from.metadata;

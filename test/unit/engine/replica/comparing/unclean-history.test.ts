@@ -5,7 +5,7 @@ import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { recoveredStraysFileName, uncleanEpochFileName } from '#engine/log/files/file-names.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { PeerLogs } from '#engine/replica/comparing/peer-logs.ts';
-import { hasUncertainTail } from '#engine/replica/comparing/unclean-history.ts';
+import { hasUncertainTail } from '#engine/replica/following/unclean-history.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
 
@@ -158,7 +158,7 @@ test('the first records of a partition are set aside after an unclean election a
 
 test('a clean election of an empty replica is not unclean because its node once had outdated directories', async () => {
   const cluster = await startCluster();
-  replica(cluster, 2).host.uncleanRecovery!.started({ metadataOffset: 0, isOutdated: true });
+  replica(cluster, 2).host.uncleanRecovery!.restart.started({ metadataOffset: 0, isOutdated: true });
   cluster.kill(1);
   cluster.fence(1);
   await cluster.run(20);

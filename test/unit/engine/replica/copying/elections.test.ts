@@ -1,6 +1,7 @@
 /** Directed histories in which a compacted partition elects a replica that lacks records. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { UncleanRecovery } from '#engine/replica/recovery/unclean-recovery.ts';
 import { History, missedTombstone } from './history.ts';
 
 async function elect(history: History, id: number): Promise<void> {
@@ -60,7 +61,7 @@ async function electPartialCopy(history: History): Promise<void> {
   // It waits for the absent replicas, because it has set records aside.
   assert.equal(elected.role, 'follower');
   await history.cluster.run(2500, 10);
-  elected.host.uncleanRecovery!.endWaits();
+  (elected.host.uncleanRecovery as UncleanRecovery).endWaits();
   await history.cluster.until(() => elected.role === 'leader', 'the partial copy leads');
 }
 

@@ -8,6 +8,7 @@ import { batchAttributes } from '#engine/protocol/batch-layout.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { BatchOptions } from '#engine/protocol/records/batch-builder.ts';
 import { delayMarks } from '#engine/protocol/records/delay-marks.ts';
+import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import {
@@ -168,7 +169,7 @@ test('DeleteRecords cancels earlier delayed records, so they no longer count tow
   assert.equal((await send(['a', 'b', 'c'].map(waits))).errorCode, 0);
   assert.equal((await send([waits('refused')])).errorCode, errorCode.POLICY_VIOLATION);
   assert.equal((await send([{ value: 'plain' }])).errorCode, 0);
-  partition().deleteRecordsBefore(2, 1000, () => {});
+  deleteRecordsBefore(partition(), 2, 1000, () => {});
   await cluster.run(5);
   assert.equal((await send([waits('d')])).errorCode, 0);
   await cluster.run(300, 5);

@@ -11,7 +11,12 @@ import { Reader } from '#engine/protocol/reader.ts';
 import type { Init } from '#engine/protocol/types.ts';
 import { Writer } from '#engine/protocol/writer.ts';
 import { Fetcher } from '#engine/replica/following/fetcher.ts';
-import type { FollowedLog, LeaderRecords, ReplicationOutcome, TierStart } from '#engine/replica/following/follower.ts';
+import type {
+  FollowedLog,
+  LeaderRecords,
+  ReplicationOutcome,
+  TierStart,
+} from '#engine/replica/following/followed-log.ts';
 import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fetcherWriteLimits } from '#engine/base/io-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { LeaderRecords, ReplicationOutcome } from '#engine/replica/following/follower.ts';
-
+import type { LeaderRecords, ReplicationOutcome } from '#engine/replica/following/followed-log.ts';
 import { Script, ScriptedLog, topicId } from './fetcher-script.ts';
 
 test('an incremental fetch lists changed partitions, and forgets those that are no longer followed', () => {

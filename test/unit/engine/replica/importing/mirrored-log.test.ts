@@ -7,6 +7,7 @@ import type { MirroredLogChange } from '#engine/protocol/generated/write-txn-mar
 import type { MirroredLog } from '#engine/protocol/generated/write-txn-markers-response.js';
 import { mirrorAction } from '#engine/protocol/mirror-actions.ts';
 import { alterMirroredLog } from '#engine/replica/importing/mirrored-log.ts';
+import { mayDeleteRecords } from '#engine/replica/partition/delete-records.ts';
 import { flushAndClose } from '#engine/replica/storage/close-log.ts';
 import { type TestBatch, testBatch, testTopicId } from '../../../../support/worlds/log-fixture.ts';
 import type { ReplicaClusterOptions } from '../../../../support/worlds/replica-cluster.ts';
@@ -211,7 +212,7 @@ test('producers fail at once while a mirror runs, and retry during its promotion
   const { cluster, setStopped, partition } = await mirrored();
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.POLICY_VIOLATION);
   assert.match(partition.appendErrorDetail(errorCode.POLICY_VIOLATION)!.message!, /until the mirror east is promoted/);
-  assert.equal(partition.mayDeleteRecords, false);
+  assert.equal(mayDeleteRecords(partition), false);
   setStopped(true);
   assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, errorCode.NOT_ENOUGH_REPLICAS);
 });

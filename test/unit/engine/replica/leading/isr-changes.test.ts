@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeAlterPartitionResponse } from '#engine/protocol/generated/alter-partition-response.js';
 import { Writer } from '#engine/protocol/writer.ts';
+import type { AlterPartitionResult } from '#engine/replica/common/isr-change.ts';
 import { IsrChanges } from '#engine/replica/leading/isr-changes.ts';
-import type { AlterPartitionResult } from '#engine/replica/leading/leadership.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 const topicId = 'OLW_-dMFRtW3H0fKVauU7w';

@@ -21,7 +21,7 @@ async function replicaOn(id: number, options: ReplicaClusterOptions = {}) {
   const node = cluster.nodes.get(id)!;
   const partition = node.partition(clusterTopic, 0);
   const { row } = partition.identity;
-  const home = node.shards.findIndex(({ replicas }) => replicas.isLive(row));
+  const home = node.shards.findIndex(({ replicas }) => replicas.table.isLive(row));
   const [from, to] = [node.shards[home].replicas, node.shards[1 - home].replicas];
   const readiness = () => from.handoff.readinessOf(row);
   await cluster.until(() => readiness() === 'ready', 'the replica is ready');
@@ -31,7 +31,7 @@ async function replicaOn(id: number, options: ReplicaClusterOptions = {}) {
     const released = await cluster.finish(new Promise<ReleasedReplicas>((done) => from.handoff.release([row], done)));
     placement.assign(placement.slotOfRow(row), 1 - home, slotState.settled);
     to.handoff.adopt(structuredClone(released));
-    return to.peek(row)!;
+    return to.table.peek(row)!;
   };
   return { cluster, node, partition, row, from, to, readiness, handOff };
 }
@@ -39,7 +39,7 @@ async function replicaOn(id: number, options: ReplicaClusterOptions = {}) {
 test('a leader that is handed off keeps its epoch, offsets, followers and producers', async () => {
   const { cluster, partition, from, row, handOff } = await replicaOn(1);
   const adopted = await handOff();
-  assert.deepEqual([from.isLive(row), partition.readError(-1)], [false, errorCode.NOT_LEADER_OR_FOLLOWER]);
+  assert.deepEqual([from.table.isLive(row), partition.readError(-1)], [false, errorCode.NOT_LEADER_OR_FOLLOWER]);
   assert.deepEqual([adopted.role, adopted.leaderEpoch, adopted.log.highWatermark], ['leader', 0, 1]);
   assert.equal(adopted.leadership?.stateOf(2)?.endOffset, 1);
   assert.deepEqual(await cluster.produceAndWait(1, 0, idempotent(0)), { errorCode: 0, baseOffset: 0 });

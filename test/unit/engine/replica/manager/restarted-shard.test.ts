@@ -163,6 +163,8 @@ test("a new producer's batch does not overtake a lost one, however long the shar
 test('a restarted shard knows that its directories are outdated before it applies the image', async () => {
   const cluster = await ReplicaCluster.start({ nodes: 1, partitions: 1 });
   await cluster.restartShards(1, { metadataOffset: 0, isOutdated: true });
-  const waits = cluster.nodes.get(1)!.shards.map(({ replicas }) => replicas.uncleanRecovery!.awaitsAbsentBrokers);
+  const waits = cluster.nodes
+    .get(1)!
+    .shards.map(({ replicas }) => replicas.uncleanRecovery!.restart.awaitsAbsentBrokers);
   assert.deepEqual(waits, [true, true]);
 });

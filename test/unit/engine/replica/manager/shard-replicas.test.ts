@@ -20,7 +20,7 @@ test('log recovery after a crash has limited concurrency, and all replicas rejoi
   const { replicas } = node.shards[0]!;
   let max = 0;
   const isInSync = (): boolean => {
-    max = Math.max(max, [...replicas.live()].filter(({ isOpen }) => !isOpen).length);
+    max = Math.max(max, [...replicas.table.live()].filter(({ isOpen }) => !isOpen).length);
     return cluster.controller.topics[0]!.partitions.every(({ isr }) => isr.length === 2);
   };
   await cluster.until(isInSync, 'all replicas are in sync again');
@@ -43,8 +43,8 @@ test('a replica rejoins the ISR after a crash, although retention was closing it
   const { maintenance, replicas } = shard;
   maintenance.checkRetentionSoon();
   maintenance.tick();
-  await cluster.until(() => replicas.liveCount === 1, 'retention opens the log');
-  await cluster.until(() => replicas.liveCount === 0, 'retention begins to close the log');
+  await cluster.until(() => replicas.table.liveCount === 1, 'retention opens the log');
+  await cluster.until(() => replicas.table.liveCount === 0, 'retention begins to close the log');
   assert.ok(maintenance.isRetentionPending);
   // With many partitions, the start takes long enough for the log to be closed before recovery begins.
   Array.from(replicas.start());

@@ -10,6 +10,7 @@ import {
   partitionMetadataFileName,
 } from '#engine/log/files/file-names.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import { oldRecords } from '../../../../support/samples/old-batches.ts';
 import { batchesOf } from '../../../../support/worlds/compaction-model.ts';
 import { readFrom, type TestBatch, testBatch } from '../../../../support/worlds/log-fixture.ts';
@@ -103,7 +104,7 @@ test('batches that are larger than one read are copied whole', async () => {
 test('a log start offset inside a batch survives the move', async () => {
   const { cluster, partition, send, batches, begin, moved } = await start();
   await send(3, { count: 10 });
-  await cluster.finish(new Promise((resolve) => partition().deleteRecordsBefore(15, 1000, resolve)));
+  await cluster.finish(new Promise((resolve) => deleteRecordsBefore(partition(), 15, 1000, resolve)));
   const before = await batches();
   await begin();
   await moved();

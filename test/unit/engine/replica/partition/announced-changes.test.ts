@@ -20,7 +20,7 @@ test('an empty follower gets a log at startup only if it is assigned to a direct
   const node = cluster.nodes.get(2)!;
   const { replicas } = node.shards[0];
   const [present, gone] = ['moKf96qFXlheT5A2kpuclQ', '4L6g3nShT-eMCtK--X86sw'];
-  replicas.choice.ids = [present];
+  replicas.table.choice.ids = [present];
   const opensIn = (directory: string): boolean => {
     node.write(clusterTopic, 0, { ...cluster.state(0), directories: [directory, directory] });
     return replicas.sleepManager!.followers.mustOpen(0, true);

@@ -44,12 +44,12 @@ test('the name of a topic that is deleted before its log opens can be used again
   const { row, topicGeneration } = partition.identity;
   await cluster.finish(new Promise<void>((done) => assert.ok(replicas.dropIdle(partition, done))));
   let unlock = (): void => {};
-  replicas.names.run(partition.name, (release) => (unlock = release));
+  replicas.table.names.run(partition.name, (release) => (unlock = release));
   const waiting = replicas.findReplica(row, topicGeneration) as Partition;
   replicas.remove({ ...partition.identity, topicDeleted: true });
   unlock();
   await cluster.settle();
-  assert.deepEqual([waiting.hasLog, waiting.isOpen, [...replicas.names.locked()]], [false, true, []]);
+  assert.deepEqual([waiting.hasLog, waiting.isOpen, [...replicas.table.names.locked()]], [false, true, []]);
   assert.equal(waiting.readError(-1), errorCode.UNKNOWN_TOPIC_OR_PARTITION);
 });
 
@@ -93,6 +93,6 @@ test('a lookup whose log was replaced is repeated, and then leaves the partition
 test('a partition is not idle while its log is compared with the other replicas', async () => {
   const { partition } = await soleLeader();
   assert.equal(partition.isIdle, true);
-  Object.assign(partition.host, { uncleanRecovery: { comparisonOf: () => ({}) } });
+  Object.assign(partition.host, { uncleanRecovery: { isComparing: () => true } });
   assert.equal(partition.isIdle, false);
 });

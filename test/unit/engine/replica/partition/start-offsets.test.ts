@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
+import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
 
@@ -43,7 +44,7 @@ for (const [way, move] of Object.entries(ways)) {
         for (const offset of [0, 5])
           assert.equal((await cluster.produceAndWait(1, 0, testBatch({ count: 5 })))?.baseOffset, offset);
         await cluster.finish(
-          new Promise((resolve) => partitionOn(cluster, 1).deleteRecordsBefore(startOffset, 1000, resolve)),
+          new Promise((resolve) => deleteRecordsBefore(partitionOn(cluster, 1), startOffset, 1000, resolve)),
         );
         const id = await move(cluster);
         for (const each of [1, 2]) cluster.kill(each, crash);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { partOf, type TierPage } from '#engine/replica/reading/tier.ts';
+import type { TierPage } from '#engine/replica/common/replica-tier.ts';
+import { partOf } from '#engine/replica/reading/tier.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 
 const batches = [10, 12, 16].map((baseOffset) => testBatch({ baseOffset, count: 2 }));

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { FollowedPartition, type ReplicationOutcome } from '#engine/replica/following/follower.ts';
+import type { OffsetOrError, ReplicaTier, TierPage } from '#engine/replica/common/replica-tier.ts';
+import type { ReplicationOutcome } from '#engine/replica/following/followed-log.ts';
+import { FollowedPartition } from '#engine/replica/following/follower.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
 import { findOffset } from '#engine/replica/reading/find-offset.ts';
-import type { OffsetOrError, ReplicaTier, TierPage } from '#engine/replica/reading/tier.ts';
 import { checksum } from '#native/checksum.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { leaderInEpoch } from '../importing/read-only-cluster.ts';

@@ -313,7 +313,7 @@ test('an intact replica from outdated directories waits for absent ones when it 
   await cluster.run(timeoutMs, 10);
   const { log, host } = replica(cluster, 2);
   await cluster.finish(completed((done) => log.evidence.confirmEnd(done)));
-  host.uncleanRecovery!.started({ metadataOffset: 0, isOutdated: true });
+  host.uncleanRecovery!.restart.started({ metadataOffset: 0, isOutdated: true });
   cluster.controller.electRecovering(2);
   cluster.publish();
   await cluster.run(timeoutMs / 2, 10);
@@ -342,7 +342,7 @@ for (const { name, configs, back = [1, 2], count = batchCount, damaged, waits } 
     for (const id of back) {
       cluster.controller.register(id);
       await cluster.startNode(id);
-      replica(cluster, id).host.uncleanRecovery!.recoveredAfterCrash();
+      replica(cluster, id).host.uncleanRecovery!.restart.recoveredAfterCrash();
     }
     for (const id of back) cluster.controller.unfence(id);
     cluster.controller.electRecovering(1);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
-import type { IsrChange } from '#engine/replica/common/host.ts';
+import type { IsrChange } from '#engine/replica/common/isr-change.ts';
 import { ClosedReplicaJoins } from '#engine/replica/sleeping/closed-replica-joins.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sleepLimits } from '#engine/base/partition-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
@@ -236,7 +237,7 @@ test('DeleteRecords and retention reach sleeping followers', async () => {
   await untilAsleep(cluster);
   const leader = cluster.nodes.get(1)!;
   let response: readonly number[] | undefined;
-  leader.partition(clusterTopic, 0).deleteRecordsBefore(2, 5000, (...told) => void (response = told));
+  deleteRecordsBefore(leader.partition(clusterTopic, 0), 2, 5000, (...told) => void (response = told));
   await until(cluster, () => response !== undefined, 'the deletion completes');
   assert.deepEqual(response, [0, 2]);
   await untilAsleep(cluster);

@@ -44,7 +44,13 @@ function following() {
     brokerEpochOf: () => 7,
     settings: () => settings,
   };
-  const followers = new SleepingFollowers(replicas as never, { clock, replication } as never, options, () => {});
+  const followers = new SleepingFollowers(
+    replicas as never,
+    replicas as never,
+    { clock, replication } as never,
+    options,
+    () => {},
+  );
   assert.equal(followers.mustOpen(0, false), false);
   /** Responds to the latest request, without a wake list if none is given. */
   const respond = (wakeList?: Init<FetchWakeListResponse>): void => {

@@ -106,7 +106,7 @@ test('a log with sealed segments that was only read stays closed after a restart
     // The first start leaves the times of the segments unloaded, and the read ends before retention loads them.
     await countOpens(cluster, () => killAndRestart(cluster, 1));
     const partition = cluster.nodes.get(1)!.partition(clusterTopic, 0);
-    const { replicas } = cluster.nodes.get(1)!.shards.find((each) => each.replicas.owns(partition.identity.row))!;
+    const { replicas } = cluster.nodes.get(1)!.shards.find((each) => each.replicas.table.owns(partition.identity.row))!;
     await cluster.finish(new Promise<void>((closed) => assert.ok(replicas.dropIdle(partition, closed))));
     assert.equal(await countOpens(cluster, () => killAndRestart(cluster, 1)), 0, JSON.stringify(configs));
   }

@@ -43,7 +43,7 @@ test('a restarted shard removes the log of a replica that this node no longer ha
   assert.notDeepEqual(files(), []);
   shard.recover();
   await group.settle();
-  assert.deepEqual([files(), runtime.logDirectory(row), shard.replicas.liveCount], [[], -1, 0]);
+  assert.deepEqual([files(), runtime.logDirectory(row), shard.replicas.table.liveCount], [[], -1, 0]);
 });
 
 test('a re-added replica is not marked as damaged if the creation of its new log was interrupted', async () => {

@@ -163,7 +163,7 @@ test('a fetch that is sent after an acknowledgement gets the record, on whicheve
 test('a fetch below the log start is out of range, even if its last epoch diverges', async () => {
   const group = new ShardGroup(1, [topic]);
   await fill(group, 10, 10);
-  const [{ log }] = group.shards[0].replicas.live();
+  const [{ log }] = group.shards[0].replicas.table.live();
   log.epochs.assign(2);
   log.retention.deleteRecordsBefore(5);
   const fetchFrom = async (fetchOffset: bigint) =>

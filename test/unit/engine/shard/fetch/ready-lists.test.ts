@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { turnLimits } from '#engine/base/turn-limits.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import { aclOperation, aclResource } from '#engine/security/acl-codes.ts';
 import type { DelayedFetchesOptions } from '#engine/shard/fetch/delayed-fetches.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
@@ -58,7 +59,7 @@ test('an oversized first batch is returned even if earlier partitions are out of
       // These partitions have unread records, but the consumer's fetch offset is out of range.
       for (const index of all.slice(0, -1)) {
         await produce(cluster, index);
-        replicaOf(cluster, 1, index).deleteRecordsBefore(1, 100, () => {});
+        deleteRecordsBefore(replicaOf(cluster, 1, index), 1, 100, () => {});
       }
       assert.equal((await cluster.produceAndWait(1, 5, testBatch({ valueBytes: 1 << 20 })))?.errorCode, 0);
       const consumer = Object.assign(new SessionConsumer(cluster, 1, all), { usesSession });
@@ -155,7 +156,7 @@ test('sessions agree with the full scan in random histories, and no wake-up is l
         const replica = replicaOf(cluster, leader, index);
         if (!replica.isOpen || replica.role !== 'leader') continue;
         starts[index] = Math.max(starts[index], replica.log.highWatermark);
-        replica.deleteRecordsBefore(replica.log.highWatermark, 100, () => {});
+        deleteRecordsBefore(replica, replica.log.highWatermark, 100, () => {});
       } else if (all.every((each) => cluster.state(each).isr.length === 3)) {
         const id = isr[random.below(3)];
         cluster.kill(id);

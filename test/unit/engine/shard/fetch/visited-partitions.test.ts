@@ -45,7 +45,7 @@ function countVisits(cluster: ReplicaCluster, isChosen: (partition: number) => b
       .filter((session) => session.privileged === privileged)
       .flatMap(({ partitions }) => partitions.filter(({ partition }) => isChosen(partition)));
   const replicasOn = (shards: typeof leader) =>
-    shards.flatMap(({ replicas }) => [...replicas.live()]).filter(({ identity }) => isChosen(identity.partition));
+    shards.flatMap(({ replicas }) => [...replicas.table.live()]).filter(({ identity }) => isChosen(identity.partition));
   const fetcherEntries = follower
     .flatMap(({ replication }) => valuesOf<object>(replication.fetchers!, 'fetchers'))
     .flatMap((fetcher) => valuesOf<FollowedEntry>(privateField(fetcher, 'partitions'), 'entries'))

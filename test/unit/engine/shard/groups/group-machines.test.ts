@@ -247,7 +247,7 @@ test('offsets that were committed in records of magic 0 and 1 are read, compress
   const { topics } = group.metadata;
   const row = topics.partitionRow(topics.findByNameString(offsets.name), partitionOfGroup('g', partitions));
   await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', [0, 1], 'before'));
-  const { log } = [...group.shards[owner]!.replicas.live()].find(({ identity }) => identity.row === row)!;
+  const { log } = [...group.shards[owner]!.replicas.table.live()].find(({ identity }) => identity.row === row)!;
   const committed = (partition: number, metadata: string | null): OldRecord => {
     const place = { kind: 'offset', groupId: 'g', topic: 't', partition } as const;
     const times = { commitTimestampMs: 1, expireTimestampMs: -1 };

@@ -61,7 +61,7 @@ export function commitOf(groupId: string, indexes: readonly number[], metadata: 
 export function ownerOf(group: ShardGroup, groupId: string): number {
   const { topics } = group.metadata;
   const row = topics.partitionRow(topics.findByNameString(offsets.name), partitionOfGroup(groupId, partitions));
-  return group.shards.findIndex((shard) => shard.replicas.owns(row));
+  return group.shards.findIndex((shard) => shard.replicas.table.owns(row));
 }
 
 /** Reloads the partition completely. */

@@ -42,7 +42,7 @@ async function write(group: ShardGroup, partition: number, records: number): Pro
     builder.append(group.clock.wallMs(), Buffer.from(`key-${n % 5}`), new Uint8Array(100));
     const batch = builder.build(checksum);
     group.shards
-      .find(({ replicas }) => replicas.owns(row))!
+      .find(({ replicas }) => replicas.table.owns(row))!
       .replicas.append(row, topics.generationOf(topicRow), new Append(batch, 0, batch.length, 1, sink, 0));
     await group.settle();
   }
@@ -109,7 +109,7 @@ test('records are cleaned when the high watermark advances late, even without fu
   });
   await runCleanerCheck(group);
   assert.equal(cleanings, 0);
-  const [partition] = [...group.shards[0]!.replicas.live()];
+  const [partition] = [...group.shards[0]!.replicas.table.live()];
   partition!.replication.followerFetched(2, partition!.log.logEndOffset, 0, -1, partition!.host.clock.monotonicMs());
   assert.equal(partition!.log.highWatermark, partition!.log.logEndOffset);
   await runCleanerCheck(group);
@@ -162,14 +162,14 @@ test('a check that overlaps a config change does not keep its outdated results',
   setLag('600000000');
   await group.settle();
   // The delta stays at the first partition until the check is over.
-  const partitions = [...shard.replicas.live()];
+  const partitions = [...shard.replicas.table.live()];
   function* slowly() {
     group.clock.advance(15_000);
     shard.cleaner.tick();
     for (let step = 0; step < 200; step++) yield partitions[0];
     yield* partitions;
   }
-  t.mock.method(shard.replicas, 'live', slowly, { times: 1 });
+  t.mock.method(shard.replicas.table, 'live', slowly, { times: 1 });
   setLag('0');
   await group.settle();
   for (let checks = 0; checks < 10; checks++) await runCleanerCheck(group);
@@ -178,7 +178,7 @@ test('a check that overlaps a config change does not keep its outdated results',
 
 async function applyRetention(group: ShardGroup, closesLog: boolean): Promise<void> {
   const { replicas, maintenance } = group.shards[0];
-  const [partition] = replicas.live();
+  const [partition] = replicas.table.live();
   maintenance.checkRetentionSoon();
   maintenance.tick();
   await group.settle();
@@ -214,7 +214,7 @@ for (const [state, closesLog] of [
     const group = shardWithConfigs({ 'cleanup.policy': 'compact,delete', 'min.cleanable.dirty.ratio': '0.9' });
     await write(group, 0, 30);
     for (let checks = 0; checks < 3; checks++) await runCleanerCheck(group);
-    const [partition] = group.shards[0].replicas.live();
+    const [partition] = group.shards[0].replicas.table.live();
     const { cleanedOffset } = partition.log;
     await write(group, 0, 10);
     for (let checks = 0; checks < 3; checks++) await runCleanerCheck(group);

@@ -26,7 +26,7 @@ test('a shard closes idle partitions early only while it exceeds its budget', as
     group.clock.advance(ms);
     maintenance.tick();
     await group.settle();
-    return replicas.liveCount;
+    return replicas.table.liveCount;
   };
   for (let index = 0; index < budget; index++) open(index);
   assert.equal(await openAfter(maintenanceLimits.crowdedIdleMs + 1), budget);
@@ -49,7 +49,7 @@ test("a shard's budget follows the number of active shards", async (t) => {
   const idleMsWith = (shards: number): number => {
     shardsInUse.mock.mockImplementation(() => shards);
     maintenance.tick();
-    return replicas.idleMs;
+    return replicas.table.idleMs;
   };
   assert.deepEqual([1, 2, 1].map(idleMsWith), [300_000, maintenanceLimits.crowdedIdleMs, 300_000]);
 });

@@ -45,7 +45,7 @@ async function crowdedShard() {
 
 test('a tick between routine checks visits no partition without timed work', async (t) => {
   const { shard, tick } = await crowdedShard();
-  const live = t.mock.method(shard.replicas, 'live');
+  const live = t.mock.method(shard.replicas.table, 'live');
   for (let ticks = 0; ticks < 3; ticks++) await tick();
   assert.equal(live.mock.callCount(), 0);
 });
@@ -66,9 +66,9 @@ test('closed partitions with timed work are forgotten even if no partition remai
   const { shard, tick, open } = await crowdedShard();
   const timed = open('timed', 0);
   await tick();
-  for (const partition of [...shard.replicas.live()]) assert.ok(shard.replicas.dropIdle(partition, () => {}));
+  for (const partition of [...shard.replicas.table.live()]) assert.ok(shard.replicas.dropIdle(partition, () => {}));
   await tick();
-  const peek = t.mock.method(shard.replicas, 'peek');
+  const peek = t.mock.method(shard.replicas.table, 'peek');
   await tick();
   assert.ok(peek.mock.calls.every((call) => call.arguments[0] !== timed.identity.row));
 });

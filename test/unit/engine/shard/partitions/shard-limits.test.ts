@@ -23,14 +23,14 @@ function nodeWith(shards: number, partitions: number, settings: Record<string, s
   const { topics } = group.metadata;
   const topicRow = topics.findByNameString('t');
   const rowOf = (index: number) => topics.partitionRow(topicRow, index);
-  const ownerOf = (index: number) => group.shards.find((shard) => shard.replicas.owns(rowOf(index)))!.replicas;
+  const ownerOf = (index: number) => group.shards.find((shard) => shard.replicas.table.owns(rowOf(index)))!.replicas;
   const codes: number[] = [];
   const sink = appendSink((_tag, code) => codes.push(code));
   return {
     group,
     codes,
     rowOf,
-    partitionOf: (index: number) => ownerOf(index).peek(rowOf(index))!,
+    partitionOf: (index: number) => ownerOf(index).table.peek(rowOf(index))!,
     append(index: number, options: TestBatch = {}): void {
       const batch = testBatch({ timestampMs: group.clock.wallMs(), ...options });
       ownerOf(index).append(
@@ -106,10 +106,10 @@ test('one check closes all idle logs', async () => {
   const count = maintenanceLimits.closesPerCheck + 10;
   const { append, pass, group } = nodeWith(1, count, { 'millrace.partition.idle.ms': '1000' });
   for (let index = 0; index < count; index++) append(index);
-  assert.equal(group.shards[0].replicas.liveCount, count);
+  assert.equal(group.shards[0].replicas.table.liveCount, count);
   await pass(1, 2000);
   await pass(2, 1);
-  assert.equal(group.shards[0].replicas.liveCount, 0);
+  assert.equal(group.shards[0].replicas.table.liveCount, 0);
 });
 
 test('a handoff waits for pending acks=all requests, and counts as failed if they take too long', async () => {

@@ -30,7 +30,7 @@ async function withOffset() {
   await call(group, client, apiKey.OffsetCommit, 8, commitOf('g', [1], 'kept'));
   const { topics } = group.metadata;
   const row = topics.partitionRow(topics.findByNameString(offsets.name), partitionOfGroup('g', partitions));
-  const { log } = [...group.shards[owner]!.replicas.live()].find(({ identity }) => identity.row === row)!;
+  const { log } = [...group.shards[owner]!.replicas.table.live()].find(({ identity }) => identity.row === row)!;
   const fetched = async (): Promise<object> => {
     const request = { groups: [{ groupId: 'g', topics: null }] };
     const { groups } = await call<OffsetFetchResponse>(group, client, apiKey.OffsetFetch, 8, request);
@@ -93,10 +93,10 @@ test('a partition is not closed as idle while it is loading', async () => {
   const readInto = log.reader.readInto.bind(log);
   const wasIdle: boolean[] = [];
   const watched: typeof log.reader.readInto = (location, target, done) => {
-    wasIdle.push(replicas.peek(row)!.isIdle);
+    wasIdle.push(replicas.table.peek(row)!.isIdle);
     readInto(location, target, done);
   };
   mock.method(log.reader, 'readInto', watched, { times: 1 });
   await reloadPartition(group, owner, row);
-  assert.deepEqual([wasIdle, await fetched(), replicas.peek(row)!.isIdle], [[false], ['kept'], true]);
+  assert.deepEqual([wasIdle, await fetched(), replicas.table.peek(row)!.isIdle], [[false], ['kept'], true]);
 });

@@ -28,7 +28,7 @@ function withOpenTransaction(changes: object = {}) {
   const hanging = new HangingTransactions({
     clock,
     logger,
-    replicas: { live: () => [partition] },
+    replicas: { table: { live: () => [partition] } },
     longestMs: () => 900_000,
     search: { search: (_ids: unknown, done: (typeof searches)[0]) => searches.push(done) },
     write: (items: object[]) => markers.push(...items),

@@ -67,7 +67,7 @@ async function started(disk: SimulatedDisk) {
     await group.settle();
   }
   const open = (): number[] => {
-    const live = group.shards.flatMap(({ replicas }) => [...replicas.live()]);
+    const live = group.shards.flatMap(({ replicas }) => [...replicas.table.live()]);
     const held = live.filter(({ isOnline, log }) => isOnline && log.producers.hasOpenTransaction);
     return held.map(({ identity }) => identity.partition).sort();
   };
@@ -119,7 +119,7 @@ test('nothing is aborted while the coordinator is unreachable', async () => {
     for (const shard of group.shards) shard.tick();
     await group.settle();
   }
-  const live = group.shards.flatMap(({ replicas }) => [...replicas.live()]);
+  const live = group.shards.flatMap(({ replicas }) => [...replicas.table.live()]);
   const partition = live.find(({ identity }) => identity.topic === orders.name && identity.partition === 0);
   assert.equal(partition?.log.producers.hasOpenTransaction, true);
 });

@@ -5,10 +5,10 @@
 import type { NodeId } from '../../base/brands.ts';
 import { noUncleanEpochs, type UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
 import type { StrayReason } from '../../log/recovery/stray-log.ts';
-import type { FollowedPartition } from '../following/follower.ts';
+import { peerFailures, retriableErrors } from '../comparing/fork-check.ts';
+import type { PeerLogs, PeerRole } from '../comparing/peer-logs.ts';
 import type { Partition } from '../partition/partition.ts';
-import { peerFailures, retriableErrors } from './fork-check.ts';
-import type { PeerLogs, PeerRole } from './peer-logs.ts';
+import type { FollowerLog } from './followed-log.ts';
 
 /** Resolves when the epochs are durable. If the disk fails, they last only while the log is open. */
 export function raiseUncleanEpochs(partition: Partition, leaderEpoch: number, raised: Partial<UncleanEpochs>) {
@@ -33,7 +33,7 @@ export function raiseUncleanEpochs(partition: Partition, leaderEpoch: number, ra
 export async function adoptUncleanEpochs(
   peers: PeerLogs,
   node: NodeId,
-  follower: FollowedPartition,
+  follower: FollowerLog,
   role: PeerRole,
   mayRetry = () => true,
 ) {
@@ -55,20 +55,17 @@ export function hasUncertainTail({ log, sleepState }: Partition): boolean {
 }
 
 /** Why the records from `offset` on must be kept in a stray log, or null if they were never committed. */
-export function reasonToKeep(
-  follower: FollowedPartition,
-  leader: NodeId | undefined,
-  offset: number,
-): StrayReason | null {
+export function reasonToKeep(follower: FollowerLog, leader: NodeId | undefined, offset: number): StrayReason | null {
   const { partition, leaderEpoch, knowsUncleanEpochs } = follower;
   const { log, host } = partition;
   if (offset < log.highWatermark) return 'mayBeCommitted';
   if (offset >= log.logEndOffset || !hasUncertainTail(partition)) return null;
   const recovery = host.uncleanRecovery;
   const brokerEpoch = leader === undefined ? undefined : host.replication.brokers.activeEpoch(leader);
-  const hasKeptRunning = recovery?.hasKeptRunning(brokerEpoch) === true;
+  const hasKeptRunning = recovery?.restart.hasKeptRunning(brokerEpoch) === true;
   // A leader that was restored together with the controllers does not know that it lacks records.
-  const mayBeRestored = log.epochs.latest >= leaderEpoch || recovery?.mayFollowRestored(hasKeptRunning) === true;
+  const mayBeRestored =
+    log.epochs.latest >= leaderEpoch || recovery?.restart.mayFollowRestored(hasKeptRunning) === true;
   // The direct successor of the last leader has every committed record, unless it has restarted too.
   const isIntactSuccessor = hasKeptRunning && leaderEpoch === log.epochs.latest + 1;
   if (!knowsUncleanEpochs || mayBeRestored) return isIntactSuccessor ? null : 'mayBeCommitted';

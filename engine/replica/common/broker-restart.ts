@@ -1,0 +1,79 @@
+import type { Clock } from '../../base/clock.ts';
+
+/** What a broker knows at startup about its last process. */
+export interface LastStop {
+  /**
+   * The end of the metadata which that process knew, without what was truncated since. Restored controllers use those
+   * offsets again, and a broker that registers there would seem to have been running all the time.
+   */
+  readonly metadataOffset: number;
+  /** The log directories are not as that process left them, so they may lack records without showing it. */
+  readonly isOutdated: boolean;
+  /** How many of its journals were lost or damaged in a system crash. */
+  readonly journalLosses?: number;
+}
+
+/**
+ * Whether the directories were last used under another broker epoch than the registered one, as those of a restored copy
+ * were. A system crash and a new disk leave no epoch at all.
+ */
+export function isOutdated(epochOfDirectories: number, registeredEpoch: number | undefined): boolean {
+  return registeredEpoch !== undefined && epochOfDirectories !== registeredEpoch;
+}
+
+/** How this broker came back, which decides what its replicas may lack and which leaders they can trust. */
+export class BrokerRestart {
+  private readonly clock: Clock;
+  private readonly timeoutMs: () => number;
+  private stoppedAtOffset = 0;
+  private crashRecoveredMs = Number.NEGATIVE_INFINITY;
+  private outdatedSinceMs = Number.NEGATIVE_INFINITY;
+
+  /** @param timeoutMs millrace.unclean.recovery.timeout.ms */
+  constructor(clock: Clock, timeoutMs: () => number) {
+    this.clock = clock;
+    this.timeoutMs = timeoutMs;
+  }
+
+  started({ metadataOffset, isOutdated: mayLackRecords }: LastStop): void {
+    this.stoppedAtOffset = metadataOffset;
+    if (mayLackRecords) this.outdatedSinceMs = this.clock.monotonicMs();
+  }
+
+  /** See `LastStop.isOutdated`. */
+  get areDirectoriesOutdated(): boolean {
+    return this.outdatedSinceMs > Number.NEGATIVE_INFINITY;
+  }
+
+  /** Whether a broker has been running since before this node stopped. Its epoch is the offset of its registration. */
+  hasKeptRunning(brokerEpoch: number | undefined): boolean {
+    return brokerEpoch !== undefined && brokerEpoch < this.stoppedAtOffset;
+  }
+
+  /**
+   * Whether the leader may be an older copy that was restored with the controllers, which then have an older registration
+   * of this broker too. A system crash hides that, because it leaves no broker epoch to compare.
+   */
+  mayFollowRestored(hasLeaderKeptRunning: boolean): boolean {
+    return this.areDirectoriesOutdated && !(hasLeaderKeptRunning && this.followsSystemCrash);
+  }
+
+  /** A log was recovered after a system crash. It may be closed again before it is elected. */
+  recoveredAfterCrash(): void {
+    this.crashRecoveredMs = this.clock.monotonicMs();
+  }
+
+  get followsSystemCrash(): boolean {
+    return Number.isFinite(this.crashRecoveredMs);
+  }
+
+  /** Whether a replica without any files must still wait for fenced brokers, because it may have lost those files. */
+  get awaitsAbsentBrokers(): boolean {
+    return this.clock.monotonicMs() < this.outdatedSinceMs + this.timeoutMs();
+  }
+
+  /** Until when a system crash or outdated directories justify a wait for fenced brokers. */
+  get absentUntilMs(): number {
+    return Math.max(this.crashRecoveredMs, this.outdatedSinceMs) + this.timeoutMs();
+  }
+}

@@ -90,7 +90,7 @@ test('a failed partition load is retried on a timer', async () => {
 test('a partition is not closed as idle while it is loading', async () => {
   const { group, owner, row, log, fetched } = await withOffset();
   const { replicas } = group.shards[owner]!;
-  const readInto = log.reader.readInto.bind(log);
+  const readInto = log.reader.readInto.bind(log.reader);
   const wasIdle: boolean[] = [];
   const watched: typeof log.reader.readInto = (location, target, done) => {
     wasIdle.push(replicas.table.peek(row)!.isIdle);

@@ -212,7 +212,7 @@ function offsetsOf(
   });
 }
 
-/** A deleted topic of the same name may have left its offsets here for a moment. */
+/** A deleted topic of the same name has left its offsets here if the coordinator has not seen the deletion. */
 function hasTopicIdMismatch({ topicId }: StoredOffset, asked: string): boolean {
   return topicId !== zeroUuid && asked !== zeroUuid && topicId !== asked;
 }

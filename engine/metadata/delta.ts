@@ -23,12 +23,14 @@ export interface ShardDelta {
   /** The shard's changed partitions for which this node is a follower. */
   readonly follow: readonly PartitionRow[];
   /**
-   * The shard's partitions whose logs must be deleted from this node. They are identified by name, because their rows
+   * The shard's partitions whose replicas have left this node. They are identified by name, because their rows
    * are already free.
    */
   readonly remove: readonly RemovedPartition[];
-  /** Deleted topics, including those without partitions on this shard. */
+  /** Topics whose deletion this node has replayed, including those without partitions on this shard. */
   readonly removedTopics: readonly DeletedTopic[];
+  /** Only in a full delta: the latest topics whose deletion this node has replayed before it. */
+  readonly earlierDeletedTopicIds?: readonly TopicId[];
   /** Topics were created, on any shard. */
   readonly hasNewTopics: boolean;
   /** Topics whose overrides were changed or removed. The overrides are in the row. */
@@ -67,6 +69,11 @@ export interface RemovedPartition {
   readonly row: PartitionRow;
   /** False: the topic still exists, but this node has no replica of the partition any more. */
   readonly topicDeleted: boolean;
+  /**
+   * This node has replayed the record that removes the replica, so the log is deleted. A replica that is merely absent
+   * from an image may be unknown to restored controllers, so its log becomes a stray log.
+   */
+  readonly isSeen: boolean;
 }
 
 /** Dynamic configs of brokers: [key, value] pairs. */

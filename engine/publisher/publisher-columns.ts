@@ -7,7 +7,7 @@ import { configResourceType } from '../metadata/config/codes.ts';
 import type { RemovedPartition } from '../metadata/delta.ts';
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
 import type { PartitionBlock } from '../metadata/image/partition-block.ts';
-import type { PartitionState } from '../metadata/image/partition-state.ts';
+import { noLeader, type PartitionState } from '../metadata/image/partition-state.ts';
 import { type ImageChanges, internalTopics, type TopicState } from '../metadata/image/states.ts';
 import { encodeTopicConfig } from '../metadata/topic-config-bytes.ts';
 
@@ -22,6 +22,29 @@ export interface ShardRows {
 export interface WrittenRows {
   readonly shards: readonly ShardRows[];
   readonly topicConfigs: TopicRow[];
+}
+
+/** A snapshot can lack the last partitions of a topic. Their rows stay, because readers rely on counts that only grow. */
+const absentPartition: PartitionState = {
+  leader: noLeader,
+  leaderEpoch: 0,
+  partitionEpoch: 0,
+  leaderRecoveryState: 0,
+  replicas: [],
+  isr: [],
+  removingReplicas: [],
+  addingReplicas: [],
+  elr: [],
+  lastKnownElr: [],
+  directories: [],
+};
+
+/** One call of `write`. */
+interface Step {
+  readonly offset: Offset;
+  readonly shards: readonly ShardRows[];
+  /** See `RemovedPartition`. */
+  readonly isSeen: boolean;
 }
 
 /**
@@ -71,7 +94,9 @@ export class ColumnPublisher {
       const added = block?.states(known) ?? [];
       if (added.length > 0) needs.addPartitions(known + added.length, added);
       if (block === undefined) continue;
-      for (const index of indexes) if (index < known && index < block.count) needs.addUpdate(block.shape(index));
+      for (const index of indexes) {
+        if (index < known) needs.addUpdate(index < block.count ? block.shape(index) : absentPartition);
+      }
     }
     for (const { type, name } of changes.changedConfigs.values()) {
       if (type === configResourceType.topic) needs.addConfig(this.#configOf(name));
@@ -97,12 +122,18 @@ export class ColumnPublisher {
     return shards;
   }
 
-  write(changes: ImageChanges): WrittenRows {
+  /**
+   * Partitions are written with their current state, and not with the one that `changes` gave them. So while the changes
+   * of a snapshot are unpublished (`hasSnapshot`), any replica that has left may have left with that snapshot.
+   */
+  write(changes: ImageChanges, hasSnapshot: boolean): WrittenRows {
     const shards = this.#emptyRows();
+    const removal = { offset: changes.imageOffset, shards, isSeen: !changes.isFromSnapshot };
+    const change = { ...removal, isSeen: !hasSnapshot };
     const topicConfigs: TopicRow[] = [];
-    for (const { topic } of changes.removedTopics.values()) this.#remove(topic, changes.imageOffset, shards);
+    for (const { topic } of changes.removedTopics.values()) this.#remove(topic, removal);
     this.create(changes.createdTopics.values(), shards);
-    for (const [id, indexes] of changes.changedPartitions) this.#change(id, indexes, changes.imageOffset, shards);
+    for (const [id, indexes] of changes.changedPartitions) this.#change(id, indexes, change);
     for (const { type, name } of changes.changedConfigs.values()) {
       const topic = type === configResourceType.topic ? this.#image.committed.topicByName(name) : undefined;
       const row = topic === undefined ? -1 : this.rowOf(topic.id);
@@ -129,7 +160,7 @@ export class ColumnPublisher {
     if (block !== undefined) this.#addToShardRows(topic, row, 0, block, shards);
   }
 
-  #remove(topic: TopicState, offset: Offset, shards: readonly ShardRows[]): void {
+  #remove(topic: TopicState, { offset, shards, isSeen }: Step): void {
     const row = this.rowOf(topic.id);
     if (row === -1) return;
     const { topics, partitions } = this.#shared;
@@ -138,25 +169,24 @@ export class ColumnPublisher {
       const partitionRow = topics.partitionRow(row, i);
       if (!partitions.hasReplica(partitionRow, this.#nodeId)) continue;
       const gone = { topic: topic.name, topicId: topic.id, partition: i, row: partitionRow, topicDeleted: true };
-      shards[this.#shardOf(topic.name, i)].remove.push(gone);
+      shards[this.#shardOf(topic.name, i)].remove.push({ ...gone, isSeen });
     }
     this.#shared.removeTopic(row, offset);
     this.#rows.delete(topic.id);
   }
 
-  #change(id: TopicId, indexes: ReadonlySet<number>, offset: Offset, shards: readonly ShardRows[]): void {
+  #change(id: TopicId, indexes: ReadonlySet<number>, step: Step): void {
     const row = this.rowOf(id);
     const topic = this.#image.committed.topics.get(id);
     const block = this.#image.committed.partitions(id);
     if (row === -1 || topic === undefined || block === undefined) return;
     const known = this.#shared.topics.partitionCountOf(row);
     for (const index of indexes) {
-      const state = index < known ? block.get(index) : undefined;
-      if (state !== undefined) this.#update(topic, row, index, state, offset, shards);
+      if (index < known) this.#update(topic, row, index, block.get(index) ?? absentPartition, step);
     }
     if (block.count <= known) return;
-    this.#shared.addPartitions(row, block.states(known), offset);
-    this.#addToShardRows(topic, row, known, block, shards);
+    this.#shared.addPartitions(row, block.states(known), step.offset);
+    this.#addToShardRows(topic, row, known, block, step.shards);
   }
 
   #update(
@@ -164,8 +194,7 @@ export class ColumnPublisher {
     topicRow: TopicRow,
     index: number,
     state: PartitionState,
-    offset: Offset,
-    shards: readonly ShardRows[],
+    { offset, shards, isSeen }: Step,
   ): void {
     const { partitions, topics } = this.#shared;
     const row = topics.partitionRow(topicRow, index);
@@ -179,7 +208,7 @@ export class ColumnPublisher {
       if (!leads) shard.follow.push(row);
       else (led && sameEpoch ? shard.altered : shard.lead).push(row);
     } else if (hadReplica) {
-      shard.remove.push({ topic: topic.name, topicId: topic.id, partition: index, row, topicDeleted: false });
+      shard.remove.push({ topic: topic.name, topicId: topic.id, partition: index, row, topicDeleted: false, isSeen });
     }
   }
 

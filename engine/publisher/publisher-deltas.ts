@@ -1,5 +1,6 @@
 import type { NodeId, Offset } from '../base/brands.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
+import type { DeletedTopicIds } from '../metadata/deleted-topic-ids.ts';
 import type { BrokerConfigs, ChangedResource, ConfigPair, CredentialChange, ShardDelta } from '../metadata/delta.ts';
 import type { CommittedView } from '../metadata/image/image-view.ts';
 import { isCredentialKey } from '../metadata/image/retained-key.ts';
@@ -10,6 +11,7 @@ import type { ShardRows, WrittenRows } from './publisher-columns.ts';
 
 export interface DeltaParts {
   readonly image: CommittedView;
+  readonly deletedTopicIds: DeletedTopicIds;
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly kraftVersion: number;
@@ -30,6 +32,7 @@ export function fullDeltas(parts: DeltaParts, rows: readonly ShardRows[], imageO
     imageEpoch: image.epoch,
     full: true,
     removedTopics: [],
+    earlierDeletedTopicIds: parts.deletedTopicIds.list(),
     hasNewTopics: true,
     // Every topic is new to the shard: it reads the overrides of the topics that it opens.
     topicConfigs: [],
@@ -69,6 +72,7 @@ export function additionalPartitionDeltas(
 /** Builds each shard's delta for a set of changes. */
 export function incrementalDeltas(parts: DeltaParts, written: WrittenRows, changes: ImageChanges): ShardDelta[] {
   const resources = [...changes.changedConfigs.values()];
+  const deleted = changes.isFromSnapshot ? [] : [...changes.removedTopics.values()];
   const own = String(parts.nodeId);
   const brokers = resources.some(
     ({ type, name }) => type === configResourceType.broker && (name === '' || name === own),
@@ -83,7 +87,7 @@ export function incrementalDeltas(parts: DeltaParts, written: WrittenRows, chang
     imageOffset: changes.imageOffset,
     imageEpoch: changes.imageEpoch,
     full: false,
-    removedTopics: [...changes.removedTopics.values()].map(({ topic: { name, id } }) => ({ name, id })),
+    removedTopics: deleted.map(({ topic: { name, id } }) => ({ name, id })),
     hasNewTopics: changes.createdTopics.size > 0,
     topicConfigs: written.topicConfigs,
     brokerConfigs: brokers || parts.durabilityChanged ? brokerConfigs(parts) : null,

@@ -50,6 +50,8 @@ export class Publisher {
   /** Set while the next change waits for the shards to remove a topic whose name it reuses. */
   #awaitsRemoval = false;
   #isPaused = false;
+  /** How many of the jobs are the changes of a snapshot. */
+  #snapshotCount = 0;
   #whenPaused: (() => void) | undefined;
   #segmentsNumber = 0;
   /** Shards that have not acknowledged the last segments yet. */
@@ -85,6 +87,7 @@ export class Publisher {
     // Before the start there is nothing to queue: `start` publishes the whole image.
     if (this.#jobs === null) return;
     this.#jobs.push({ kind: 'changes', changes });
+    if (changes.isFromSnapshot) this.#snapshotCount++;
     let partitions = 0;
     for (const indexes of changes.changedPartitions.values()) partitions += indexes.size;
     if (partitions > partitionsAtOnce && !this.#isHeld) this.#yieldTurn();
@@ -205,7 +208,8 @@ export class Publisher {
   }
 
   #publishChanges(changes: ImageChanges): ShardDelta[] {
-    const written = this.#columns.write(changes);
+    const written = this.#columns.write(changes, this.#snapshotCount > 0);
+    if (changes.isFromSnapshot) this.#snapshotCount--;
     this.#sentOffset = changes.imageOffset;
     this.#reusedNames.sent(changes);
     const { committed } = this.#options.image;
@@ -219,7 +223,8 @@ export class Publisher {
     const kraftVersionChanged = kraftVersion !== this.#sentKraftVersion;
     this.#sentKraftVersion = kraftVersion;
     const durability = { hasDurableTopics: !this.#durableTopics.isEmpty, durabilityChanged };
-    return { image: image.committed, nodeId, clusterId, kraftVersion, kraftVersionChanged, ...durability };
+    const { committed, deletedTopicIds } = image;
+    return { image: committed, deletedTopicIds, nodeId, clusterId, kraftVersion, kraftVersionChanged, ...durability };
   }
 
   /** Returns whether any segments were sent. */

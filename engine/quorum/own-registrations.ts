@@ -30,7 +30,7 @@ export class OwnRegistrations extends PassiveListener {
     this.#incarnationId = incarnationId;
   }
 
-  /** A snapshot has replaced the metadata with this process's registration. Applying it could delete every log. */
+  /** A snapshot has replaced the metadata with this process's registration. Applying it could make every log a stray log. */
   get isCurrentGone(): boolean {
     return this.#current === 'gone';
   }

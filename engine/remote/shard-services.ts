@@ -67,8 +67,12 @@ export const raiseLogStart: Service<PartitionInEpoch & { readonly offset: number
 /** Restores the lost epochs before a leader's first epoch. Returns whether the log accepted them. */
 export const recoverEpochs: Service<PartitionInEpoch & Pick<Lineage, 'epochs'>, boolean> = { name: 'recoverEpochs' };
 
-/** `disabled`: this node leads the partition, and its topic is not tiered. */
-export type TieringStatus = 'deleted' | 'disabled' | 'kept';
+/**
+ * - deleted: this node has replayed the deletion of the topic.
+ * - disabled: this node leads the partition, and its topic is not tiered and has `remote.log.delete.on.disable`.
+ * - unconfirmed: the topic is absent or not tiered without such evidence, as after the controllers were restored.
+ */
+export type TieringStatus = 'deleted' | 'disabled' | 'unconfirmed' | 'kept';
 
 export interface TieringStatuses {
   /** The results are at least as new as this offset of the cluster's metadata. */

@@ -6,10 +6,12 @@ import type { SegmentStore } from '#engine/base/segment-store.ts';
 import { DirectoryStore } from '#engine/buckets/directory-store.ts';
 import { folders } from '#features/backup/format/destination.ts';
 import { CommandError } from '#features/common/command-error.ts';
+import { countText } from '#features/common/text/count-text.ts';
 import { printable } from '#features/common/text/printable.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
 import type { CommonOptions, Context } from '../context.ts';
 import { type Comparison, compare, keepNeeded, repair, type Stray } from './compare.ts';
+import { releaseDeletedTopics } from './deleted-topics.ts';
 import { findGaps, gapText } from './gaps.ts';
 import { livePartitions, type StoreOptions, viewOf, withStore } from './tier-view.ts';
 
@@ -48,8 +50,12 @@ export async function check(
       compared.strays.map(({ segment }) => segment),
     );
     const comparison = keepNeeded(compared, await findGaps(client, withStrays));
+    const released = options.repair ? await releaseDeletedTopics(client, compared.view, rules.claimedTopicIds) : [];
     for (const id of rules.claimedTopicIds) {
-      if (comparison.strays.some(({ segment }) => segment.topicId === id)) continue;
+      const count = released.filter(({ topicId }) => topicId === id).length;
+      if (count > 0)
+        context.streams.stderr.write(`--claim ${id}: the brokers now delete ${countText(count, 'segment')}\n`);
+      if (count > 0 || comparison.strays.some(({ segment }) => segment.topicId === id)) continue;
       context.streams.stderr.write(`--claim ${printable(id)}: no unlisted object has this topic id\n`);
     }
     if (options.repair) await repair(store, comparison);

@@ -66,8 +66,14 @@ interface ResolvedGroup {
   readonly unknown: readonly OffsetFetchRequestTopics[];
 }
 
-function resolveGroup(group: OffsetFetchRequestGroup, version: number, { topics }: BrokerServices): ResolvedGroup {
-  if (group.topics === null || version < topicIdsSince) return { request: group, unknown: [] };
+function resolveGroup(group: OffsetFetchRequestGroup, version: number, services: BrokerServices): ResolvedGroup {
+  if (group.topics === null) return { request: group, unknown: [] };
+  if (version < topicIdsSince) {
+    // With the ID, the coordinator does not return the offsets of an earlier topic of this name.
+    const identified = group.topics.map((topic) => ({ ...topic, topicId: idOf(topic.name, services) }));
+    return { request: { ...group, topics: identified }, unknown: [] };
+  }
+  const { topics } = services;
   const known: OffsetFetchRequestTopics[] = [];
   const unknown: OffsetFetchRequestTopics[] = [];
   for (const topic of group.topics) {

@@ -15,6 +15,8 @@ export class ChangeCollector implements PartitionChanges {
   #controllers = false;
   #features = false;
   #retained = new Set<string>();
+  /** The topics that were removed since the last `take`, including those that were also created since then. */
+  removedTopicIds: TopicId[] = [];
 
   topicChanged(id: TopicId, before: TopicState | undefined, after: TopicState | undefined): void {
     if (after !== undefined) {
@@ -22,6 +24,7 @@ export class ChangeCollector implements PartitionChanges {
       return;
     }
     if (before === undefined) return;
+    this.removedTopicIds.push(id);
     this.#partitions.delete(id);
     if (!this.#created.delete(id)) this.#removed.set(id, { topic: before, partitions: this.#removedBlocks.get(id) });
   }
@@ -66,6 +69,7 @@ export class ChangeCollector implements PartitionChanges {
     const changes: ImageChanges = {
       imageOffset,
       imageEpoch,
+      isFromSnapshot: false,
       createdTopics: this.#created,
       removedTopics: this.#removed,
       changedPartitions: this.#partitions,
@@ -78,6 +82,7 @@ export class ChangeCollector implements PartitionChanges {
     };
     this.#created = new Map();
     this.#removed = new Map();
+    this.removedTopicIds = [];
     this.#removedBlocks = new Map();
     this.#uncleanElections = 0;
     this.#partitions = new Map();

@@ -40,7 +40,7 @@ function comparePartitions(
   after: PartitionBlock,
   changed: (index: number) => void,
 ): void {
-  for (let i = 0; i < after.count; i++) {
+  for (let i = 0; i < Math.max(after.count, before?.count ?? 0); i++) {
     const old = before?.get(i);
     const state = after.get(i);
     if (old === undefined || state === undefined || !samePartition(old, state)) changed(i);

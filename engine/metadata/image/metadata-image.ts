@@ -1,6 +1,7 @@
 import type { LeaderEpoch, Offset, TimestampMs } from '../../base/brands.ts';
 import type { MetadataRecord } from '../../protocol/record-frame.ts';
 import { recordKey } from '../../protocol/record-keys.ts';
+import { DeletedTopicIds } from '../deleted-topic-ids.ts';
 import { compareImages } from './compare-images.ts';
 import { ImageState } from './image-state.ts';
 import { CommittedView, WrittenView } from './image-view.ts';
@@ -14,6 +15,7 @@ import type { ImageChanges } from './states.ts';
  * records, `commit` makes them committed, and `drop` removes those that are not.
  */
 export class MetadataImage {
+  readonly deletedTopicIds = new DeletedTopicIds();
   #state = new ImageState();
   #previous: ImageState | null = null;
   #written: WrittenView;
@@ -69,6 +71,7 @@ export class MetadataImage {
     if (end - 1 <= this.#committed.offset) return null;
     this.#state.log.fold(end);
     this.#moveTo(end - 1, lastEpoch, lastTimestampMs);
+    for (const id of this.#state.changes.removedTopicIds) this.deletedTopicIds.add(id);
     return this.#state.changes.take(end - 1, lastEpoch);
   }
 
@@ -96,7 +99,7 @@ export class MetadataImage {
     this.#highWatermark = offset;
     this.#moveTo(offset - 1, epoch, lastTimestampMs);
     compareImages(previous, this.#state);
-    return this.#state.changes.take(offset - 1, epoch);
+    return { ...this.#state.changes.take(offset - 1, epoch), isFromSnapshot: true };
   }
 
   /** See snapshot-records.ts. While the iterator is open, a topic is copied before it is changed. */

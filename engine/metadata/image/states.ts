@@ -88,6 +88,11 @@ export interface ImageChanges {
   /** Offset of the last record that the image contains, -1 for the empty image. */
   readonly imageOffset: Offset;
   readonly imageEpoch: number;
+  /**
+   * A snapshot has replaced the image. It may come from restored controllers, so whatever it lacks is not known to have
+   * been removed.
+   */
+  readonly isFromSnapshot: boolean;
   readonly createdTopics: ReadonlyMap<TopicId, TopicState>;
   readonly removedTopics: ReadonlyMap<TopicId, RemovedTopic>;
   /** Partitions that were added or changed, in topics that existed before and still exist. */

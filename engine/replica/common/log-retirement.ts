@@ -1,11 +1,20 @@
 import type { Disk } from '../../base/disk.ts';
 import type { Random } from '../../base/random.ts';
 import type { LogDone } from '../../log/common/log-error.ts';
-import { deletedDirectoryName, futureDirectoryName, randomDirectoryId } from '../../log/files/file-names.ts';
+import {
+  deletedDirectoryName,
+  futureDirectoryName,
+  parseDirectoryName,
+  randomDirectoryId,
+  strayDirectoryName,
+} from '../../log/files/file-names.ts';
 import type { RemovedPartition } from '../../metadata/delta.ts';
 import type { ReplicaHost } from './host.ts';
 
-/** Logs that are no longer in use: their directories are renamed at once, and deleted after `file.delete.delay.ms`. */
+/**
+ * Logs that are no longer in use: their directories are renamed at once, and deleted after `file.delete.delay.ms`. Those
+ * whose removal this node has not seen are kept as stray logs.
+ */
 export class LogRetirement {
   private readonly host: ReplicaHost;
   private readonly random: Random;
@@ -17,7 +26,8 @@ export class LogRetirement {
 
   /** Renames a closed log, whose directory is `name`. */
   retireClosed(disk: Disk, name: string, removed: RemovedPartition, retired: LogDone<string | null>): void {
-    const target = deletedDirectoryName(removed.topic, removed.partition, this.randomHex());
+    const nameOf = removed.isSeen ? deletedDirectoryName : strayDirectoryName;
+    const target = nameOf(removed.topic, removed.partition, this.randomHex());
     disk.rename(name, target, (error) => {
       if (error?.code === 'ENOENT') retired(null, null);
       else retired(error, error === null ? target : null);
@@ -37,7 +47,14 @@ export class LogRetirement {
   retired(log: string, disk: Disk | undefined, error: Error | null, renamed: string | null): void {
     const { logger } = this.host;
     if (error !== null) logger.error({ err: error, log }, 'a deleted log could not be renamed');
-    else if (renamed !== null && disk !== undefined) this.deleteLater(disk, renamed);
+    else if (renamed === null || disk === undefined) return;
+    else if (parseDirectoryName(renamed).kind === 'deleted') this.deleteLater(disk, renamed);
+    else {
+      logger.warn(
+        { directory: disk.root, log, stray: renamed },
+        'the metadata no longer has this replica, but this node has not seen its removal; the log is marked as stray',
+      );
+    }
   }
 
   randomHex(): string {

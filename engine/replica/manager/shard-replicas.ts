@@ -156,8 +156,8 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
     // This thread may replace one that died with the row listed.
     if (!this.table.partitions.has(row)) runtime.listed.unlist(row);
     if (!hasNoLog && !partitions.hasReplica(row, this.options.nodeId)) {
-      // The metadata image that removed the replica was sent to a thread that has died.
-      this.remove({ ...identityOf(this.options.metadata, row), topicDeleted: false });
+      // The metadata image that removed the replica was sent to a thread that has died, and may have been a snapshot.
+      this.remove({ ...identityOf(this.options.metadata, row), topicDeleted: false, isSeen: false });
       return;
     }
     const isMoving = runtime.futureDirectory(row) >= 0;
@@ -289,7 +289,7 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
 
   /**
    * The partition was deleted or reassigned away from this node: its directory is renamed, and deleted after
-   * `file.delete.delay.ms`.
+   * `file.delete.delay.ms`. If this node has not seen the removal, the directory becomes a stray log instead.
    */
   remove(removed: RemovedPartition): void {
     const { metadata, directories } = this.options;

@@ -11,7 +11,7 @@ import type { LogDirectory } from '../common/log-directory.ts';
 import type { LogRetirement } from '../common/log-retirement.ts';
 import type { LogMoves } from '../moving/log-moves.ts';
 import type { Partition } from '../partition/partition.ts';
-import { logFailed } from './close-log.ts';
+import { flushAndClose, logFailed } from './close-log.ts';
 import type { DamagedLogs } from './damaged-logs.ts';
 import { PartitionLogOpener } from './partition-log-opener.ts';
 import type { ReplicaTable, ReplicaTableOptions } from './replica-table.ts';
@@ -39,7 +39,7 @@ export class ReplicaStorage {
     this.opener = new PartitionLogOpener({ partitions, runtime, environment, host, retirement, damaged });
   }
 
-  /** Renames the log of a removed replica, and its future log if it has one, for deletion. */
+  /** Renames the log of a removed replica, and its future log if it has one, for deletion or as stray logs. */
   retire(
     removed: RemovedPartition,
     partition: Partition | undefined,
@@ -57,15 +57,21 @@ export class ReplicaStorage {
         else this.options.host.writeCheckpoints('all', release);
       };
       const retire = (): void => {
-        if (partition?.hasLog === true) this.retireOpen(partition.log, disk!, removed, retired);
+        if (removed.isSeen && partition?.hasLog === true) this.retireOpen(partition.log, disk!, removed, retired);
         else if (disk !== undefined) this.retirement.retireClosed(disk, name, removed, retired);
         else release();
       };
-      const retireAll = (): void => {
-        if (partition !== undefined && this.options.moves.directoryOf(partition) >= 0)
-          this.options.moves.cancel(partition, retire);
-        else if (futureDirectory === undefined) retire();
+      const retireBoth = (): void => {
+        if (futureDirectory === undefined) retire();
         else this.retirement.retireFuture(futureDirectory.disk, removed, retire);
+      };
+      const retireAll = (): void => {
+        const { moves } = this.options;
+        if (partition === undefined) retireBoth();
+        // A stray log may be the only copy of its records, so those that are still in memory are written first.
+        else if (!removed.isSeen) flushAndClose(partition, moves, retireBoth);
+        else if (moves.directoryOf(partition) >= 0) moves.cancel(partition, retire);
+        else retireBoth();
       };
       // The summary of a deleted topic names an ID that no log will have again, and its row may already be another's.
       if (removed.topicDeleted) retireAll();

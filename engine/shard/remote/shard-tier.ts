@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Slices } from '../../base/slices.ts';
 import type { Backlog } from '../../log/retention/sealed-segments.ts';
+import { DeletedTopicIds } from '../../metadata/deleted-topic-ids.ts';
 import type { ClusterView, ShardDelta } from '../../metadata/delta.ts';
 import type { TierStatusResponse } from '../../protocol/tier-report.ts';
 import { remoteMetadataTopic } from '../../remote/metadata-records.ts';
@@ -41,6 +42,7 @@ export class ShardTier {
   readonly reads: ShardReads;
   private readonly parts: ShardTierParts;
   private imageOffset = -1;
+  private readonly deletedTopicIds = new DeletedTopicIds();
 
   constructor(parts: ShardTierParts, link: Link) {
     this.parts = parts;
@@ -111,6 +113,8 @@ export class ShardTier {
 
   applied(delta: ShardDelta): void {
     this.imageOffset = delta.imageOffset;
+    for (const id of delta.earlierDeletedTopicIds ?? []) this.deletedTopicIds.add(id);
+    for (const { id } of delta.removedTopics) this.deletedTopicIds.add(id);
     const changes = delta.lead.length + delta.topicConfigs.length + delta.removedTopics.length;
     if (changes === 0 && !delta.hasNewTopics && delta.brokerConfigs === null) return;
     // A lost notification is harmless, because the remote thread checks everything when it starts.
@@ -173,9 +177,11 @@ export class ShardTier {
     const { replicas, config } = this.parts;
     const { topics, partitions } = replicas.metadata;
     const topicRow = topics.findByIdUuid(topicId);
-    if (topicRow < 0) return 'deleted';
+    if (topicRow < 0) return this.deletedTopicIds.has(topicId) ? 'deleted' : 'unconfirmed';
+    if (this.isTiered(topicRow)) return 'kept';
+    if (!config.topicSettings(topicRow).log.deletesTierOnDisable) return 'unconfirmed';
     const row = topics.partitionRow(topicRow, partition);
-    return row >= 0 && partitions.leader(row) === config.fixed.nodeId && !this.isTiered(topicRow) ? 'disabled' : 'kept';
+    return row >= 0 && partitions.leader(row) === config.fixed.nodeId ? 'disabled' : 'kept';
   }
 
   /** This counts as use, so the log of a tiered partition stays open and remembers how much of it is in the tier. */

@@ -186,6 +186,7 @@ export class SmallNode {
       topicId,
       partition,
       topicDeleted: true,
+      isSeen: true,
     }));
     this.#writer.removeTopic(topicRow, ++this.#offset);
     for (const each of removed) this.#replicas.remove(each);

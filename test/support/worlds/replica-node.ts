@@ -242,7 +242,8 @@ export class ReplicaNode {
         if (!full) this.#writer.updatePartition(row, state, cluster.featuresEpoch);
         const shard = rows[shardOf(topicNameHashOfString(name), index, this.shards.length)]!;
         if (!state.replicas.includes(this.id)) {
-          if (hadReplica) shard.remove.push({ topic: name, topicId: id, partition: index, row, topicDeleted: false });
+          if (hadReplica)
+            shard.remove.push({ topic: name, topicId: id, partition: index, row, topicDeleted: false, isSeen: true });
           return;
         }
         if (state.leader !== this.id) shard.follow.push(row);

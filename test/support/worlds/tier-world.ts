@@ -65,6 +65,7 @@ export class TierWorld {
   logEndOffset = 0;
   epochs = [{ epoch: 0, startOffset: 0 }];
   isLeader = true;
+  ledMetadataPartitions = [0];
   fate: services.TieringStatus = 'kept';
   statusOfOthers: services.TieringStatus = 'kept';
   /** The base offsets of corrupt segments, and of those for which the tier has requested a repair. */
@@ -185,7 +186,7 @@ export class TierWorld {
       replicas: this.fate === 'kept' ? [partition] : [],
       hasTieredTopics: true,
       brokerCount: 1,
-      ledMetadataPartitions: [0],
+      ledMetadataPartitions: this.ledMetadataPartitions,
       dynamicConfigs: { cluster: this.dynamicConfigs, broker: [] },
     }));
     link.serveAsync(services.fatesOf, async (all) => ({

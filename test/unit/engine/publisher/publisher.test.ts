@@ -91,6 +91,31 @@ class Fixture {
     if (changes !== null) this.publisher.publish(changes);
   }
 
+  /** Replaces the image with a snapshot of these records. */
+  load(records: readonly MetadataRecord[]): void {
+    const { image, records: log } = this.decisions;
+    log.push(records[0]);
+    image.beginSnapshot();
+    for (const record of records) image.replay(record, log.length - 1);
+    this.publisher.publish(image.endSnapshot(log.length, 1, 0));
+  }
+
+  /** Takes this node's replica of a partition away. */
+  reassign(name: string, partition: number): MetadataRecord {
+    const { id } = this.decisions.image.committed.topicByName(name)!;
+    return partitionChangeRecord(id, partition, { replicas: [2], isr: [2], leader: 2, directories: [zeroUuid] }, 2);
+  }
+
+  /** Whether each removal that the shards got counts as seen, and the topics that they were told are deleted. */
+  removals() {
+    const deltas = this.shards.flatMap((shard) => shard.deltas);
+    const replicas = deltas.flatMap(({ remove }) =>
+      remove.map((each) => [`${each.topic}-${each.partition}`, each.isSeen]),
+    );
+    const topics = new Set(deltas.flatMap(({ removedTopics }) => removedTopics.map(({ name }) => name)));
+    return { replicas: Object.fromEntries(replicas), topics: [...topics] };
+  }
+
   create(name: string, numPartitions: number): void {
     const topic = { name, numPartitions, replicationFactor: 1, assignments: [], configs: [] };
     const request = { topics: [topic], timeoutMs: 1, validateOnly: false };
@@ -408,5 +433,63 @@ describe('publisher', () => {
       }),
       { numRuns: 150 },
     );
+  });
+});
+
+describe('removals', () => {
+  function started(): Fixture {
+    const fixture = new Fixture();
+    fixture.create('old', 2);
+    fixture.publisher.start();
+    fixture.settle();
+    return fixture;
+  }
+
+  it('count as seen if their records were replayed, also after a snapshot', () => {
+    const fixture = started();
+    fixture.create('new', 1);
+    fixture.load([...fixture.decisions.records]);
+    fixture.settle();
+    fixture.apply([fixture.reassign('old', 1)]);
+    fixture.remove('new');
+    fixture.settle();
+    assert.deepEqual(fixture.removals(), { replicas: { 'old-1': true, 'new-0': true }, topics: ['new'] });
+  });
+
+  it('are not seen if a snapshot lacks the topic, the partition or the replica', () => {
+    const fixture = started();
+    const restored = [...fixture.decisions.records, fixture.reassign('old', 1)];
+    fixture.create('new', 1);
+    const { id } = fixture.decisions.image.committed.topicByName('new')!;
+    fixture.grow('old', 3);
+    fixture.settle();
+    fixture.load(restored);
+    fixture.settle();
+    assert.deepEqual(fixture.removals(), { replicas: { 'old-1': false, 'old-2': false, 'new-0': false }, topics: [] });
+    assert.ok(!fixture.decisions.image.deletedTopicIds.has(id));
+    fixture.grow('old', 3);
+    fixture.settle();
+    assert.deepEqual(fixture.shards.flatMap(({ leads }) => [...leads.keys()]).sort(), ['old-0', 'old-2']);
+  });
+
+  it('are not seen if an earlier change is published with the state of a later snapshot', () => {
+    const fixture = started();
+    const restored = [...fixture.decisions.records, fixture.reassign('old', 1)];
+    fixture.publisher.pause(() => {});
+    fixture.fence(true);
+    fixture.load(restored);
+    fixture.publisher.resume();
+    fixture.settle();
+    assert.deepEqual(fixture.removals().replicas, { 'old-1': false });
+  });
+
+  it('that were replayed before the shards started are in their first delta', () => {
+    const fixture = new Fixture();
+    fixture.create('gone', 1);
+    const { id } = fixture.decisions.image.committed.topicByName('gone')!;
+    fixture.remove('gone');
+    fixture.publisher.start();
+    fixture.settle();
+    assert.deepEqual(fixture.shards[0].deltas[0].earlierDeletedTopicIds, [id]);
   });
 });

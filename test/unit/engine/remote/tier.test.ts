@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Uuid } from '#engine/base/brands.ts';
 import { borrowedMetadata } from '#engine/buckets/custom-metadata.ts';
-import { encodeRemoteEvent, finishedEvents } from '#engine/remote/metadata-records.ts';
+import { changeEvent, encodeRemoteEvent, finishedEvents } from '#engine/remote/metadata-records.ts';
 import type { Workers } from '#engine/remote/replica-task.ts';
 import { segmentState } from '#engine/remote/segment-metadata.ts';
 import type { BucketFault } from '../../../support/worlds/memory-bucket.ts';
@@ -68,6 +68,29 @@ for (const fate of ['deleted', 'disabled'] as const) {
     assert.ok(steps > 20);
   });
 }
+
+test('the segments of a topic that is merely absent are kept and reported, unless their deletion has begun', async () => {
+  const world = await worldWith(2);
+  world.fate = 'unconfirmed';
+  await world.run(4 * settleRounds);
+  assert.deepEqual(world.ranges, ['0-9', '10-19']);
+  assert.match(world.tier.report().problems[0].message, /are kept, because no broker has seen .* --claim \S+`/);
+  const begun = world.segments.map((segment) => changeEvent({ ...segment, state: segmentState.deleteStarted }));
+  await world.topic.append(0, [encodeRemoteEvent(begun[0])]);
+  await world.run(3);
+  assert.deepEqual(world.ranges, ['10-19']);
+  await world.topic.append(0, [encodeRemoteEvent(begun[1])]);
+  await world.run(3);
+  assert.deepEqual([world.ranges, world.tier.report().problems], [[], []]);
+});
+
+test('a broker that has seen a deletion completes it, although it leads nothing', async () => {
+  const world = await worldWith(2);
+  Object.assign(world, { fate: 'deleted', ledMetadataPartitions: [] });
+  world.kill();
+  await world.run(4 * settleRounds);
+  assert.deepEqual(world.ranges, []);
+});
 
 test('a broker whose metadata lags does not consider a topic deleted', async () => {
   const world = await worldWith(2);

@@ -84,6 +84,7 @@ test('deleting a topic while a shard closes its logs does not block shutdown', a
     partition,
     row,
     topicDeleted: true,
+    isSeen: true,
   }));
   shard.apply(shardDelta({ remove, removedTopics: [topic] }));
   await group.settle();

@@ -110,7 +110,7 @@ test('a log that is still closing when its topic is deleted does not write to a 
   const { row, topic, topicId } = partition.identity;
   let isClosed = false;
   assert.ok(replicas.dropIdle(partition, () => void (isClosed = true)));
-  replicas.remove({ topic, topicId, partition: 0, row, topicDeleted: true });
+  replicas.remove({ topic, topicId, partition: 0, row, topicDeleted: true, isSeen: true });
   // Simulates the reuse of the row by another partition.
   runtime.setRecoveryPoint(row, 0);
   await cluster.until(() => isClosed, 'the log is closed');

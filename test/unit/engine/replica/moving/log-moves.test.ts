@@ -204,3 +204,32 @@ test('an idle partition is not closed between the request for its move and the o
   await moved();
   await cluster.until(() => partition().isIdle, 'the partition may be closed again');
 });
+
+for (const isOpen of [true, false]) {
+  test(`a replica whose removal was not seen keeps its log and its future log as stray logs (open: ${isOpen})`, async () => {
+    const { cluster, partition, source, target, send, begin } = await start(slowly);
+    await send(30);
+    await begin();
+    await cluster.run(500);
+    const node = cluster.nodes.get(1)!;
+    const { replicas } = node.shards[0]!;
+    const { identity, log } = partition();
+    const { sizeBytes } = log;
+    if (!isOpen) await cluster.finish(new Promise<void>((done) => replicas.drop(identity.row, 0, done)));
+    replicas.remove({ ...identity, topicDeleted: true, isSeen: false });
+    await cluster.run(120_000, 1000);
+    const segmentsIn = (directory: number) =>
+      Object.entries(cluster.disks.get(1)!.contents()).filter(
+        ([path]) => path.startsWith(cluster.directoryNames[directory]) && path.endsWith('.log'),
+      );
+    for (const directory of [source, target]) {
+      assert.match(
+        segmentsIn(directory)
+          .map(([path]) => path)
+          .join(),
+        /^[^,]+-stray\/0+\.log$/,
+      );
+    }
+    assert.equal(segmentsIn(source)[0][1].length, sizeBytes);
+  });
+}

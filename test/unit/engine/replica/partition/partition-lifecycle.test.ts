@@ -46,7 +46,7 @@ test('the name of a topic that is deleted before its log opens can be used again
   let unlock = (): void => {};
   replicas.table.names.run(partition.name, (release) => (unlock = release));
   const waiting = replicas.findReplica(row, topicGeneration) as Partition;
-  replicas.remove({ ...partition.identity, topicDeleted: true });
+  replicas.remove({ ...partition.identity, topicDeleted: true, isSeen: true });
   unlock();
   await cluster.settle();
   assert.deepEqual([waiting.hasLog, waiting.isOpen, [...replicas.table.names.locked()]], [false, true, []]);

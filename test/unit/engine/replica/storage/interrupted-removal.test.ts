@@ -29,11 +29,11 @@ async function successor() {
   };
   const publishLog = (): void => runtime.open(row, { ...offsets, logDirectory: 0 });
   const files = (): string[] => Object.keys(disk.contents()).filter((path) => path.startsWith('topic-0/'));
-  return { group, shard, runtime, row, open, publishLog, files };
+  return { group, disk, shard, runtime, row, open, publishLog, files };
 }
 
-test('a restarted shard removes the log of a replica that this node no longer has', async () => {
-  const { group, shard, runtime, row, publishLog, files } = await successor();
+test('a restarted shard marks the log of a replica that this node no longer has as stray', async () => {
+  const { group, disk, shard, runtime, row, publishLog, files } = await successor();
   publishLog();
   const elsewhere = partitionState({ leader: 2, replicas: [2], isr: [2], directories: [firstDirectory] });
   const needs = new RequiredCapacity();
@@ -44,12 +44,13 @@ test('a restarted shard removes the log of a replica that this node no longer ha
   shard.recover();
   await group.settle();
   assert.deepEqual([files(), runtime.logDirectory(row), shard.replicas.table.liveCount], [[], -1, 0]);
+  assert.ok(Object.keys(disk.contents()).some((path) => /^topic-0\.\w+-stray\/0+\.log$/.test(path)));
 });
 
 test('a re-added replica is not marked as damaged if the creation of its new log was interrupted', async () => {
   const { group, shard, runtime, row, open, publishLog } = await successor();
   publishLog();
-  shard.replicas.remove({ ...identityOf(shard.metadata, row), topicDeleted: false });
+  shard.replicas.remove({ ...identityOf(shard.metadata, row), topicDeleted: false, isSeen: true });
   await group.settle();
   runtime.setLogDirectory(row, 0);
   const { isOnline, isDamaged } = await open();

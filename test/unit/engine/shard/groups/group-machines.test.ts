@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { compressionCodec } from '#engine/base/codec.ts';
 import { completed } from '#engine/base/promised.ts';
 import { encodeGroupRecord } from '#engine/groups/group-records.ts';
+import { RequiredCapacity } from '#engine/metadata/columns/required-capacity.ts';
 import { apiRow } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
@@ -21,6 +22,7 @@ import { checksum } from '#native/checksum.ts';
 import { compression } from '#native/compression.ts';
 import { shardDelta } from '../../../../support/nodes/configure-shard.ts';
 import { type OldRecord, oldBatch, oldWrapper } from '../../../../support/samples/old-batches.ts';
+import { partitionState } from '../../../../support/worlds/partition-state.ts';
 import { ShardGroup } from '../../../../support/worlds/shard-group.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 import {
@@ -361,6 +363,27 @@ test('deleting a topic deletes its offsets in all groups', async () => {
     fetched.groups.map(({ errorCode: code, topics }) => [code, topics.length]),
     ids.map(() => [0, 0]),
   );
+});
+
+test('a request by name does not get the offsets of an earlier topic whose deletion was not seen', async () => {
+  const asked = { groups: [{ groupId: 'g', topics: [{ name: 't', partitionIndexes: [0] }] }] };
+  const fetchFrom = async (group: ShardGroup) => {
+    const { groups } = await call<OffsetFetchResponse>(group, group.connect(0), apiKey.OffsetFetch, 8, asked);
+    return [groups[0]!.errorCode, groups[0]!.topics[0]?.partitions[0].committedOffset];
+  };
+  const group = new ShardGroup(1, [offsets, topic]);
+  await call(group, group.connect(0), apiKey.OffsetCommit, 8, commitOf('g', [0], ''));
+  assert.deepEqual(await fetchFrom(group), [0, 0n]);
+  group.metadata.removeTopic(group.metadata.topics.findByNameString('t'), 1);
+  const [again, states] = [
+    { ...topic, id: 'AAAAAAAAAAAAAAAAAAAACQ', isInternal: false, config: new Uint8Array(0) },
+    [partitionState({})],
+  ];
+  const needs = new RequiredCapacity();
+  needs.addTopic(again, states);
+  group.shards[0]!.addSegments(group.metadata.reserve(needs));
+  group.metadata.createTopic(again, states);
+  assert.deepEqual(await fetchFrom(group), [0, -1n]);
 });
 
 test('the offsets of a recreated topic are kept', async () => {

@@ -1,6 +1,6 @@
 import { TransactionIndex } from '#engine/log/indexes/transaction-index.ts';
 import type { AbortedTransaction } from '#engine/log/producers/aborted-transaction.ts';
-import { type AppendOrigin, ProducerState, type ProducerVerdict } from '#engine/log/producers/producer-state.ts';
+import { ProducerState } from '#engine/log/producers/producer-state.ts';
 import type { ReadLocation, ReadResult } from '#engine/log/read/reader.ts';
 import { batchBaseOffset, batchNextOffset } from '#engine/protocol/records/batch-view.ts';
 
@@ -27,10 +27,6 @@ export class LeaderLog {
   get lastStableOffset(): number {
     const unstable = this.producers.firstUnstableOffset;
     return unstable < 0 ? this.highWatermark : Math.min(unstable, this.highWatermark);
-  }
-
-  checkProducer(bytes: Uint8Array, at: number, origin: AppendOrigin, transactionVersion: number): ProducerVerdict {
-    return this.producers.check(bytes, at, origin, transactionVersion);
   }
 
   /** This log has no snapshots, so its producers lack no batch that a search could find. */
@@ -70,6 +66,8 @@ export class LeaderLog {
   }
 
   // The interface that the reader of an internal topic uses
+
+  readonly reader = this;
 
   locate(
     fetchOffset: number,

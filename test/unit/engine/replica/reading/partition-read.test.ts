@@ -138,7 +138,7 @@ test('a read_committed consumer gets no records without their aborted transactio
 test('a read is repeated a few times if its segment is replaced, and fails at once if it is corrupt', async (t) => {
   const { log, read } = await leader();
   const failing = (reason: 'gone' | 'corrupt', times: number) => {
-    const original = log.reader.readInto.bind(log);
+    const original = log.reader.readInto.bind(log.reader);
     let attempts = 0;
     const fail: PartitionLog['reader']['readInto'] = (location, target, done) =>
       ++attempts > times ? original(location, target, done) : done(new LogError(reason, 'test'), null as never);

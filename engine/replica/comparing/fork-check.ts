@@ -20,6 +20,7 @@ import {
 import { isLegacyBatch } from '../../protocol/records/old-batches.ts';
 import type { ComparedLog } from './lookup-queue.ts';
 import type { PeerLogs, PeerRange, PeerRole } from './peer-logs.ts';
+import { retriableErrors } from './peer-logs.ts';
 
 export type ForkFinding =
   /** Leader epochs tell the two logs apart, as far as their records can be compared. */
@@ -39,17 +40,6 @@ interface Sample extends EpochSample {
 
 /** How many compacted batches are skipped in search of one that can be compared. */
 const maxSkippedBatches = 8;
-
-export const retriableErrors: ReadonlySet<number> = new Set([
-  errorCode.NETWORK_EXCEPTION,
-  errorCode.REQUEST_TIMED_OUT,
-  errorCode.NOT_LEADER_OR_FOLLOWER,
-  errorCode.REPLICA_NOT_AVAILABLE,
-  errorCode.FENCED_LEADER_EPOCH,
-  errorCode.UNKNOWN_LEADER_EPOCH,
-  errorCode.UNKNOWN_TOPIC_ID,
-  errorCode.UNKNOWN_TOPIC_OR_PARTITION,
-]);
 
 export const peerFailures: ReadonlySet<number> = new Set([
   errorCode.KAFKA_STORAGE_ERROR,

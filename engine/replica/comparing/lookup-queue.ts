@@ -75,7 +75,7 @@ export class LookupQueue<L extends Lookup, R> {
       if (isCurrent) {
         taken.set(partition, next);
         // Batches are requested from logs that are recovered already, or whose recovery has to be waited for anyway.
-        if (next.lookup.batchBytes === undefined) logBytes += partition.log.sizeBytes;
+        if (next.lookup.batchBytes === undefined) logBytes += partition.hasLog ? partition.log.sizeBytes : 0;
         else batchBytes += next.lookup.batchBytes;
       } else next.done(undefined);
     }

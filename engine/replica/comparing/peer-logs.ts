@@ -76,6 +76,17 @@ interface Peer {
   throttledUntilMs: number;
 }
 
+export const retriableErrors: ReadonlySet<number> = new Set([
+  errorCode.NETWORK_EXCEPTION,
+  errorCode.REQUEST_TIMED_OUT,
+  errorCode.NOT_LEADER_OR_FOLLOWER,
+  errorCode.REPLICA_NOT_AVAILABLE,
+  errorCode.FENCED_LEADER_EPOCH,
+  errorCode.UNKNOWN_LEADER_EPOCH,
+  errorCode.UNKNOWN_TOPIC_ID,
+  errorCode.UNKNOWN_TOPIC_OR_PARTITION,
+]);
+
 const latest = -1n;
 const earliestLocal = -4n;
 const fetchBytes = 1024 * 1024;
@@ -105,6 +116,18 @@ export class PeerLogs {
   /** Apache Kafka applies consumer quotas to these fetches, which can withhold a batch for ever. */
   isThrottling(node: NodeId): boolean {
     return this.clock.monotonicMs() < this.peerOf(node).throttledUntilMs;
+  }
+
+  /** Whether the error will pass. Apache Kafka may deny or throttle a request for ever, and is then trusted. */
+  mustRetry(node: NodeId, code: number): boolean {
+    return retriableErrors.has(code) && !this.isThrottling(node);
+  }
+
+  /** The size of the peer's log; undefined if it does not tell. The offset that is asked for only has to exist. */
+  async sizeOf(node: NodeId, log: ComparedLog): Promise<number | 'later' | undefined> {
+    const { code, offset } = await this.listOffset(node, log, latest);
+    const found = code === 0 ? await this.probe(node, log, offset, -1) : undefined;
+    return this.mustRetry(node, found?.errorCode ?? code) ? 'later' : found?.compaction?.logBytes;
   }
 
   /** Returns an error code if the end is not known. The epoch is read only for an end above `epochAbove`. */

@@ -1,21 +1,22 @@
 /**
- * A broker that returns may have to copy many logs again. If each fitted by itself and all began at once, they could fill
- * the disk before any old copy is deleted, so they take turns, also across shards.
+ * The one check of free space for everything that writes a second copy of records: a replica that is replicated again,
+ * a move between log directories, and a repair. If each fitted by itself and all began at once, they could fill the disk
+ * before any of them frees space, so they reserve their size and take turns, also across shards.
  */
 import type { Disk } from '../../base/disk.ts';
 import type { ReplicaHost } from '../common/host.ts';
-import type { Partition } from '../partition/partition.ts';
 
-/** `busy`: it may fit once the running copies have deleted their old ones. */
-export type CopySpace = 'reserved' | 'busy' | 'lacking';
+/** `busy`: it may fit once the running copies have ended. */
+export type SpaceVerdict = 'reserved' | 'busy' | 'lacking';
 
 /** How often other shards learn that a copy has advanced or ended. */
 const publishIntervalMs = 1000;
+/** Headroom for indexes and newly arriving records, as a fraction of the copies' size. */
+const spareShare = 0.1;
 
-/** The new copies of one shard in one log directory. */
+/** The copies of one shard in one log directory. */
 class RunningCopies {
-  /** The size that each copy will have. One that has begun runs for as long as its log has an old copy. */
-  readonly reserved = new Map<Partition, { readonly sizeBytes: number; readonly hasBegun: boolean }>();
+  readonly reservations = new Set<CopyReservation>();
   private readonly disk: Disk;
   private readonly host: ReplicaHost;
   private isScheduled = false;
@@ -28,11 +29,10 @@ class RunningCopies {
   /** Tells the other shards how much these copies have yet to write, and returns that. */
   publish(): number {
     let owedBytes = 0;
-    for (const [partition, { sizeBytes, hasBegun }] of this.reserved) {
-      if (hasBegun && !(partition.isOnline && partition.log.copies.oldCopies.length > 0))
-        this.reserved.delete(partition);
-      // A copy that has outgrown its reservation still counts as running.
-      else owedBytes += Math.max(1, sizeBytes - (hasBegun ? partition.log.sizeBytes : 0));
+    for (const reservation of this.reservations) {
+      const { remainingBytes } = reservation;
+      if (remainingBytes === null) this.reservations.delete(reservation);
+      else owedBytes += remainingBytes;
     }
     this.disk.health?.setOwedBytes(this.host.shard, owedBytes);
     if (owedBytes > 0 && !this.isScheduled) {
@@ -48,48 +48,79 @@ class RunningCopies {
 
 const copies = new WeakMap<Disk, WeakMap<ReplicaHost, RunningCopies>>();
 
-function copiesOf({ disk, host }: Partition): RunningCopies {
-  const ofDisk = copies.get(disk!) ?? new WeakMap<ReplicaHost, RunningCopies>();
-  const running = ofDisk.get(host) ?? new RunningCopies(disk!, host);
-  copies.set(disk!, ofDisk.set(host, running));
+function copiesOf(host: ReplicaHost, disk: Disk): RunningCopies {
+  const ofDisk = copies.get(disk) ?? new WeakMap<ReplicaHost, RunningCopies>();
+  const running = ofDisk.get(host) ?? new RunningCopies(disk, host);
+  copies.set(disk, ofDisk.set(host, running));
   return running;
 }
 
-/** From now on, what the log has copied counts against its reservation. After a restart, that is its old copy's size. */
-export function trackCopy(partition: Partition): void {
-  const running = copiesOf(partition);
-  const sizeBytes = running.reserved.get(partition)?.sizeBytes ?? partition.log.copies.oldCopies.at(-1)?.sizeBytes ?? 0;
-  running.reserved.set(partition, { sizeBytes, hasBegun: true });
-  running.publish();
-}
+/** The space of one copy. After `reserved`, it counts in full until `track` or `release` is called. */
+export class CopyReservation {
+  readonly disk: Disk;
+  private readonly host: ReplicaHost;
+  private readonly running: RunningCopies;
+  private sizeBytes: number;
+  private writtenBytes: () => number | null = () => 0;
+  private reported: SpaceVerdict = 'reserved';
 
-/** After `reserved`, call `trackCopy` once the log has been set aside, or has not. */
-export async function reserveCopy(partition: Partition, sizeBytes: number): Promise<CopySpace> {
-  const { host } = partition;
-  const disk = partition.disk!;
-  const running = copiesOf(partition);
-  const ownBytes = Math.max(1, sizeBytes);
-  running.reserved.set(partition, { sizeBytes, hasBegun: false });
-  // The reservation is published first, so that of two shards at least one sees the other.
-  const neededBytes = running.publish() + (disk.health?.owedBytesExcept(host.shard) ?? 0);
-  if (await new Promise((done) => checkSpace(host, disk, neededBytes, done))) return 'reserved';
-  // A partition that waits writes nothing. If it counted, two that must start over could wait for each other.
-  running.reserved.delete(partition);
-  running.publish();
-  return neededBytes > ownBytes ? 'busy' : 'lacking';
-}
+  /** @param sizeBytes is for a copy that continues after a restart, and so is tracked without a check. */
+  constructor(host: ReplicaHost, disk: Disk, sizeBytes = 0) {
+    this.host = host;
+    this.disk = disk;
+    this.running = copiesOf(host, disk);
+    this.sizeBytes = sizeBytes;
+  }
 
-/** Headroom for indexes and newly arriving records, as a fraction of the repair's size. */
-const spareShare = 0.1;
+  /** Null once the copy has ended. One that has outgrown its reservation still counts as running. */
+  get remainingBytes(): number | null {
+    const writtenBytes = this.writtenBytes();
+    return writtenBytes === null ? null : Math.max(1, this.sizeBytes - writtenBytes);
+  }
 
-/** Whether the disk has room for `bytes` more. Reports false if the free space cannot be measured. */
-export function checkSpace(
-  { volumeSpace }: ReplicaHost,
-  disk: Disk,
-  bytes: number,
-  done: (fits: boolean) => void,
-): void {
-  const neededBytes = bytes * (1 + spareShare) + (disk.health?.reserveBytes ?? 0);
-  if (volumeSpace === undefined) done(true);
-  else volumeSpace(disk.root, (space) => done(space !== undefined && space.usableBytes >= neededBytes));
+  /** Replaces what was reserved before. Nothing fits while the free space cannot be measured. */
+  reserve(sizeBytes: number, done: (verdict: SpaceVerdict) => void): void {
+    const { host, disk } = this;
+    const { volumeSpace } = host;
+    this.sizeBytes = sizeBytes;
+    if (volumeSpace === undefined) {
+      done('reserved');
+      return;
+    }
+    // The reservation is published first, so that of two shards at least one sees the other.
+    const owedBytes = this.track(() => 0) + (disk.health?.owedBytesExcept(host.shard) ?? 0);
+    volumeSpace(disk.root, (space) => {
+      const fits = (bytes: number): boolean =>
+        space !== undefined && space.usableBytes >= bytes * (1 + spareShare) + (disk.health?.reserveBytes ?? 0);
+      if (fits(owedBytes)) return done('reserved');
+      // A copy that waits writes nothing. If it counted, two that must start over could wait for each other.
+      this.release();
+      return done(owedBytes > Math.max(1, sizeBytes) ? 'busy' : 'lacking');
+    });
+  }
+
+  /** Logs why the copy waits, unless the last attempt had the same verdict. `lacking` tells the operator what to do. */
+  report(verdict: SpaceVerdict, fields: object, lacking: string): void {
+    const { logger } = this.host;
+    const isNew = verdict !== this.reported;
+    this.reported = verdict;
+    const all = { ...fields, directory: this.disk.root, neededBytes: this.sizeBytes };
+    if (isNew && verdict === 'lacking') logger.error(all, lacking);
+    else if (isNew && verdict === 'busy')
+      logger.info(all, 'the copy of a log waits for other copies, because they do not fit on the disk together');
+  }
+
+  /**
+   * From now on, what the copy has written counts against its reservation. `writtenBytes` returns null once it has
+   * ended. Returns what all copies of this shard have yet to write to the disk.
+   */
+  track(writtenBytes: () => number | null): number {
+    this.writtenBytes = writtenBytes;
+    this.running.reservations.add(this);
+    return this.running.publish();
+  }
+
+  release(): void {
+    if (this.running.reservations.delete(this)) this.running.publish();
+  }
 }

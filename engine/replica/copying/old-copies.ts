@@ -6,9 +6,30 @@ import { inOrder } from '../../log/common/continuation.ts';
 import type { Finished } from '../../log/common/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import type { Partition } from '../partition/partition.ts';
+import { CopyReservation } from './copy-space.ts';
 
 /** The partitions whose old copies are being deleted. */
 const releasing = new WeakSet<Partition>();
+
+const reservations = new WeakMap<Partition, CopyReservation>();
+
+/** The space for the replica's new copy. After a restart, that is as much as its old copy has. */
+export function reservationOf(partition: Partition): CopyReservation {
+  const { host, disk, log } = partition;
+  const known = reservations.get(partition);
+  // The log may have moved to another directory since its last copy.
+  if (known !== undefined && known.disk === disk) return known;
+  const reservation = new CopyReservation(host, disk!, log.copies.oldCopies.at(-1)?.sizeBytes);
+  reservations.set(partition, reservation);
+  return reservation;
+}
+
+/** The new copy keeps its reservation for as long as the log has an old one. */
+export function trackNewCopy(partition: Partition): void {
+  reservationOf(partition).track(() =>
+    partition.isOnline && partition.log.copies.oldCopies.length > 0 ? partition.log.sizeBytes : null,
+  );
+}
 
 /** Empties the log of a follower, which must not change otherwise meanwhile. */
 export function setLogAside(partition: Partition, reason: string, done: Finished): void {

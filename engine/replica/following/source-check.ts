@@ -11,9 +11,9 @@ import {
 import { errorCode } from '../../protocol/errors.ts';
 import { batchBaseOffset } from '../../protocol/records/batch-view.ts';
 import { hasBatchHeader } from '../../protocol/records/old-batches.ts';
-import { retriableErrors } from '../comparing/fork-check.ts';
-import type { PeerLogs, PeerRecords } from '../comparing/peer-logs.ts';
-import { type CopySpace, reserveCopy, trackCopy } from '../copying/copy-space.ts';
+import type { PeerLogs } from '../comparing/peer-logs.ts';
+import { reserveNewCopy } from '../copying/new-copy.ts';
+import { reservationOf, trackNewCopy } from '../copying/old-copies.ts';
 import type { FollowerLog, ReplicationOutcome } from './followed-log.ts';
 
 /** Why a replica must be replicated again. */
@@ -23,11 +23,8 @@ const disagreements = {
   history: 'it was compacted because of records that the partition has given up',
 } as const;
 
-const spaceMessages = {
-  busy: 'a replica of a compacted topic waits until other replicas have been replicated again, because their copies do not fit on the disk together',
-  lacking:
-    'a replica of a compacted topic stays out of the ISR until a second copy fits on its disk; free some space, or reassign the replica',
-} as const;
+const lacking =
+  'a replica of a compacted topic stays out of the ISR until a second copy fits on its disk; free some space, or reassign the replica';
 
 type Disagreement = keyof typeof disagreements;
 /** `emptied`: the log must be copied from its start. */
@@ -41,7 +38,6 @@ export class SourceCheck {
   private readonly follower: FollowerLog;
   /** The source and its generation when it last had the markers of all open transactions. */
   private confirmed = '';
-  private reportedSpace: CopySpace | undefined;
 
   constructor(follower: FollowerLog) {
     this.follower = follower;
@@ -76,11 +72,11 @@ export class SourceCheck {
    */
   async beforeFetching(peers: PeerLogs, leader: NodeId): Promise<SourceOutcome> {
     const { follower } = this;
-    if (follower.partition.log.copies.oldCopies.length > 0) trackCopy(follower.partition);
+    if (follower.partition.log.copies.oldCopies.length > 0) trackNewCopy(follower.partition);
     if (!follower.partition.log.cleaner.mayBeCompacted || follower.endOffset === follower.logStartOffset) return 'ok';
     const found = await peers.probe(leader, follower, follower.endOffset, follower.lastEpoch);
     if (!follower.isCurrent) return 'gone';
-    if (mustRetry(peers, leader, found)) return 'later';
+    if (peers.mustRetry(leader, found.errorCode)) return 'later';
     const { diverging, compaction = neverCompacted } = found;
     if (diverging !== null) {
       await new Promise((done) => follower.truncateTo(diverging.epoch, diverging.endOffset, done));
@@ -99,7 +95,7 @@ export class SourceCheck {
     const { compactedOffset, compactedEpoch, lossOffset } = follower.partition.log.copies.state;
     if (follower.endOffset === follower.logStartOffset || follower.endOffset >= compactedOffset) return 'ok';
     const found = await peers.probe(node, follower, compactedOffset, compactedEpoch);
-    if (mustRetry(peers, node, found)) return 'later';
+    if (peers.mustRetry(node, found.errorCode)) return 'later';
     // The offset of a loss lies beyond the end of every log until the next record is written.
     const hasSameLoss = lossOffset === compactedOffset && found.compaction?.lossOffset === lossOffset;
     return found.diverging === null || hasSameLoss ? 'ok' : this.replicateAgain(node, 'history');
@@ -136,29 +132,15 @@ export class SourceCheck {
     return true;
   }
 
-  private async replicateAgain(node: NodeId, disagreement: Disagreement): Promise<SourceOutcome> {
+  private async replicateAgain(source: NodeId, disagreement: Disagreement): Promise<SourceOutcome> {
     const { follower } = this;
     const { partition } = follower;
-    const { host, disk, log, name } = partition;
     const reason = disagreements[disagreement];
-    const found = await host.uncleanRecovery?.peers.probe(node, follower, follower.endOffset, follower.lastEpoch);
-    if (!follower.isCurrent) return 'gone';
-    // A source that does not tell its size is taken to be as large as this log.
-    const neededBytes = found?.compaction?.logBytes ?? log.sizeBytes;
-    const space = await reserveCopy(partition, neededBytes);
-    if (space !== 'reserved') {
-      const fields = { partition: name, reason, directory: disk!.root, neededBytes };
-      if (space !== this.reportedSpace) host.logger[space === 'busy' ? 'info' : 'error'](fields, spaceMessages[space]);
-      this.reportedSpace = space;
-      return 'later';
-    }
+    const peers = partition.host.uncleanRecovery?.peers;
+    const copy = { log: follower, peers, source, oldBytes: partition.log.sizeBytes, reason, lacking };
+    if (!(await reserveNewCopy(reservationOf(partition), copy))) return follower.isCurrent ? 'later' : 'gone';
     const outcome = await new Promise<ReplicationOutcome>((done) => follower.setAside(reason, done));
-    trackCopy(partition);
+    trackNewCopy(partition);
     return outcome === 'ok' ? 'emptied' : outcome;
   }
-}
-
-/** Apache Kafka may deny or throttle the request for ever, and is then trusted. */
-function mustRetry(peers: PeerLogs, node: NodeId, { errorCode: code }: PeerRecords): boolean {
-  return retriableErrors.has(code) && !peers.isThrottling(node);
 }

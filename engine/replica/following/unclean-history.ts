@@ -5,8 +5,9 @@
 import type { NodeId } from '../../base/brands.ts';
 import { noUncleanEpochs, type UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
 import type { StrayReason } from '../../log/recovery/stray-log.ts';
-import { peerFailures, retriableErrors } from '../comparing/fork-check.ts';
+import { peerFailures } from '../comparing/fork-check.ts';
 import type { PeerLogs, PeerRole } from '../comparing/peer-logs.ts';
+import { retriableErrors } from '../comparing/peer-logs.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { FollowerLog } from './followed-log.ts';
 

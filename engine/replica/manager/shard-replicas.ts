@@ -62,7 +62,15 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
     });
     const damaged = new DamagedLogs({ nodeId, metadata, host });
     const foundBytes = (partition: Partition) => damaged.foundBytes.get(partition);
-    this.damaged = new DamagedReplicas({ nodeId, metadata, host, retirement, foundBytes });
+    this.damaged = new DamagedReplicas({
+      nodeId,
+      metadata,
+      host,
+      directories,
+      retirement,
+      foundBytes,
+      isCurrent: (partition) => !table.isClosing && table.peek(partition.identity.row) === partition,
+    });
     const openFailed = (row: PartitionRow) => this.replicateAgainIfDamaged(row);
     this.storage = new ReplicaStorage(table, { ...options, moves: this.moves, retirement, damaged, openFailed });
     this.closer = new LogCloser(table, this.moves);
@@ -195,17 +203,17 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
 
   private replicateAgainIfDamaged(row: PartitionRow): void {
     const partition = this.table.partitions.get(row);
-    if (partition?.isDamaged !== true || this.table.isClosing || !this.damaged.mayReplicateAgain(row)) return;
-    const { disk } = this.options.directories[partition.logDirectory];
-    if (!this.damaged.hasSpace(partition, disk, () => this.replicateAgainIfDamaged(row))) return;
-    this.table.partitions.delete(row);
-    this.options.followers?.remove(row);
-    this.closer.close(
-      partition,
-      () => {},
-      (release) => this.damaged.markAsStray(partition, disk, release),
-    );
-    this.wake(row);
+    if (partition?.isDamaged !== true) return;
+    void this.damaged.prepare(partition, (reservation) => {
+      this.table.partitions.delete(row);
+      this.options.followers?.remove(row);
+      this.closer.close(
+        partition,
+        () => {},
+        (release) => this.damaged.markAsStray(partition, reservation, release),
+      );
+      this.wake(row);
+    });
   }
 
   /**

@@ -10,6 +10,7 @@ import type { ReadLocation } from '../../log/read/reader.ts';
 import { isSameCompaction } from '../../protocol/compaction-state.ts';
 import { walkStored } from '../../protocol/records/split-batches.ts';
 import { beginsBefore, isValidBatch, truncationOffsetFor } from '../common/replicated-batches.ts';
+import { CopyReservation } from '../copying/copy-space.ts';
 import type { MovingLog } from '../partition/moving-log.ts';
 import type { Partition } from '../partition/partition.ts';
 import { checkpointLogStart } from '../partition/restart-log.ts';
@@ -20,13 +21,15 @@ import { checkpointLogStart } from '../partition/restart-log.ts';
  * - caught-up: the future log is at most one read behind, since the current log may never stop growing. Everything that
  *   it held when it first caught up is durable.
  * - unreadable: the current log is temporarily unreadable.
- * - target-full: the target directory is full.
+ * - target-full: the target directory is full, or has no room for the rest of the log.
  * - source-lost: the current log is unreadable for the rest of this process.
  * - target-lost: the future log cannot be written.
  */
 export type MoveStep = 'more' | 'caught-up' | 'unreadable' | 'target-full' | 'source-lost' | 'target-lost';
 
 export type StepDone = (step: MoveStep, copiedBytes: number) => void;
+
+const lacking = 'a log is not moved until it fits into its new directory; free some space, or move the log elsewhere';
 
 /**
  * A log directory move (KIP-113): copies a partition's log to a future log in another directory while the current log
@@ -43,6 +46,8 @@ export class LogMove implements MovingLog {
   isPromoting = false;
   /** The move is over. */
   isEnded = false;
+  private readonly reservation: CopyReservation;
+  private isReserved = false;
   private readonly checksum: Checksum;
   private readonly wallMs: () => number;
   /** The future log may hold records that the current log does not have. */
@@ -62,6 +67,7 @@ export class LogMove implements MovingLog {
     this.directory = directory;
     this.disk = disk;
     this.future = future;
+    this.reservation = new CopyReservation(partition.host, disk);
     this.checksum = checksum;
     this.wallMs = wallMs;
   }
@@ -152,7 +158,8 @@ export class LogMove implements MovingLog {
     if (beginsLater || future.logEndOffset < localLogStartOffset) this.resetFutureLog(done);
     else if (future.retention.deleteRecordsBefore(logStartOffset)) {
       this.changeFutureLog((finish) => future.retention.apply(this.wallMs(), (error) => finish(error)), done);
-    } else if (this.lag > 0) this.copy(buffer, done);
+    } else if (this.lag > 0 && !this.isReserved) this.reserve(done);
+    else if (this.lag > 0) this.copy(buffer, done);
     else this.onCaughtUp(0, done);
   }
 
@@ -173,6 +180,18 @@ export class LogMove implements MovingLog {
 
   private changeFutureLog(change: (finish: (error: LogFailure | null) => void) => void, done: StepDone): void {
     change((error) => done(error === null ? 'more' : 'target-lost', 0));
+  }
+
+  /** A move that does not fit would fill the target directory, and stop the producers of every partition there. */
+  private reserve(done: StepDone): void {
+    const { partition, future, reservation } = this;
+    const foundBytes = future.sizeBytes;
+    reservation.reserve(Math.max(0, partition.log.sizeBytes - foundBytes), (verdict) => {
+      reservation.report(verdict, { partition: partition.name }, lacking);
+      this.isReserved = verdict === 'reserved';
+      if (this.isReserved) reservation.track(() => (this.isEnded ? null : future.sizeBytes - foundBytes));
+      done(this.isReserved ? 'more' : 'target-full', 0);
+    });
   }
 
   private copy(buffer: Uint8Array, done: StepDone): void {

@@ -5,10 +5,14 @@ import { type FetchReader, readerId } from '../../protocol/fetch-reader.ts';
 import type { Partition } from '../partition/partition.ts';
 import { fetchEntry, putCompaction } from './fetch-entry.ts';
 
-/** A follower in the ISR is beyond all compaction, so its responses have the state only while there is a hold. */
+/**
+ * A follower in the ISR is beyond all compaction, so its responses have the state only while there is a hold. A replica
+ * that compares itself gets it for every log, because it comes with the size that a new copy needs.
+ */
 export function evaluateCompaction(words: Int32Array, at: number, partition: Partition, { replicaId }: FetchReader) {
   const { log, replication, leadership } = partition;
-  if (!log.cleaner.mayBeCompacted || (replicaId < 0 && replicaId !== readerId.comparer)) return;
+  const isComparing = replicaId === readerId.comparer;
+  if (!isComparing && (replicaId < 0 || !log.cleaner.mayBeCompacted)) return;
   const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
   if (replicaId >= 0 && leadership?.isr.includes(replicaId) === false)
     replication.purgeHolds.fetched(replicaId, fetchOffset);
@@ -16,8 +20,7 @@ export function evaluateCompaction(words: Int32Array, at: number, partition: Par
     ? replication.purgeHolds.reportedOffset
     : Number.POSITIVE_INFINITY;
   const isHeld = Number.isFinite(retainedOffset);
-  const isComparing = replicaId === readerId.comparer;
-  if (isHeld || fetchOffset < log.cleaner.compactedOffset || (isComparing && log.cleaner.compactedOffset > 0)) {
+  if (isHeld || isComparing || fetchOffset < log.cleaner.compactedOffset) {
     putCompaction(words, at, {
       ...log.copies.sourceState,
       retainedOffset: isHeld ? retainedOffset : -1,

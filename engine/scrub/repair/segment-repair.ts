@@ -10,8 +10,7 @@ import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { writeInt32, writeInt64 } from '../../protocol/records/big-endian.ts';
 import { type Corruption, lostMarkerDetail } from '../../protocol/scrub-report.ts';
-import { checkSpace } from '../../replica/copying/copy-space.ts';
-import type { Partition } from '../../replica/partition/partition.ts';
+import { CopyReservation } from '../../replica/copying/copy-space.ts';
 import { resignDamaged } from '../../replica/partition/resignation.ts';
 import { correctedRange, maxCorrectedBytes } from './corrected-range.ts';
 import { emptyBatchFor, withRestoredHeader } from './made-batches.ts';
@@ -56,6 +55,7 @@ export class SegmentRepair {
   private readonly described: ScrubbedSegment;
   private readonly found: SegmentFindings;
   private readonly copies: ReplicaCopies;
+  private readonly reservation: CopyReservation;
 
   constructor(context: RepairContext, segment: Segment, described: ScrubbedSegment, found: SegmentFindings) {
     this.context = context;
@@ -63,9 +63,14 @@ export class SegmentRepair {
     this.described = described;
     this.found = found;
     this.copies = new ReplicaCopies(context);
+    this.reservation = new CopyReservation(context.partition.host, context.partition.disk!);
   }
 
-  async run(): Promise<void> {
+  run(): Promise<void> {
+    return this.repair().finally(() => this.reservation.release());
+  }
+
+  private async repair(): Promise<void> {
     const { corrupt, disputed, hasCorruptIndex } = this.found;
     for (const header of disputed) await this.resolveDispute(header);
     if (this.outcomes.length > 0) return;
@@ -226,7 +231,7 @@ export class SegmentRepair {
       (copy) => !isConsistent(copy, partition, this.found, copy.range.toBytes === this.segment.sizeBytes),
     );
     if (doubtful.length > 0) {
-      const fits = missing.length === 0 && (await hasSpace(partition, partition.log.sizeBytes));
+      const fits = missing.length === 0 && (await this.reserve(await this.sourceBytes()));
       if (fits && (await this.resign(partition.minInsyncReplicas))) return rebuilding();
       if (await this.correct(doubtful)) return;
       // While every replica is in sync, waiting cannot make room above min.insync.replicas.
@@ -330,13 +335,28 @@ export class SegmentRepair {
     return copies.map((copy) => ({ range: copy.range, batches: this.batchesFor(copy) }));
   }
 
+  /** The space stays reserved until this step ends. */
+  private reserve(bytes: number): Promise<boolean> {
+    return new Promise((done) => this.reservation.reserve(bytes, (verdict) => done(verdict === 'reserved')));
+  }
+
+  /** The size of the log from which this replica would be replicated again, or its own if no other tells its size. */
+  private async sourceBytes(): Promise<number> {
+    const { partition, replicaSet } = this.context;
+    const { host, leaderEpoch, log } = partition;
+    const { leader, isr } = replicaSet();
+    const source = [leader, ...isr].find((id) => id >= 0 && id !== host.replication.nodeId);
+    const compared = { partition, leaderEpoch, isCurrent: true };
+    const told = source === undefined ? undefined : await host.uncleanRecovery?.peers.sizeOf(source, compared);
+    return typeof told === 'number' ? told : log.sizeBytes;
+  }
+
   /** Seals the segment if necessary. Returns what prevents a rewrite, if anything. */
   private async prepareRewrite(addedBytes: number): Promise<string | null> {
-    const { partition, log } = this.context;
+    const { log } = this.context;
     const neededBytes = this.segment.sizeBytes + addedBytes;
     if (neededBytes > maxSegmentBytes) return 'the repaired segment would be too large';
-    if (!(await hasSpace(partition, neededBytes)))
-      return `${this.described.root} has no room for ${neededBytes} more bytes`;
+    if (!(await this.reserve(neededBytes))) return `${this.described.root} has no room for ${neededBytes} more bytes`;
     if (this.described.isFlushed) return null;
     await log.seal(this.segment);
     this.hasChanged = true;
@@ -416,8 +436,4 @@ function splitAtEpochs(
     firstOffset: start,
     nextOffset: starts[at + 1] ?? nextOffset,
   }));
-}
-
-function hasSpace({ host, disk }: Partition, bytes: number): Promise<boolean> {
-  return new Promise((resolve) => checkSpace(host, disk!, bytes, resolve));
 }

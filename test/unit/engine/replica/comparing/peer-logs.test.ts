@@ -10,7 +10,15 @@ import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 function comparedLog(index = 0, sizeBytes = 0, isCurrent = true): ComparedLog {
   const identity = { topic: 'orders', topicId: testTopicId, partition: index };
   const host = { replication: { nodeId: 1 } };
-  const partition = { identity, name: `orders-${index}`, host, log: { sizeBytes }, delays: null, validation: {} };
+  const partition = {
+    identity,
+    name: `orders-${index}`,
+    host,
+    hasLog: true,
+    log: { sizeBytes },
+    delays: null,
+    validation: {},
+  };
   return { partition, leaderEpoch: 9, isCurrent } as unknown as ComparedLog;
 }
 

@@ -2,11 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DirectoryHealth } from '#engine/base/directory-health.ts';
 import type { VolumeSpace } from '#engine/base/disk.ts';
-import { reserveCopy, trackCopy } from '#engine/replica/copying/copy-space.ts';
+import { reservationOf, trackNewCopy } from '#engine/replica/copying/old-copies.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 const page = 4096;
+const reserveCopy = (partition: Partition, bytes: number) =>
+  new Promise((done) => reservationOf(partition).reserve(bytes, done));
 const reserve = (partition: Partition) => reserveCopy(partition, 100 * page);
 
 /** Logs of 100 pages on one disk, which belong to these shards. A copy needs a tenth more. */
@@ -27,7 +29,7 @@ test('copies that do not fit together take turns, and one that has progressed ne
   const { logs, partitions } = logsWith(170);
   assert.deepEqual(await Promise.all(partitions.map(reserve)), ['reserved', 'busy', 'busy']);
   Object.assign(logs[0], { sizeBytes: 0, copies: { oldCopies: [{ sizeBytes: 100 * page }] } });
-  trackCopy(partitions[0]);
+  trackNewCopy(partitions[0]);
   assert.equal(await reserve(partitions[1]), 'busy');
   logs[0].sizeBytes = 60 * page;
   assert.equal(await reserve(partitions[1]), 'reserved');
@@ -36,9 +38,9 @@ test('copies that do not fit together take turns, and one that has progressed ne
 test('a copy that has ended, or was not begun, needs nothing', async () => {
   const { logs, partitions } = logsWith(120);
   assert.equal(await reserve(partitions[0]), 'reserved');
-  trackCopy(partitions[0]);
+  trackNewCopy(partitions[0]);
   Object.assign(logs[1], { sizeBytes: 0, copies: { oldCopies: [{ sizeBytes: 100 * page }] } });
-  trackCopy(partitions[1]);
+  trackNewCopy(partitions[1]);
   assert.equal(await reserve(partitions[2]), 'busy');
   logs[1].copies.oldCopies = [];
   assert.equal(await reserve(partitions[2]), 'reserved');
@@ -52,7 +54,7 @@ test('copies on different shards take turns', async () => {
   const { logs, partitions, clock } = logsWith(170, [0, 1]);
   assert.deepEqual(await Promise.all(partitions.map(reserve)), ['reserved', 'busy']);
   Object.assign(logs[0], { sizeBytes: 0, copies: { oldCopies: [{ sizeBytes: 100 * page }] } });
-  trackCopy(partitions[0]);
+  trackNewCopy(partitions[0]);
   clock.advance(1000);
   assert.equal(await reserve(partitions[1]), 'busy');
   logs[0].copies.oldCopies = [];
@@ -64,7 +66,7 @@ test('two partial copies that must start over do not wait for each other', async
   const { logs, partitions } = logsWith(170, [0, 0]);
   for (const [at, log] of logs.entries()) {
     log.copies.oldCopies = [{ sizeBytes: 300 * page }];
-    trackCopy(partitions[at]);
+    trackNewCopy(partitions[at]);
   }
   assert.deepEqual([await reserve(partitions[0]), await reserve(partitions[1])], ['busy', 'reserved']);
 });
@@ -73,7 +75,7 @@ test('a copy needs room for its source, however large its own log is', async () 
   const { logs, partitions } = logsWith(50);
   assert.equal(await reserveCopy(partitions[0], 30 * page), 'reserved');
   Object.assign(logs[0], { sizeBytes: 0, copies: { oldCopies: [{ sizeBytes: 100 * page }] } });
-  trackCopy(partitions[0]);
+  trackNewCopy(partitions[0]);
   assert.equal(await reserveCopy(partitions[1], 10 * page), 'reserved');
   assert.equal(await reserveCopy(partitions[2], 10 * page), 'busy');
 });

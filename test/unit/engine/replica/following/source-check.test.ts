@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { neverCompacted } from '#engine/protocol/compaction-state.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { PeerLogs } from '#engine/replica/comparing/peer-logs.ts';
 import { SourceCheck } from '#engine/replica/following/source-check.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 
@@ -10,7 +11,11 @@ function outcomeOf(code: number, { isThrottling = false, isCurrent = true } = {}
   const offsets = { logStartOffset: 0, logEndOffset: 10 };
   const log = { ...offsets, cleaner: { mayBeCompacted: true }, copies: { oldCopies: [], state: neverCompacted } };
   const follower = { partition: { log }, isCurrent, logStartOffset: 0, endOffset: 10, lastEpoch: 0 };
-  const peers = { probe: async () => ({ errorCode: code, diverging: null }), isThrottling: () => isThrottling };
+  const peers = {
+    probe: async () => ({ errorCode: code, diverging: null }),
+    isThrottling: () => isThrottling,
+    mustRetry: PeerLogs.prototype.mustRetry,
+  };
   return new SourceCheck(follower as never).beforeFetching(peers as never, 1);
 }
 

@@ -10,6 +10,7 @@ import {
   partitionMetadataFileName,
 } from '#engine/log/files/file-names.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { CopyReservation } from '#engine/replica/copying/copy-space.ts';
 import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import { oldRecords } from '../../../../support/samples/old-batches.ts';
 import { batchesOf } from '../../../../support/worlds/compaction-model.ts';
@@ -233,3 +234,31 @@ for (const isOpen of [true, false]) {
     assert.equal(segmentsIn(source)[0][1].length, sizeBytes);
   });
 }
+
+test('a move copies nothing until the whole log fits into its new directory', async () => {
+  const { cluster, partition, source, send, begin, moved, logged } = await start();
+  await send(10);
+  const { sizeBytes } = partition().log;
+  cluster.usableBytes = sizeBytes;
+  await begin();
+  await cluster.run(3 * moveLimits.retryMs, 50);
+  assert.equal(partition().logDirectory, source);
+  assert.equal(logged('is not moved until it fits').length, 1);
+  assert.partialDeepStrictEqual(logged('is not moved until it fits')[0].fields, { neededBytes: sizeBytes });
+  cluster.usableBytes = 2 * sizeBytes;
+  await moved();
+});
+
+test('a running move keeps other copies from the space that it has yet to write', async () => {
+  const { cluster, partition, target, send, begin, moved } = await start(slowly);
+  await send(20);
+  const { sizeBytes } = partition().log;
+  cluster.usableBytes = 1.5 * sizeBytes;
+  const { disk } = cluster.nodes.get(1)!.shards[0].replicas.directories[target];
+  const reserve = () => new Promise((done) => new CopyReservation(partition().host, disk).reserve(sizeBytes, done));
+  await begin();
+  await cluster.run(50);
+  assert.equal(await reserve(), 'busy');
+  await moved();
+  assert.equal(await reserve(), 'reserved');
+});

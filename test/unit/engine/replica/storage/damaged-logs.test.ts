@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { CopyReservation } from '#engine/replica/copying/copy-space.ts';
+import { resignDamaged } from '#engine/replica/partition/resignation.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
 
@@ -136,4 +138,29 @@ test('followers keep committed records that their leader has silently lost, even
   await cluster.run(2_500, 10);
   assert.deepEqual([logOn(2).logEndOffset, logOn(3).logEndOffset], [recordCount, recordCount]);
   assert.equal(cluster.logger.lines.filter(({ message }) => message.includes('refuses to truncate')).length, 2);
+});
+
+test("a damaged replica reserves the size of its leader's log until it is in sync again", async () => {
+  const cluster = await clusterWithRecords(3);
+  const [leader, damaged] = [1, 3].map((id) => cluster.nodes.get(id)!.partition(clusterTopic, 0));
+  cluster.usableBytes = 1;
+  resignDamaged(damaged);
+  for (let i = 0; i < recordCount; i++) await cluster.produceAndWait(1, 0, testBatch(), { acks: 1 });
+  cluster.controller.fence(3);
+  cluster.publish();
+  const waiting = () => cluster.logger.lines.find(({ message }) => message.includes('until a second copy fits'));
+  await cluster.until(() => waiting() !== undefined, 'the replica waits for room');
+  const { sizeBytes } = leader.log;
+  assert.ok(sizeBytes > damaged.log.sizeBytes);
+  assert.partialDeepStrictEqual(waiting()!.fields, { neededBytes: sizeBytes });
+  cluster.usableBytes = 1.5 * sizeBytes;
+  await cluster.until(() => segmentsOn(cluster, 3, `${directory}.`).length > 0, 'the damaged log is a stray log');
+  const reserve = () =>
+    new Promise((done) => new CopyReservation(damaged.host, damaged.disk!).reserve(1.4 * sizeBytes, done));
+  assert.equal(await reserve(), 'busy');
+  cluster.controller.unfence(3);
+  cluster.publish();
+  await cluster.until(() => cluster.state(0).isr.length === 3, 'the replica is in sync again');
+  await cluster.run(20);
+  assert.equal(await reserve(), 'lacking');
 });

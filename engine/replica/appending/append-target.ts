@@ -8,7 +8,7 @@ export interface AppendTarget {
   readonly hasLog: boolean;
   readonly log: PartitionLog;
   readonly leaderEpoch: number;
-  readonly hasOtherReplicas: boolean;
+  readonly readFailures: { suspect(offset: number): void };
   /**
    * The time, on the clock that all threads share, since which this object has observed every transaction marker.
    * Earlier markers have no known write time, because another leader or a shard that died wrote them, or the partition

@@ -10,7 +10,8 @@ export const tooManyProducers: ProduceDetail = {
 };
 
 export const uncertainProducer: ProduceDetail = {
-  message: "The producer's state is uncertain until the leader has repaired a corrupt batch.",
+  message:
+    "The producer's state is uncertain until a corrupt batch is repaired or given up. `millrace scrub status` shows it.",
   recordErrors: [],
 };
 

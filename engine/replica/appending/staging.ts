@@ -1,17 +1,16 @@
 import { readProducerKey } from '../../log/producers/producer-key.ts';
-import type { ProducerVerdict } from '../../log/producers/producer-state.ts';
+import type { ProducerState, ProducerVerdict } from '../../log/producers/producer-state.ts';
 import { assignOffsets } from '../../log/validation/assign-offsets.ts';
 import { batchLayout } from '../../protocol/batch-layout.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ProduceDetail } from '../../protocol/produce-entry.ts';
 import { batchIsTransactional } from '../../protocol/records/batch-view.ts';
 import type { ReplicaHost } from '../common/host.ts';
-import { type Append, isMarker } from './append.ts';
+import { type Append, isMarker, producerOf } from './append.ts';
 import type { AppendTarget } from './append-target.ts';
 import { resetInlineBudget, result } from './inline-validation.ts';
 import { tooManyProducers, uncertainProducer, verdictCode } from './producer-errors.ts';
 import { mayOvertakeLostBatch, RejectedProducers } from './rejected-producers.ts';
-import { RepairWait } from './repair-wait.ts';
 
 /** Checks validated batches against the state of their producers, and gathers the accepted ones for the turn's write. */
 export class Staging {
@@ -20,7 +19,6 @@ export class Staging {
   /** Holds back the batch and the later ones of its producer, and calls `searchOriginal` for it. */
   private readonly awaitSearch: (retry: Append) => void;
   readonly refusedProducers: RejectedProducers;
-  private repairWait: RepairWait | undefined = undefined;
   /** The batches of this turn, until they are submitted. */
   private staged: Append[] | undefined = undefined;
 
@@ -58,6 +56,10 @@ export class Staging {
       else this.respondTo(append, verdict);
       return;
     }
+    if (log.producers.hasSkippedBatches && isUncertain(log.producers, append, verdict)) {
+      this.refuseUntilRepaired(append);
+      return;
+    }
     if (append.origin === 'client' && this.refusedProducers.holdsBack(append, log.producers)) {
       append.fail(errorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
       return;
@@ -87,18 +89,15 @@ export class Staging {
 
   private respondTo(append: Append, verdict: Exclude<ProducerVerdict, 'ok'>): void {
     if (verdict === 'too-many-producers') this.rejectWithCode(append, verdictCode[verdict], tooManyProducers);
-    else if (this.awaitsRepair(verdict)) this.rejectWithCode(append, errorCode.NOT_ENOUGH_REPLICAS, uncertainProducer);
+    else if (isUncertain(this.target.log.producers, append, verdict)) this.refuseUntilRepaired(append);
     else if (verdict === 'duplicate') this.respondToDuplicate(append);
     else append.fail(verdictCode[verdict]);
   }
 
-  private awaitsRepair(verdict: ProducerVerdict): boolean {
-    const { log, hasOtherReplicas, leaderEpoch } = this.target;
-    const { hasSkippedBatches, skippedEndOffset, duplicateBaseOffset } = log.producers;
-    const hasIntactOriginal = verdict === 'duplicate' && duplicateBaseOffset >= skippedEndOffset;
-    if (!hasSkippedBatches || hasIntactOriginal || !hasOtherReplicas) return false;
-    this.repairWait ??= new RepairWait(this.host.clock);
-    return this.repairWait.isPending(leaderEpoch);
+  /** The last repair may have ended without restoring the producers, so every refusal asks for another one. */
+  private refuseUntilRepaired(append: Append): void {
+    this.target.readFailures.suspect(this.target.log.producers.skippedEndOffset - 1);
+    this.rejectWithCode(append, errorCode.NOT_ENOUGH_REPLICAS, uncertainProducer);
   }
 
   /** Checks a batch again after its producer's earlier batches were read from the log, and responds to it. */
@@ -165,4 +164,17 @@ export class Staging {
     this.refusedProducers.refused(append, code, this.target.hasLog ? this.target.log.producers : null);
     append.fail(code, detail);
   }
+}
+
+/**
+ * Whether corrupt batches, which the replay has skipped, may have changed the verdict. A batch that seems new may be the
+ * retry of one of them, and one that seems out of order or fenced may follow one.
+ */
+function isUncertain(producers: Readonly<ProducerState>, append: Append, verdict: ProducerVerdict): boolean {
+  const { hasSkippedBatches, skippedEndOffset } = producers;
+  // Only a client's batches have sequence numbers, and only those of an idempotent producer.
+  if (!hasSkippedBatches || producerOf(append) < 0 || (verdict === 'ok' && append.origin !== 'client')) return false;
+  if (verdict === 'duplicate') return producers.duplicateBaseOffset < skippedEndOffset;
+  const lastOffset = producers.entryOf(producerOf(append))?.lastOffset ?? -1;
+  return verdict === 'out-of-order-sequence-number' || lastOffset < skippedEndOffset;
 }

@@ -9,7 +9,7 @@ import {
   type VerifySegment,
 } from '../../log/scrub/verification.ts';
 import { damagedGaps } from './gap-check.ts';
-import { restoreProducers } from './repaired-producers.ts';
+import { resignIfUncertain, restoreProducers } from './repaired-producers.ts';
 import { type RepairContext, type RepairOutcome, SegmentRepair } from './segment-repair.ts';
 
 /** A segment may need its ranges overwritten, its headers restored, sealing and a rewrite, each followed by a check. */
@@ -25,11 +25,12 @@ export function repairLog(options: LogRepairOptions, offsets: readonly number[] 
   return options.log.hold(async () => {
     const first = await repairSegments(options, offsets);
     const hasNewProducers = await restoreProducers(options, first.outcomes);
-    if (!first.hasNewTransactions && !hasNewProducers) return first.outcomes;
+    if (!first.hasNewTransactions && !hasNewProducers) return resignIfUncertain(options, first.outcomes);
     // Transaction indexes can be verified only from the start of the log. That also finds again what is unresolved.
     const { outcomes } = await repairSegments(options, null);
     await restoreProducers(options, outcomes);
-    return [...first.outcomes.filter(({ state }) => state !== 'pending' && state !== 'lost'), ...outcomes];
+    const resolved = first.outcomes.filter(({ state }) => state !== 'pending' && state !== 'lost');
+    return resignIfUncertain(options, [...resolved, ...outcomes]);
   });
 }
 

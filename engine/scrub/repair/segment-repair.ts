@@ -11,7 +11,6 @@ import * as view from '../../protocol/records/batch-view.ts';
 import { writeInt32, writeInt64 } from '../../protocol/records/big-endian.ts';
 import { type Corruption, lostMarkerDetail } from '../../protocol/scrub-report.ts';
 import { CopyReservation } from '../../replica/copying/copy-space.ts';
-import { resignDamaged } from '../../replica/partition/resignation.ts';
 import { correctedRange, maxCorrectedBytes } from './corrected-range.ts';
 import { emptyBatchFor, withRestoredHeader } from './made-batches.ts';
 import {
@@ -23,9 +22,10 @@ import {
   type RangeCopy,
 } from './range-copy.ts';
 import { type CopySources, ReplicaCopies } from './replica-copies.ts';
+import { resign } from './resign.ts';
 import { keepsOutcomes } from './transaction-outcomes.ts';
 
-const rebuildingText = 'the replica is replicated again from a verified one';
+export const rebuildingText = 'the replica is replicated again from a verified one';
 const overlapText =
   'two segments overlap, as after a copy without --delete; stop the broker and remove the file that the original lacks, or let `millrace scrub accept-loss` discard the end of the earlier segment';
 /** A position in an index is an int32. */
@@ -173,7 +173,7 @@ export class SegmentRepair {
     const { baseOffset: firstOffset, nextOffset } = this.described;
     const range = { firstOffset, nextOffset };
     if (!(await this.context.log.hasFile(this.segment, null))) {
-      if (await this.resign(1)) this.report(range, 'rebuilding', rebuildingText);
+      if (await resign(this.context, this.copies, 1)) this.report(range, 'rebuilding', rebuildingText);
       else this.report(range, 'pending', 'the directory of the log is missing');
       return true;
     }
@@ -219,23 +219,24 @@ export class SegmentRepair {
     const missing = copies.flatMap((copy) => copy.missing);
     // Followers cannot replicate past a corrupt uncommitted batch, but they have all committed records.
     const isUncommitted = missing.some(({ firstOffset }) => firstOffset >= partition.log.highWatermark);
-    if (isUncommitted && (await this.resign(1))) return rebuilding();
+    if (isUncommitted && (await resign(this.context, this.copies, 1))) return rebuilding();
     if (missing.length > 0 && this.copies.unavailable.size > 0) return reportAll('pending', this.unavailableText);
     if (this.followLogStart(copies)) return;
     // The offsets that no replica can read may be ones that compaction had removed here.
     if (missing.length > 0 && partition.logConfig.cleanupCompact && (await this.correct(copies))) return;
     if (!missing.every((range) => this.isLossAccepted(range)))
       return this.reportLost(copies, 'no replica has an intact copy');
-    const yieldLeadership = async () => partition.role === 'leader' && missing.length === 0 && this.resign(1);
+    const yieldLeadership = async () =>
+      partition.role === 'leader' && missing.length === 0 && resign(this.context, this.copies, 1);
     const doubtful = copies.filter(
       (copy) => !isConsistent(copy, partition, this.found, copy.range.toBytes === this.segment.sizeBytes),
     );
     if (doubtful.length > 0) {
       const fits = missing.length === 0 && (await this.reserve(await this.sourceBytes()));
-      if (fits && (await this.resign(partition.minInsyncReplicas))) return rebuilding();
+      if (fits && (await resign(this.context, this.copies, partition.minInsyncReplicas))) return rebuilding();
       if (await this.correct(doubtful)) return;
       // While every replica is in sync, waiting cannot make room above min.insync.replicas.
-      const mayLeaveIsr = fits && (await this.resign(Math.max(1, this.copies.others.length)));
+      const mayLeaveIsr = fits && (await resign(this.context, this.copies, Math.max(1, this.copies.others.length)));
       if (mayLeaveIsr || (await yieldLeadership())) return rebuilding();
       if (this.copies.unavailable.size > 0) return reportAll('pending', this.unavailableText);
       if (doubtful.some((copy) => mayExposeAborted(copy, partition)))
@@ -392,25 +393,6 @@ export class SegmentRepair {
     if (endOffset < range.nextOffset && range.toBytes === this.segment.sizeBytes) {
       yield empty({ firstOffset: range.nextOffset - 1, nextOffset: range.nextOffset });
     }
-  }
-
-  /**
-   * Takes the replica offline, to be replicated again, if at least `minOthers` stay in the ISR and its next leader is
-   * verified to have all committed records. A leader needs only one such successor: if a corrupt one is elected, that
-   * one repairs itself or resigns in turn.
-   */
-  private async resign(minOthers: number): Promise<boolean> {
-    const { partition, replicaSet } = this.context;
-    const { moves, replication } = partition.host;
-    const { leader, isr } = replicaSet();
-    const others = isr.filter((id) => id !== replication.nodeId);
-    if (leader < 0 || others.length < minOthers || !moves.areDirectoriesAssigned()) return false;
-    if (!(await this.copies.isAnyWhole(leader === replication.nodeId ? others : [leader]))) return false;
-    const now = replicaSet();
-    const isSame = now.leader === leader && now.isr.join() === isr.join() && partition.leadership?.isChanging !== true;
-    if (!isSame || !partition.isOnline) throw new LogError('gone', 'the ISR has changed');
-    resignDamaged(partition);
-    return true;
   }
 }
 

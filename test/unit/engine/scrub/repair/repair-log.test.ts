@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
+import { clusterTopic } from '../../../../support/worlds/replica-cluster.ts';
 import { findingsOf, ScrubbedCluster } from '../../../../support/worlds/scrubbed-cluster.ts';
 
 /** Writes more than a segment holds. */
@@ -41,8 +42,54 @@ test('a leader that was opened with a corrupt batch recognizes its retry after t
   const log = await reopenWithCorrupt(world, 1);
   assert.equal(log.producers.size, 0);
   const endOffset = log.logEndOffset;
+  assert.deepEqual([(await send())?.errorCode, log.logEndOffset], [errorCode.NOT_ENOUGH_REPLICAS, endOffset]);
   await repairFromFollower(world, 1);
   assert.deepEqual([await send(), log.logEndOffset], [{ errorCode: 0, baseOffset: 1 }, endOffset]);
+});
+
+/** Sends the first batch of a producer until it is acknowledged. */
+async function retryUntilAcknowledged({ cluster }: ScrubbedCluster): Promise<number> {
+  const batch = testBatch({ producerId: 7n, producerEpoch: 0, baseSequence: 0, timestampMs: cluster.clock.wallMs() });
+  for (let round = 0; ; round++) {
+    const { leader } = cluster.state(0);
+    const produced = await cluster.produceAndWait(leader, 0, batch, { client: cluster.newClient(leader), acks: 1 });
+    if (produced?.errorCode === 0) return produced.baseOffset;
+    assert.ok(round < 100, `the producer still gets the error ${produced?.errorCode}`);
+    await cluster.run(200, 10);
+  }
+}
+
+test('a refused producer has its state restored, although an earlier repair has left nothing to repair', async () => {
+  const world = await ScrubbedCluster.start({ nodes: 1 });
+  assert.equal(await retryUntilAcknowledged(world), 0);
+  (await world.replica(1)).log.producers.skipUntil(1);
+  assert.equal(await retryUntilAcknowledged(world), 0);
+});
+
+test('a leader that cannot restore its producers resigns if another replica is in sync', async (t) => {
+  const world = await ScrubbedCluster.start({ nodes: 2 });
+  await world.allowRebuilds();
+  assert.equal(await retryUntilAcknowledged(world), 0);
+  await world.replicated();
+  const leader = await world.replica(1);
+  leader.log.producers.skipUntil(1);
+  t.mock.method(leader, 'hold', () => false);
+  assert.equal(await retryUntilAcknowledged(world), 0);
+  assert.deepEqual([leader.isDamaged, world.cluster.state(0).leader], [true, 2]);
+});
+
+test('a sole replica accepts producers again once the loss of its corrupt batch is accepted', async () => {
+  const world = await ScrubbedCluster.start({ nodes: 1 });
+  await fillSegment(world);
+  const { path, at, length } = world.batches(1)[1];
+  await world.restartWith(1, (files) => {
+    files[path] = Uint8Array.from(files[path]).fill(0, at, at + length);
+    for (const name of Object.keys(files)) if (name.endsWith('.snapshot')) delete files[name];
+  });
+  const { producers, logEndOffset } = (await world.replica(1)).log;
+  assert.deepEqual([await world.scrub(1), producers.hasSkippedBatches], [['1-1 lost'], true]);
+  await world.ask(1, { acceptLoss: { topic: clusterTopic, partition: 0, firstOffset: 1, lastOffset: 1 } });
+  assert.equal(await retryUntilAcknowledged(world), logEndOffset);
 });
 
 for (const kind of ['commit', 'abort'] as const) {

@@ -3,8 +3,7 @@ import { test } from 'node:test';
 import { ProducerState } from '#engine/log/producers/producer-state.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { Append } from '#engine/replica/appending/append.ts';
-import { maxRepairWaitMs, RepairWait } from '#engine/replica/appending/repair-wait.ts';
-import { ManualClock, testBatch } from '../../../../support/worlds/log-fixture.ts';
+import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
 
 const { NOT_ENOUGH_REPLICAS: retry, OUT_OF_ORDER_SEQUENCE_NUMBER: outOfOrder } = errorCode;
@@ -13,13 +12,15 @@ const { NOT_ENOUGH_REPLICAS: retry, OUT_OF_ORDER_SEQUENCE_NUMBER: outOfOrder } =
 async function startLeader(nodes = 2) {
   const cluster = await ReplicaCluster.start({ seed: 1, nodes, partitions: 1, checksFetches: false });
   const { leader } = cluster.state(0);
-  const send = async (baseSequence: number, producerEpoch = 1) => {
-    const batch = testBatch({ producerId: 1n, producerEpoch, baseSequence, timestampMs: cluster.clock.wallMs() });
+  const send = async (baseSequence: number, producerEpoch = 1, producerId = 1n) => {
+    const batch = testBatch({ producerId, producerEpoch, baseSequence, timestampMs: cluster.clock.wallMs() });
     return (await cluster.produceAndWait(leader, 0, batch, { acks: -1 }))?.errorCode;
   };
   assert.equal(await send(0), 0);
-  const skipUntil = (offset: number) =>
-    cluster.nodes.get(leader)!.partition(clusterTopic, 0).log.producers.skipUntil(offset);
+  const partition = cluster.nodes.get(leader)!.partition(clusterTopic, 0);
+  // The log is intact, so a repair would restore its producers at once.
+  partition.readFailures.suspect = () => true;
+  const skipUntil = (offset: number) => partition.log.producers.skipUntil(offset);
   return { send, skipUntil };
 }
 
@@ -30,7 +31,6 @@ test('a batch that the producer state rejects is to be retried while the replay 
   assert.deepEqual(await rejected(), usual);
   skipUntil(1);
   assert.deepEqual(await rejected(), [retry, retry, retry]);
-  assert.deepEqual([await send(1), await send(1), await send(5)], [0, 0, retry]);
   skipUntil(0);
   assert.deepEqual(await rejected(), usual);
 });
@@ -44,20 +44,19 @@ test('a batch beyond the limit of producers names that limit, also while a repai
   assert.match(fail.mock.calls[0].arguments[1]?.message ?? '', /too many recent producers/);
 });
 
-test('a sole replica has no copy to wait for', async () => {
-  const { send, skipUntil } = await startLeader(1);
-  skipUntil(1);
-  assert.equal(await send(5), outOfOrder);
-});
+for (const nodes of [1, 2]) {
+  test(`a batch that may be the retry of a skipped one is refused, with ${nodes} replicas`, async () => {
+    const { send, skipUntil } = await startLeader(nodes);
+    skipUntil(1);
+    assert.deepEqual([await send(1), await send(0, 0, 2n), await send(5)], [retry, retry, retry]);
+    assert.equal(await send(-1, -1, -1n), 0, 'a producer that is not idempotent has no state');
+  });
+}
 
-test('the wait for a repair ends, and begins again in the next leader epoch', () => {
-  const clock = new ManualClock();
-  const wait = new RepairWait(clock);
-  const isPendingAfter = (ms: number, leaderEpoch: number): boolean => {
-    clock.advance(ms);
-    return wait.isPending(leaderEpoch);
-  };
-  assert.equal(isPendingAfter(2 * maxRepairWaitMs, 0), true);
-  assert.deepEqual([isPendingAfter(maxRepairWaitMs - 1, 0), isPendingAfter(1, 0)], [true, false]);
-  assert.equal(isPendingAfter(0, 1), true);
+test('a producer with an intact batch after the skipped ones goes on', async () => {
+  const { send, skipUntil } = await startLeader();
+  assert.equal(await send(1), 0);
+  skipUntil(1);
+  const codes = [await send(2), await send(2), await send(3, 0), await send(5)];
+  assert.deepEqual(codes, [0, 0, errorCode.INVALID_PRODUCER_EPOCH, retry]);
 });

@@ -4,7 +4,7 @@ import type { AlterScrubRequest, ScrubStatus } from '#engine/protocol/scrub-repo
 import type { Client } from './client.ts';
 import { throwIfError } from './errors.ts';
 
-/** Accepting a loss rewrites a segment, and may wait for another repair. */
+/** Accepting a loss rewrites a segment, and may wait for another repair. A stray log can have many files. */
 const acceptTimeoutMs = 600_000;
 
 /** Returns null for Apache Kafka. Throws KafkaError or NoResponse. */
@@ -14,7 +14,8 @@ export async function askScrubber(
   alterScrub?: AlterScrubRequest,
 ): Promise<ScrubStatus | null> {
   const request = { topics: [], ...(alterScrub ? { alterScrub } : { describeScrub: true as const }) };
-  const options = { node, isRepeatable: true, ...(alterScrub?.acceptLoss && { timeoutMs: acceptTimeoutMs }) };
+  const isSlow = alterScrub?.acceptLoss !== undefined || alterScrub?.removeStrayLogs !== undefined;
+  const options = { node, isRepeatable: true, ...(isSlow && { timeoutMs: acceptTimeoutMs }) };
   const response = await client.call(alterScrub ? privateApiKey.AlterScrub : apiKey.DescribeLogDirs, request, options);
   throwIfError(response.errorCode, `the scrubber of broker ${node}`);
   return response.scrub ?? null;

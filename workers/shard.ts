@@ -54,6 +54,7 @@ import { recordWalk } from '#native/record-walk.ts';
 import manifest from '#package.json' with { type: 'json' };
 import { BackgroundPool } from './background.ts';
 import { controlCodec } from './control-codec.ts';
+import { directoryChangedMs } from './directory-changed.ts';
 import { mirrorThreadCalls } from './mirror-services.ts';
 import { ClientPatterns } from './patterns.ts';
 import { ScrubThread } from './scrub-thread.ts';
@@ -226,6 +227,7 @@ class ShardThread {
       },
       assignPartitions: (assignor, task) => this.jobs.assignPartitions(assignor, task),
       assignTasks: (input) => this.jobs.assignTasks(input),
+      directoryChangedMs,
       verifySegment: this.scrubThread.verify,
       random: new SystemRandom(),
       logger,

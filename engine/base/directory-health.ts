@@ -28,6 +28,7 @@ const word = {
   noSpaceChecks: 9,
   isClosing: 10,
   hasLackedDescriptors: 11,
+  strayCount: 12,
 } as const;
 /** The header has its own cache line, and so do each thread's cells. */
 const strideWords = 16;
@@ -94,6 +95,15 @@ export class DirectoryHealth {
   /** Returns true only for the first caller on any thread, which tells the operator. */
   noteNoDescriptors(): boolean {
     return Atomics.exchange(this.words, word.hasLackedDescriptors, 1) === 0;
+  }
+
+  /** Changes when a stray log is added, so that a listing of the directory can be used until then. */
+  get strayCount(): number {
+    return Atomics.load(this.words, word.strayCount);
+  }
+
+  strayAdded(): void {
+    Atomics.add(this.words, word.strayCount, 1);
   }
 
   get condition(): number {

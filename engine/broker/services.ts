@@ -17,6 +17,7 @@ import type { MirrorThreadCalls } from '../protocol/mirror-report.ts';
 import type { Reader } from '../protocol/reader.ts';
 import type { AlterScrubRequest, ScrubStatus } from '../protocol/scrub-report.ts';
 import type { ShareStateService } from '../protocol/share-state.ts';
+import type { StrayLogQuery, StrayLogReport } from '../protocol/stray-report.ts';
 import type { Init } from '../protocol/types.ts';
 import type { Writer } from '../protocol/writer.ts';
 import type { Authorizer } from '../security/authorizer.ts';
@@ -101,6 +102,8 @@ export interface BrokerServices {
   ): { cancel(): void };
   /** There is no status if the scrubber, or the log that the request names, is not available. */
   askScrubber(request: AlterScrubRequest, onResponse: (status: ScrubStatus | null | undefined) => void): void;
+  /** There is no report while the broker is starting. */
+  describeStrayLogs(query: StrayLogQuery, onResponse: (report: StrayLogReport | null | undefined) => void): void;
   askStrayLogs(request: FetchStrayRequest, onResponse: (response: FetchStrayResponse | undefined) => void): void;
   /** Creates an internal topic. Calls back with the error code, which is 0 if the topic already exists. */
   createInternalTopic(topic: InternalTopic, request: Request, created: (errorCode: number) => void): void;

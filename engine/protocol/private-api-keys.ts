@@ -17,6 +17,7 @@ export const privateMetricKey = {
   AlterScrub: 111,
   DescribeScrub: 112,
   FetchStray: 113,
+  DescribeStrayLogs: 114,
 } as const;
 
 /**

@@ -1,6 +1,7 @@
 /** The messages of the private APIs DescribeScrub and AlterScrub (docs/decisions/0056). */
 import * as v from 'valibot';
 import * as shape from '../base/json-shapes.ts';
+import { type StrayLogName, type StrayLogRemoval, strayLogNamesShape, strayLogRemovalShape } from './stray-report.ts';
 
 /**
  * - repaired: the replica has the records again.
@@ -61,6 +62,8 @@ export interface ScrubStatus {
   readonly corruptions: readonly Corruption[];
   /** Absent if no partition waits. */
   readonly waits?: ReplicaWaits | undefined;
+  /** One for each of the request's `removeStrayLogs`. */
+  readonly strayLogRemovals?: readonly StrayLogRemoval[] | undefined;
 }
 
 export interface AlterScrubRequest {
@@ -70,6 +73,8 @@ export interface AlterScrubRequest {
   readonly acceptLoss?: PartitionOffsets | undefined;
   /** Lets all partitions that wait for absent replicas go on without them. */
   readonly endWaits?: boolean | undefined;
+  /** Deletes those of these stray logs that no replica needs. */
+  readonly removeStrayLogs?: readonly StrayLogName[] | undefined;
 }
 
 const offsetFields = {
@@ -92,6 +97,7 @@ export const alterScrubRequestShape = shape.fields<AlterScrubRequest>({
   ),
   acceptLoss: v.optional(shape.fields<PartitionOffsets>(offsetFields)),
   endWaits: v.optional(v.boolean()),
+  removeStrayLogs: v.optional(strayLogNamesShape),
 });
 
 export const scrubStatusShape = shape.fields<ScrubStatus>({
@@ -118,6 +124,7 @@ export const scrubStatusShape = shape.fields<ScrubStatus>({
       partitions: v.array(v.string()),
     }),
   ),
+  strayLogRemovals: v.optional(v.array(strayLogRemovalShape)),
 });
 
 /** The explanation for a lost offset range that an operator cannot discard. */

@@ -40,10 +40,16 @@ export interface RepairLogRequest extends PartitionItem {
   readonly acceptedLoss: OffsetSpan | null;
 }
 
-export type ReplicaScrubRequest = DescribeSegmentsRequest | RepairLogRequest;
+export interface ListOwnStraysRequest extends PartitionItem {
+  readonly kind: 'listOwnStrays';
+}
+
+export type ReplicaScrubRequest = DescribeSegmentsRequest | RepairLogRequest | ListOwnStraysRequest;
 export type ReplicaScrubResponse<Request> = Request extends RepairLogRequest
   ? readonly RepairOutcome[]
-  : readonly ScrubbedSegment[];
+  : Request extends ListOwnStraysRequest
+    ? readonly string[]
+    : readonly ScrubbedSegment[];
 
 /** Sends a Fetch request to another broker. The response is null if the request fails, and is only valid in the callback. */
 type SendFetch = (node: number, request: Init<FetchRequest>, done: (response: FetchResponse | null) => void) => void;
@@ -71,6 +77,13 @@ export class ReplicaScrubs {
       const log = partition.log.repair;
       return log.segmentsFrom(request.fromOffset, segmentsPerResponse).map((segment) => log.describe(segment));
     });
+  }
+
+  /** The IDs of the stray logs that the replica deletes or gives up by itself. */
+  listOwnStrays(request: ListOwnStraysRequest): Promise<string[] | null> {
+    return this.visit(request, async ({ log }) =>
+      [...log.copies.oldCopies, ...log.evidence.recoveredStrays].map(({ id }) => id),
+    );
   }
 
   repair({

@@ -1,10 +1,13 @@
 import type { Disk } from '../base/disk.ts';
 import type { AlterScrubRequest, Corruption, ScrubStatus } from '../protocol/scrub-report.ts';
+import type { StrayLogQuery, StrayLogReport } from '../protocol/stray-report.ts';
 import { BrokerWaits } from './broker-waits.ts';
 import type { LogName } from './local-logs.ts';
+import { neededBecause, type StrayUsers } from './needed-strays.ts';
 import { RepairQueue } from './repair-queue.ts';
 import { readCheckpoint, type ScrubCheckpoint, writeCheckpoint } from './scrub-checkpoint.ts';
 import { type ScrubParts, type ScrubPlan, ScrubRun } from './scrub-run.ts';
+import { StrayInventory, type StrayInventoryOptions } from './stray-inventory.ts';
 
 /** A broker that has just started is busy with recovery and with catching up. */
 const startDelayMs = 600_000;
@@ -12,7 +15,10 @@ const checkpointIntervalMs = 60_000;
 const maxReported = 100;
 const maxStored = 1000;
 
-export interface ScrubberOptions extends ScrubParts {
+export interface ScrubberOptions
+  extends ScrubParts,
+    Pick<StrayUsers, 'nodeId' | 'metadata' | 'isUnfenced'>,
+    Pick<StrayInventoryOptions, 'changedMs'> {
   readonly config: { number(name: string): number };
   readonly disks: readonly Disk[];
   /** Lets the partitions of a shard go on without the absent replicas that they wait for. */
@@ -30,6 +36,7 @@ export class Scrubber {
   readonly waits: BrokerWaits;
   private readonly options: ScrubberOptions;
   private readonly repairs: RepairQueue;
+  private readonly strays: StrayInventory;
   private checkpoint: ScrubCheckpoint = { startedMs: -1, completedMs: -1, position: null, unresolved: [] };
   private run: ScrubRun | null = null;
   private readonly createdMs: number;
@@ -50,6 +57,12 @@ export class Scrubber {
       bytesPerSecond: () => repairBytesPerSecond(options.config),
       changed: () => this.saveWithin(0),
     });
+    const awaitsRepair = ({ topic, partition }: LogName) =>
+      this.repairs.unresolved.some(
+        (each) => each.state === 'pending' && each.topic === topic && each.partition === partition,
+      );
+    const users = { ...options, awaitsRepair };
+    this.strays = new StrayInventory({ ...options, neededBecause: (disk, name) => neededBecause(users, disk, name) });
   }
 
   /** Called once the broker's logs have been located. */
@@ -96,11 +109,19 @@ export class Scrubber {
   }
 
   abandoned({ topic, partition, firstOffset, lastOffset, state, detail }: Corruption): void {
+    // The records that were given up are in a new stray log.
+    for (const disk of this.options.disks) disk.health?.strayAdded();
     this.repairs.abandoned({ topic, partition, firstOffset, lastOffset, state, detail });
   }
 
+  /** Null: the broker is starting, and may still mark logs as stray. */
+  async describeStrays(query: StrayLogQuery): Promise<StrayLogReport | null> {
+    await this.loading;
+    return this.isReady ? this.strays.describe(query) : null;
+  }
+
   /** Null: the broker is starting, or the log whose loss is accepted is not available. */
-  async respond({ start, acceptLoss, endWaits }: AlterScrubRequest): Promise<ScrubStatus | null> {
+  async respond({ start, acceptLoss, endWaits, removeStrayLogs }: AlterScrubRequest): Promise<ScrubStatus | null> {
     await this.loading;
     if (!this.isReady) return null;
     if (start !== undefined && this.running?.isRequested !== true) {
@@ -115,6 +136,7 @@ export class Scrubber {
       if (!(await this.repairs.repair(acceptLoss, [firstOffset], 0, { firstOffset, nextOffset: lastOffset + 1 })))
         return null;
     }
+    const strayLogRemovals = removeStrayLogs && (await this.strays.remove(removeStrayLogs));
     const { unresolved, resolved } = this.repairs;
     return {
       pass: this.run && { ...this.run.progress },
@@ -122,6 +144,7 @@ export class Scrubber {
       unresolvedCount: unresolved.length,
       corruptions: [...unresolved.slice(0, maxReported), ...resolved],
       ...(this.waits.total.count > 0 && { waits: this.waits.total }),
+      ...(strayLogRemovals && { strayLogRemovals }),
     };
   }
 

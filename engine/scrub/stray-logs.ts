@@ -3,6 +3,7 @@
  * indexes and with damage of their own, and nothing in them is changed.
  */
 
+import type { TopicId } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
 import { type DirectoryEntry, type Disk, DiskError } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
@@ -122,15 +123,24 @@ async function strayDirectories(disk: Disk, { topic, partition, topicId }: Fetch
     if (!isDirectory || !name.endsWith('-stray')) continue;
     if (name !== strayDirectoryName(topic, partition, name.slice(name.lastIndexOf('.') + 1, -'-stray'.length)))
       continue;
-    const path = `${name}/${partitionMetadataFileName}`;
-    const bytes = await promised<Uint8Array>((done) =>
-      disk.readFile(path, partitionMetadataMaxBytes, (error, read) =>
-        error !== null && isUnusableFile(error) ? done(null, noBytes) : done(error, read),
-      ),
-    );
+    const bytes = await partitionMetadataOf(disk, name);
     if (parsePartitionMetadata(bytes)?.topicId === topicId || hasFlippedBit(bytes, topicId)) directories.push(name);
   }
   return directories;
+}
+
+/** Undefined if the stray log does not say which topic it belongs to. */
+export async function strayTopicId(disk: Disk, name: string): Promise<TopicId | undefined> {
+  return parsePartitionMetadata(await partitionMetadataOf(disk, name))?.topicId;
+}
+
+function partitionMetadataOf(disk: Disk, name: string): Promise<Uint8Array> {
+  const path = `${name}/${partitionMetadataFileName}`;
+  return promised<Uint8Array>((done) =>
+    disk.readFile(path, partitionMetadataMaxBytes, (error, read) =>
+      error !== null && isUnusableFile(error) ? done(null, noBytes) : done(error, read),
+    ),
+  );
 }
 
 /** Describes the segment that would contain `offset`. Whatever follows its last batch counts as corrupt, not as a gap. */

@@ -14,6 +14,7 @@ import {
   type Corruption,
   type ReplicaWaits,
 } from '../protocol/scrub-report.ts';
+import type { StrayLogQuery } from '../protocol/stray-report.ts';
 import type { UncleanRecovery } from '../replica/recovery/unclean-recovery.ts';
 import { type AskShard, LocalLogs, type LogName } from '../scrub/local-logs.ts';
 import { type ReplicaScrubRequest, ReplicaScrubs } from '../scrub/replica-scrubs.ts';
@@ -40,6 +41,7 @@ export type ScrubRequest =
   | ReplicaScrubRequest
   | ({ readonly kind: 'scrub' } & AlterScrubRequest)
   | ({ readonly kind: 'readStray' } & FetchStrayRequest)
+  | ({ readonly kind: 'describeStrays' } & StrayLogQuery)
   | ({ readonly kind: 'suspectLog'; readonly offset: number } & LogName)
   | ({ readonly kind: 'abandoned' } & Corruption)
   | { readonly kind: 'waits'; readonly shard: number; readonly waits: ReplicaWaits }
@@ -52,6 +54,8 @@ const scrubKinds: ReadonlySet<string> = new Set<ScrubRequest['kind']>([
   'waits',
   'endWaits',
   'readStray',
+  'describeStrays',
+  'listOwnStrays',
   'describeSegments',
   'repairLog',
 ]);
@@ -74,7 +78,7 @@ export class ShardScrubbing {
   /** See `ReplicaHost.mayVerify`. */
   readonly mayVerify: (bytes: number) => boolean;
 
-  constructor({ shard, start, environment, metrics }: CoordinatorParts) {
+  constructor({ shard, start, environment, metrics, cluster }: CoordinatorParts) {
     const { clock, checksum, fatal } = environment;
     const { replicas, slices, config, requests } = shard;
     const disks = environment.directories.map(({ disk }) => disk);
@@ -119,7 +123,25 @@ export class ShardScrubbing {
     const logger = loggerOf(environment.logger, 'org.apache.kafka.storage.internals.log');
     const endWaits = (owner: number): Promise<unknown> =>
       new Promise((resolve) => requests.ask(owner, { kind: 'endWaits' }, resolve));
-    this.scrubber = new Scrubber({ logs, verify, slices, clock, logger, metrics, config, disks, endWaits, fatal });
+    const strays = {
+      nodeId: start.nodeId,
+      metadata: replicas.metadata,
+      changedMs: environment.directoryChangedMs,
+      isUnfenced: (broker: number) => cluster().brokers.some(({ id, fenced }) => id === broker && !fenced),
+    };
+    this.scrubber = new Scrubber({
+      ...strays,
+      logs,
+      verify,
+      slices,
+      clock,
+      logger,
+      metrics,
+      config,
+      disks,
+      endWaits,
+      fatal,
+    });
   }
 
   /** To be called about once a second. */
@@ -155,6 +177,8 @@ export class ShardScrubbing {
   private async serve(request: ScrubRequest): Promise<unknown> {
     if (request.kind === 'describeSegments') return this.replicas.describe(request);
     if (request.kind === 'repairLog') return this.replicas.repair(request);
+    if (request.kind === 'listOwnStrays') return this.replicas.listOwnStrays(request);
+    if (request.kind === 'describeStrays') return this.scrubber!.describeStrays(request);
     if (request.kind === 'readStray') return this.strays.read(request);
     if (request.kind === 'scrub') return this.scrubber!.respond(request);
     if (request.kind === 'endWaits') this.recovery?.endWaits();

@@ -160,7 +160,13 @@ function requestsToOwners({
   requests,
 }: ServiceParts): Pick<
   BrokerServices,
-  'askPartition' | 'askWakeList' | 'askScrubber' | 'askStrayLogs' | 'askGroups' | 'askTransactions'
+  | 'askPartition'
+  | 'askWakeList'
+  | 'askScrubber'
+  | 'askStrayLogs'
+  | 'describeStrayLogs'
+  | 'askGroups'
+  | 'askTransactions'
 > {
   return {
     askPartition: (owner, request, onResponse) => {
@@ -168,6 +174,8 @@ function requestsToOwners({
     },
     askWakeList: (shard, request, onResponse) => requests.ask(shard, request, onResponse),
     askScrubber: (request, onResponse) => void requests.ask(scrubberShard, { ...request, kind: 'scrub' }, onResponse),
+    describeStrayLogs: (query, onResponse) =>
+      void requests.ask(scrubberShard, { ...query, kind: 'describeStrays' }, onResponse),
     askStrayLogs: (request, onResponse) =>
       void requests.ask(scrubberShard, { ...request, kind: 'readStray' }, onResponse),
     askGroups: (owner, request, onResponse) => requests.ask(owner, request, onResponse),

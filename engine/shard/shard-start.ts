@@ -127,6 +127,11 @@ export interface ShardEnvironment {
   readonly assignTasks?: (input: TaskAssignment) => Promise<TaskTargets>;
   /** Verifies a segment on a background thread. Without it, the shard does that itself. */
   readonly verifySegment?: VerifySegment;
+  /**
+   * When a directory was last renamed or had its entries changed; null if that is unknown. Its modification time does not
+   * do, because an idle log that has just become a stray log would seem old.
+   */
+  readonly directoryChangedMs?: (absolutePath: string) => Promise<number | 'link' | null>;
   /** Looks up hosts that the configuration names; absent if names are not looked up. */
   readonly lookUp?: HostLookup;
   /** Connects to other brokers; without it nothing is replicated from them. */

@@ -21,6 +21,7 @@ import { downBrokers, hiddenTopics, offlineReplicas } from './replicas.ts';
 import type { StatusCheck } from './run-checks.ts';
 import { registryWarnings } from './schemas.ts';
 import { unappliedSettings } from './settings/check.ts';
+import { strayLogFindings } from './stray-logs.ts';
 import { remoteMetadataReplication, tierWarnings } from './tier.ts';
 import { hangingTransactions } from './transactions.ts';
 
@@ -82,6 +83,12 @@ const factChecks: readonly HealthCheck[] = [
     subject: 'for leftovers of maintenance',
     run: async (_client, facts) => (await facts.maintenance()).warnings,
     onlyIn: 'status',
+  },
+  {
+    subject: 'for stray logs',
+    run: async (_client, facts) => strayLogFindings(await facts.strayLogs()),
+    mayBeUnknown: true,
+    page: 'brokers',
   },
 ];
 

@@ -1,4 +1,5 @@
 /** The facts that both a check and a report need. Each is read at most once, so the two cannot disagree. */
+
 import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { describeControllerProperties, describeMembers } from '#client/quorum.ts';
@@ -10,6 +11,7 @@ import { describeMaintenance } from './maintenance.ts';
 import { countPartitions } from './partitions.ts';
 import type { BrokerHealth, Unknown } from './parts.ts';
 import { denied } from './parts.ts';
+import { brokerIsDown, readStrayLogs } from './stray-logs.ts';
 
 /** The overview is needed most when parts of the cluster do not respond, so it does not wait for all retries. */
 export const partTimeoutMs = 10_000;
@@ -33,6 +35,7 @@ export function healthFacts(client: Client, { members, server = 'HOST:PORT', may
     brokers: once(() => readBrokers(client, mayDescribe)),
     partitions: once(() => countPartitions(client)),
     maintenance: once(() => describeMaintenance(client)),
+    strayLogs: once(() => readStrayLogs(client, orUnknown)),
   };
 }
 
@@ -45,7 +48,7 @@ async function readBrokers(client: Client, mayDescribe: boolean): Promise<Broker
   const brokers = (await registeredBrokers(client)).brokers.toSorted((a, b) => a.brokerId - b.brokerId);
   return Promise.all(
     brokers.map(async ({ brokerId: id, isFenced }) => {
-      if (isFenced) return { id, isUp: false, disks: { unknown: 'The broker is down.' } };
+      if (isFenced) return { id, isUp: false, disks: { unknown: brokerIsDown } };
       return { id, isUp: true, disks: mayDescribe ? await orUnknown(disksOf(client, id)) : denied };
     }),
   );

@@ -64,6 +64,7 @@ test('a private API has its own request metrics, separate from the Kafka API tha
   await client.call(privateApiKey.AlterMirroredLogs, { alterMirroredLogs: { mirror: 'missing' } }, to);
   await client.call(apiKey.DescribeLogDirs, { topics: [], describeMirrors: true }, to);
   await client.call(apiKey.DescribeLogDirs, { topics: [], describeScrub: true }, to);
+  await client.call(apiKey.DescribeLogDirs, { topics: [], describeStrayLogs: {} }, to);
   await client.call(privateApiKey.AlterScrub, { topics: [], alterScrub: {} }, to);
   const preparePromotion = { mirror: 'missing', fencesProducers: false, quietMs: 0 };
   await client.call(privateApiKey.PrepareMirrorPromotion, { topics: [], preparePromotion }, to);

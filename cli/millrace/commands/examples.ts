@@ -40,6 +40,10 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   'millrace scrub run': ['millrace scrub run', 'millrace scrub run --topic orders --broker 2 --throttle 100MB'],
   'millrace scrub status': ['millrace scrub status'],
+  'millrace scrub remove-strays': [
+    'millrace scrub remove-strays --dry-run',
+    'millrace scrub remove-strays --broker 2 --older-than 7d',
+  ],
   'millrace scrub accept-loss': [
     'millrace scrub accept-loss orders --partition 3 --offsets 1200-1249',
     'millrace scrub accept-loss --all',

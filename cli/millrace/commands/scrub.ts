@@ -1,6 +1,8 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseRate } from '#features/common/text/units.ts';
+import { isStrayLogName } from '#engine/protocol/stray-report.ts';
+import { durationMs, parseRate } from '#features/common/text/units.ts';
 import { type Context, collect, wholeNumber } from '../context.ts';
+import type { RemoveStraysOptions } from '../scrub/remove-strays.ts';
 import type { ScrubOptions } from '../scrub/run.ts';
 
 interface AcceptFlags {
@@ -52,6 +54,34 @@ export function addScrub(program: Command, context: Context): void {
       }
       const range = { topic, partition, firstOffset: offsets[0], lastOffset: offsets[1] };
       return context.withClient(command, (client, { format }) => acceptLoss(client, range, format, context));
+    });
+  addRemoveStrays(scrub, context);
+}
+
+function addRemoveStrays(scrub: Command, context: Context): void {
+  scrub
+    .command('remove-strays [names...]')
+    .description('delete stray logs that no replica needs; this cannot be undone')
+    .option('--broker <id>', 'only on this broker', wholeNumber(0))
+    .option('--topic <name>', 'only of this topic; can be repeated', collect)
+    .option('--older-than <duration>', 'only those that have been stray for this long, such as 7d', durationMs(null, 0))
+    .option('--dry-run', 'list them, and delete nothing')
+    .option('--yes', 'do not ask for confirmation')
+    .action(async (names: string[], flags: Omit<RemoveStraysOptions, 'names' | 'format'>, command: Command) => {
+      const wrong = names.find((name) => !isStrayLogName(name));
+      if (wrong !== undefined) {
+        return command.error(
+          `error: ${JSON.stringify(wrong)} is not the name of a stray log, which is TOPIC-N.ID-stray`,
+        );
+      }
+      // An empty variable in a script must not select every stray log of the cluster.
+      if (names.length === 0 && (flags.broker ?? flags.topic ?? flags.olderThan ?? flags.dryRun) === undefined) {
+        return command.error('error: give the name of a stray log, --broker, --topic or --older-than');
+      }
+      const { removeStrays } = await import('../scrub/remove-strays.ts');
+      return context.withClient(command, (client, { format }) =>
+        removeStrays(client, { ...flags, names, format }, context),
+      );
     });
 }
 

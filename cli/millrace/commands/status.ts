@@ -5,13 +5,14 @@ import { throwIfError } from '#client/errors.ts';
 import { lostVoters, type QuorumMember } from '#engine/metadata/quorum-members.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { checksFor, withFacts } from '#features/health/checks.ts';
-import { type HealthFacts, healthFacts } from '#features/health/facts.ts';
+import { type HealthFacts, healthFacts, orUnknown } from '#features/health/facts.ts';
 import { runChecks } from '#features/health/run-checks.ts';
 import { describeTier } from '#features/health/tier.ts';
 import type { Context, Row } from '../context.ts';
 import { retiredNodeWarnings } from '../init/deployed.ts';
 import { maintenanceLines } from './maintenance-status.ts';
 import { withQuorum } from './quorum-status.ts';
+import { printStrayLogs, strayLogsJson } from './stray-status.ts';
 import { describeVersion, versionLines } from './version-status.ts';
 
 export function addStatus(program: Command, context: Context): void {
@@ -31,10 +32,11 @@ export function addStatus(program: Command, context: Context): void {
         const { topics, ...counts } = await facts.partitions();
         const partitions = { topics: topics.length, ...counts };
         // Maintenance is read first, so that its parts time out before its check does, and are reported by name.
-        const [maintenance, { warnings, hasProblem }, versions] = await Promise.all([
+        const [maintenance, { warnings, hasProblem }, versions, strayLogs] = await Promise.all([
           facts.maintenance(),
           findWarnings(client, facts, commandConfig),
           Promise.all(brokers.map((node) => describeVersion(client, node))),
+          orUnknown(facts.strayLogs()),
         ]);
         if (check && hasProblem) context.status = 1;
         if (format === 'json') {
@@ -44,6 +46,7 @@ export function addStatus(program: Command, context: Context): void {
             ...(tier.rows.length > 0 && { tier: tier.rows }),
             ...maintenance.facts,
             versions,
+            strayLogs: strayLogsJson(strayLogs),
             warnings: warnings.map(({ what, advice }) => ({ what, advice })),
           };
           context.say(JSON.stringify(status, null, 2));
@@ -56,6 +59,7 @@ export function addStatus(program: Command, context: Context): void {
           context.say('');
           context.print(tier.rows, format);
         }
+        printStrayLogs(strayLogs, context);
         for (const line of ['', ...versionLines(versions)]) context.say(line);
         for (const line of maintenanceLines(maintenance.facts)) context.say(`\n${line}`);
         for (const { what, advice } of warnings) {

@@ -1,3 +1,4 @@
+import { ageText } from '#features/common/text/age-text.ts';
 import { cellText } from '../context.ts';
 import type { Overview } from './overview.ts';
 
@@ -118,10 +119,3 @@ function scaled(value: number, units: readonly string[]): string {
 
 const bytesText = (bytes: number): string => scaled(bytes, [' B', ' kB', ' MB', ' GB', ' TB']);
 const countText = (count: number): string => scaled(count, ['', ' k', ' M', ' G', ' T']);
-
-function ageText(seconds: number | null): string {
-  if (seconds === null) return '-';
-  if (seconds < 120) return `${Math.round(seconds)} s`;
-  if (seconds < 7200) return `${Math.round(seconds / 60)} min`;
-  return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} d`;
-}

@@ -11,3 +11,8 @@ export const handleFetchStray: HandlerOf<'OffsetForLeaderEpoch'> = ({ fetchStray
   services.askStrayLogs(fetchStray!, (response) =>
     respond({ strayBatches: response ?? { errorCode: errorCode.REPLICA_NOT_AVAILABLE } }),
   );
+
+export const handleDescribeStrayLogs: HandlerOf<'DescribeLogDirs'> = (request, _context, services, respond) =>
+  services.describeStrayLogs(request.describeStrayLogs!, (strayLogs) =>
+    respond(strayLogs ? { strayLogs } : { errorCode: errorCode.REPLICA_NOT_AVAILABLE }),
+  );

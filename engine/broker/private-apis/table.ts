@@ -24,7 +24,7 @@ import { handleFetchWakeList } from './fetch-wake-list.ts';
 import { handleHoldCommits } from './hold-commits.ts';
 import { handleAlterMirroredLogs, handleDescribeMirrors, handlePreparePromotion } from './mirrors.ts';
 import { handleRestoreBatches } from './restore-batches.ts';
-import { handleFetchStray, handleScrub } from './scrub.ts';
+import { handleDescribeStrayLogs, handleFetchStray, handleScrub } from './scrub.ts';
 
 type Row<Carrier extends keyof typeof apiKey> = PrivateApi<
   BrokerServices,
@@ -123,7 +123,7 @@ export const privateApis: readonly PrivateApi<BrokerServices>[] = [
   }),
   carriedBy('DescribeLogDirs', {
     name: 'AlterScrub',
-    about: "Starts a scrub of the broker's logs, or discards corrupt records that no replica has.",
+    about: "Starts a scrub of the broker's logs, discards corrupt records that no replica has, or removes stray logs.",
     matches: ({ alterScrub }) => alterScrub !== undefined,
     authorize: alterCluster,
     handle: logged('DescribeLogDirs', handleScrub),
@@ -134,5 +134,12 @@ export const privateApis: readonly PrivateApi<BrokerServices>[] = [
     matches: ({ describeScrub, alterScrub }) => describeScrub === true && alterScrub === undefined,
     authorize: describeCluster,
     handle: handleScrub,
+  }),
+  carriedBy('DescribeLogDirs', {
+    name: 'DescribeStrayLogs',
+    about: "Lists the broker's stray logs.",
+    matches: ({ describeStrayLogs }) => describeStrayLogs !== undefined,
+    authorize: describeCluster,
+    handle: handleDescribeStrayLogs,
   }),
 ];

@@ -41,6 +41,11 @@ export class LogEvidence {
     return this.state.end.wasBroken;
   }
 
+  /** The stray logs from a power failure that wait until this replica is in sync. */
+  get recoveredStrays(): readonly { readonly id: string }[] {
+    return this.state.recoveredStrays.value;
+  }
+
   /** Whether stray logs from a power failure wait until this replica is in sync. */
   get hasRecoveredStrays(): boolean {
     return this.state.recoveredStrays.value.length > 0;

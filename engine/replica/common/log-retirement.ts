@@ -50,6 +50,7 @@ export class LogRetirement {
     else if (renamed === null || disk === undefined) return;
     else if (parseDirectoryName(renamed).kind === 'deleted') this.deleteLater(disk, renamed);
     else {
+      disk.health?.strayAdded();
       logger.warn(
         { directory: disk.root, log, stray: renamed },
         'the metadata no longer has this replica, but this node has not seen its removal; the log is marked as stray',

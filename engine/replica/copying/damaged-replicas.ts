@@ -110,6 +110,7 @@ export class DamagedReplicas {
         disk.fail(`the damaged log of ${partition.name} could not be renamed: ${error.reason}`);
         return done();
       }
+      disk.health?.strayAdded();
       const fields = { partition: partition.name, directory: disk.root, ...(error === null && { stray }) };
       host.logger.warn(
         fields,

@@ -1,4 +1,5 @@
 /** The requests that shards send each other through `ShardRequests`, and the type of the response to each. */
+
 import type { GroupRequest, GroupResponse } from '../../broker/group-requests.ts';
 import type {
   PartitionRequest,
@@ -13,6 +14,7 @@ import type { ShardLoad } from '../../protocol/load-report.ts';
 import type { ScrubStatus } from '../../protocol/scrub-report.ts';
 import type { SharePartitionRequest, ShareResponses } from '../../protocol/share-calls.ts';
 import type { StateResult } from '../../protocol/share-state.ts';
+import type { StrayLogReport } from '../../protocol/stray-report.ts';
 import type { ReadPosition } from '../../protocol/unread-times.ts';
 import type { RepairOutcome } from '../../scrub/repair/segment-repair.ts';
 import type { BarrierRequest } from '../handoff/handoff-messages.ts';
@@ -51,6 +53,8 @@ interface ShardResponses extends PartitionResponses {
   readonly waits: true;
   readonly endWaits: true;
   readonly readStray: FetchStrayResponse;
+  readonly describeStrays: StrayLogReport | null;
+  readonly listOwnStrays: readonly string[] | null;
   readonly describeSegments: readonly ScrubbedSegment[] | null;
   readonly repairLog: readonly RepairOutcome[] | null;
 }

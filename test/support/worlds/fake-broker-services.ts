@@ -376,6 +376,7 @@ export class FakeBroker {
         request.exchange.abort(String(error));
       },
       askScrubber: (_, onResponse) => onResponse(null),
+      describeStrayLogs: (_, onResponse) => onResponse(null),
       askStrayLogs: (_, onResponse) => onResponse(undefined),
       askWakeList: () => ({ cancel: () => {} }),
       askPartition: (owner, request, onResponse) => {

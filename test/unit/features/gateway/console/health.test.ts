@@ -22,10 +22,12 @@ const healthy = { brokers: [{ id: 1, isUp: true, disks: [disk] }], members, part
 
 /** The overview's problems from the checks that need only these facts and DescribeCluster. */
 function problemsFor(
-  known: { brokers: BrokerHealth[]; members: object[]; partitions: object },
+  known: { brokers: BrokerHealth[]; members: object[]; partitions: object; strayLogs?: object[] },
   ...more: HealthCheck[]
 ) {
-  const facts = Object.fromEntries(Object.entries(known).map(([name, fact]) => [name, async () => fact]));
+  const facts = Object.fromEntries(
+    Object.entries({ strayLogs: [], ...known }).map(([name, fact]) => [name, async () => fact]),
+  );
   const cluster = { errorCode: 0, brokers: known.brokers.map(({ id, isUp }) => ({ brokerId: id, isFenced: !isUp })) };
   const checks = checksFor('overview').filter(({ name = 'brokers' }) => name === 'brokers');
   return findProblems(
@@ -91,6 +93,19 @@ test('a check that did not run never counts as passed', async () => {
   const mirrors = { subject: 'mirrors', run: async () => [notChecked('mirrors', late.unknown)] };
   assert.deepEqual(await problemsFor(facts, mirrors), [
     { severity: 'unknown', text: 'Could not check the disks or mirrors. No response.', link: null },
+  ]);
+});
+
+test('stray logs are shown without their topics, and a broker that cannot report them is unknown', async () => {
+  const logs = [{ directory: '/data', name: 'secret', sizeBytes: 2000, ageMs: 9 * 86_400_000, keptBecause: null }];
+  const strayLogs = [
+    { broker: 1, count: 3, logs, unreadDirectories: [] },
+    { broker: 2, unknown: 'It runs Apache Kafka.' },
+  ];
+  const texts = (await problemsFor({ ...healthy, strayLogs })).map(({ severity, text }) => `${severity}: ${text}`);
+  assert.deepEqual(texts, [
+    'warning: Broker 1 has kept 3 stray logs with at least 2 kB, for at least 9 d. They may be the only copy of their records. Once nobody needs those, run `millrace scrub remove-strays --broker 1`.',
+    'unknown: Could not check broker 2 for stray logs. It runs Apache Kafka.',
   ]);
 });
 

@@ -145,7 +145,7 @@ export class DirectoryJournals {
   async #setAside(problems: ReadonlyMap<string, string>, present: ReadonlySet<string>): Promise<void> {
     const { directory, logger } = this.#options;
     const isLoss = !directory.isClean && directory.previousBrokerEpoch < 0;
-    const logs = isLoss ? await doubtJournaledLogs(this.#disk) : 0;
+    const logs = isLoss ? await doubtJournaledLogs(this.#disk, this.#options.checksum) : 0;
     if (isLoss) this.lossCount += problems.size;
     else if (!directory.isClean) await syncJournaledLogs(this.#disk);
     for (const [journal, problem] of problems) {

@@ -5,6 +5,7 @@ import { promised } from '../base/promised.ts';
 import { nullIfBadSector } from '../log/common/log-error.ts';
 import {
   type CheckpointedOffset,
+  type CheckpointOrigin,
   checkpointFileNames,
   OffsetCheckpoint,
   readOffsetCheckpoint,
@@ -12,6 +13,7 @@ import {
 import { partitionDirectoryName } from '../log/files/file-names.ts';
 import type { SegmentMessage, SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
+import { directoryWord } from '../replica/common/log-directory.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';
 
 /** The longest checkpoint file that is read: lines of 300 bytes for two million partitions. */
@@ -117,7 +119,7 @@ export class LogCheckpoints {
       if (at > 0) await nextTurn();
       checkpoint.add(this.entriesOf(index, name, lines.slice(at, at + linesAtOnce)));
     }
-    checkpoint.addChecksum();
+    checkpoint.addChecksum(new Int32Array(directory.logsWord)[directoryWord.generation]);
     const bytes = checkpoint.toBytes();
     const key = `${directory.path}/${name}`;
     const before = this.written.get(key);
@@ -185,34 +187,39 @@ export class LogCheckpoints {
     return partitions.isLive(line) && runtime.logDirectory(line) === directory;
   }
 
-  /** Reads a log directory's checkpoint files. Offsets are keyed by partition directory name. Throws DiskError. */
-  async read(directory: NodeDirectory): Promise<CheckpointedOffsets> {
-    const [recoveryPoint, highWatermark, logStartOffset, cleanedOffset] = await Promise.all(
-      names.map((name) => this.readOne(directory, name)),
+  /**
+   * Reads a log directory's checkpoint files. Offsets are keyed by partition directory name. `generation` is null if Apache
+   * Kafka has written one of them, or they are of different generations. Throws DiskError.
+   */
+  async read(directory: NodeDirectory): Promise<CheckpointedOffsets & { readonly generation: number | null }> {
+    const files = await Promise.all(names.map((name) => this.readOne(directory, name)));
+    const [recoveryPoint, highWatermark, logStartOffset, cleanedOffset] = files.map(({ offsets }) => offsets);
+    const origins = new Set(
+      files.map(({ origin }) => origin).filter((each) => each !== 'empty' && each !== 'malformed'),
     );
-    return {
-      recoveryPoint: recoveryPoint!,
-      highWatermark: highWatermark!,
-      logStartOffset: logStartOffset!,
-      cleanedOffset: cleanedOffset!,
-    };
+    const [origin = 0] = origins;
+    const generation = origins.size > 1 || origin === 'foreign' ? null : origin;
+    return { recoveryPoint, highWatermark, logStartOffset, cleanedOffset, generation };
   }
 
-  private async readOne(directory: NodeDirectory, name: CheckpointName): Promise<Map<string, number>> {
+  private async readOne(
+    directory: NodeDirectory,
+    name: CheckpointName,
+  ): Promise<{ offsets: Map<string, number>; origin: CheckpointOrigin }> {
     const offsets = new Map<string, number>();
     const file = checkpointFileNames[name];
-    if ((await promised<number>((done) => directory.disk.size(file, done))) < 0) return offsets;
+    if ((await promised<number>((done) => directory.disk.size(file, done))) < 0) return { offsets, origin: 'empty' };
     const bytes = await nullIfBadSector(
       promised<Uint8Array>((done) => directory.disk.readFile(file, checkpointMaxBytes, done)),
     );
     // Apache Kafka creates the cleaner's file empty, and fills it after the first cleaning.
-    if (bytes?.length === 0) return offsets;
+    if (bytes?.length === 0) return { offsets, origin: 'empty' };
     const lines = readOffsetCheckpoint(bytes ?? new Uint8Array(0), (topic, partition, offset) => {
       offsets.set(partitionDirectoryName(topic, partition), offset);
     });
     let line = lines.next();
     for (let read = 1; line.done !== true; line = lines.next()) if (read++ % linesAtOnce === 0) await nextTurn();
-    if (!line.value) {
+    if (line.value === 'malformed') {
       const fields = { directory: directory.path, file };
       this.logger.warn(
         fields,
@@ -220,6 +227,6 @@ export class LogCheckpoints {
       );
       offsets.clear();
     }
-    return offsets;
+    return { offsets, origin: line.value };
   }
 }

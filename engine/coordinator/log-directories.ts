@@ -76,7 +76,7 @@ export async function openDirectories(config: BrokerConfig, clock: Clock, logger
     const disk = new RealDisk({ root: path, clock, logger, state, descriptors, watch });
     const reason = unusable.get(path);
     if (reason !== undefined) disk.fail(reason);
-    const logsWord = new SharedArrayBuffer(8);
+    const logsWord = new SharedArrayBuffer(12);
     return { path, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 };
   });
   const directories = all.filter(({ path }) => logDirs.includes(path));

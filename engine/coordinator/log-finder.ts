@@ -13,7 +13,7 @@ import {
 import { unknownSize } from '../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import { metadataTopicName } from '../quorum/partition-raft-log.ts';
-import { lostDirectory } from '../replica/common/log-directory.ts';
+import { directoryWord, lostDirectory } from '../replica/common/log-directory.ts';
 import type { CheckpointedOffsets, LogCheckpoints } from './log-checkpoints.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';
 import { inheritSummaries, type SummaryStart } from './log-summaries.ts';
@@ -58,7 +58,7 @@ export class LogFinder {
   private readonly futures: FoundLog[] = [];
   /** Logs that had passed offset 0 according to a checkpoint file, but are missing from that log directory. */
   private readonly missing: FoundLog[] = [];
-  /** Whether a checkpoint file has a line for a log that does not exist. */
+  /** Whether a checkpoint file has a line for a log that does not exist, or lacks its directory's generation. */
   private hasStaleLines = false;
 
   constructor(options: LogFinderOptions) {
@@ -107,9 +107,15 @@ export class LogFinder {
 
   private async findIn(index: number, directory: NodeDirectory): Promise<void> {
     const entries = await promised<readonly DirectoryEntry[]>((done) => directory.disk.list('.', done));
-    const offsets = await this.options.checkpoints.read(directory);
+    const { generation, ...offsets } = await this.options.checkpoints.read(directory);
+    // Any new number outdates the manifests of the directory's logs, which Apache Kafka does not keep up to date.
+    const drawn = generation ?? Number.parseInt(this.options.randomHex().slice(-7), 16) + 1;
+    new Int32Array(directory.logsWord)[directoryWord.generation] = drawn;
+    this.hasStaleLines ||= generation === null;
     const logs = new Set<string>();
     const strays: string[] = [];
+    // A replica may be assigned back meanwhile, and its new log must not be expected to have the records of a stray one.
+    const deleted = new Set<string>();
     let seen = 0;
     for (const { name, isDirectory } of entries) {
       if (++seen % logsPerTurn === 0) await nextTurn();
@@ -121,14 +127,14 @@ export class LogFinder {
       else if (parsed.kind === 'future') {
         this.futures.push(log);
         logs.add(plainName(log));
-      } else if (parsed.kind === 'partition' && (await this.onFound(log))) logs.add(name);
+      } else if (parsed.kind === 'partition') ((await this.onFound(log)) ? logs : deleted).add(name);
     }
     if (strays.length > 0) {
       const fields = { directory: directory.path, count: strays.length, logs: strays.slice(0, maxStraysLogged) };
       this.options.logger.warn(fields, 'stray logs take up space until an administrator removes them');
     }
     // After a crash, a line may be older than the deletion of its log.
-    const deleted = new Set(directory.isClean ? [] : this.toDelete.filter((log) => log.index === index).map(plainName));
+    for (const log of this.toDelete) if (!directory.isClean && log.index === index) deleted.add(plainName(log));
     for (const lines of Object.values(offsets)) {
       for (const name of lines.keys()) {
         if (++seen % linesAtOnce === 0) await nextTurn();

@@ -4,7 +4,7 @@ import { PreloadedDisk } from './files/preloaded-disk.ts';
 import { closeFiles } from './lifecycle/close.ts';
 import { importLog, type LogData } from './lifecycle/log-transfer.ts';
 import { PartitionLog } from './partition-log.ts';
-import { beginEmpty, type LoadOptions, LogLoader } from './recovery/log-loader.ts';
+import { type LoadOptions, LogLoader } from './recovery/log-loader.ts';
 import { type LogPlace, type LogState, newLogState } from './state/log-state.ts';
 
 export interface OpenLogOptions extends LogPlace, LoadOptions {
@@ -19,10 +19,11 @@ export interface OpenLogOptions extends LogPlace, LoadOptions {
 export function openLog(options: OpenLogOptions, done: LogDone<PartitionLog>): void {
   const state = newLogState(options);
   state.offsets.load(options.logStartOffset, options.cleanedOffset ?? 0);
+  state.manifest.belongTo(options.generation ?? 0);
   listDirectory(state, (error, entries) => {
     if (error !== null && error.code !== 'ENOENT') return done(error, new PartitionLog(state));
     if (error !== null) {
-      beginEmpty(state);
+      new LogLoader(state, options).beginEmpty();
       state.enter('open');
       return done(state.failure, new PartitionLog(state));
     }

@@ -115,7 +115,7 @@ it('segment replacement is atomic across power failures', async (t) => {
   const check = async (state: CrashState<Mark>): Promise<void> => {
     const again = new SimulatedDisk(state.image);
     if (hasSwap(state.image.files)) unfinished++;
-    // Without a recovery point, only partition.metadata distinguishes compaction gaps from lost records.
+    // Without a recovery point, only the manifest distinguishes compaction gaps from lost records.
     const recoveryPoint = random.oneIn(3) ? 0 : random.below(logEndOffset + 1);
     const choices = { cleanShutdown: false, recoveryPoint, config };
     const recovered = await openTestLog(again, fixture, choices);

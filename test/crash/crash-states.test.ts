@@ -23,7 +23,7 @@ for (const { name, life } of lives) {
 const omissions = [
   { what: 'the syncs of the journals', kind: 'sync', path: /^millrace-journal-/, failure: /lost the acknowledged/ },
   { what: 'the syncs of the segments', kind: 'sync', path: /\d\.log$/, failure: /lost the acknowledged/ },
-  { what: 'the revocation of entries', kind: 'remove', path: /journal\.id$/, failure: /removed record/ },
+  { what: 'the revocation of entries', kind: 'remove', path: /journal\.id$/, failure: /removed record|\.log at \d+$/ },
 ];
 
 for (const { what, kind, path, failure } of omissions) {

@@ -1,10 +1,8 @@
 import { isDurable } from '../../base/log-config.ts';
 import type { LogSummary } from '../../protocol/log-summary.ts';
 import type { Finished } from '../common/log-error.ts';
-import type { ExpectedEnd } from '../evidence/expected-end.ts';
-import type { UncleanEpochs } from '../evidence/unclean-epochs.ts';
-import { expectedEndFileName } from '../files/file-names.ts';
-import { findVanishedFiles } from '../recovery/missing-segments.ts';
+import type { ExpectedEnd, UncleanEpochs } from '../manifest/manifest.ts';
+import { findVanishedFiles } from '../scrub/vanished-files.ts';
 import { exclusively } from '../state/log-locks.ts';
 import type { LogState } from '../state/log-state.ts';
 import { summaryOf } from '../state/summary.ts';
@@ -26,14 +24,29 @@ export class LogEvidence {
   }
 
   get durability(): LogDurability {
-    const { durableMarker, files, config } = this.state;
-    if (durableMarker.value === 'present') return 'durable';
+    const { manifest, files, config } = this.state;
+    if (manifest.durability === 'durable') return 'durable';
     return isDurable(config) && !files.isMade && this.state.offsets.logEndOffset === 0 ? 'unwritten' : 'cached';
   }
 
   /** Null unless committed records may be missing from the end of the log. */
   get expectedEnd(): ExpectedEnd | null {
-    return this.state.expectedEnd.value;
+    return this.state.manifest.expectedEnd;
+  }
+
+  /** Null unless the log ended too early when it was opened. See `LogEnd.lack`. */
+  get lackedEnd(): LogState['end']['lack'] {
+    return this.state.end.lack;
+  }
+
+  /** Whether the manifest excuses checkpoints beyond the end of the log, until `confirmTruncation`. */
+  get isTruncating(): boolean {
+    return this.state.manifest.isTruncating;
+  }
+
+  /** No checkpoint has an offset beyond the end of the log any more. */
+  confirmTruncation(done: Finished): void {
+    this.state.whileOpen((finish) => this.state.manifest.confirmTruncation(finish), done);
   }
 
   /** Whether recovery has removed a corrupt or incomplete batch. */
@@ -48,11 +61,11 @@ export class LogEvidence {
 
   /** Whether stray logs from a power failure wait until this replica is in sync. */
   get hasRecoveredStrays(): boolean {
-    return this.state.recoveredStrays.value.length > 0;
+    return this.state.manifest.strays.length > 0;
   }
 
   get uncleanEpochs(): UncleanEpochs {
-    return this.state.uncleanEpochs.value;
+    return this.state.manifest.uncleanEpochs;
   }
 
   /** See `summaryOf`. */
@@ -62,33 +75,28 @@ export class LogEvidence {
 
   /** Durably records that the log has lost the records up to `offset`. It must not be in use yet. */
   expectEnd(offset: number, flushedOffset: number, done: Finished): void {
-    this.state.expectedEnd.raise(offset, flushedOffset, done);
+    this.state.manifest.expectEnd(offset, flushedOffset, done);
   }
 
   /** Records, only in memory, that the log may have lost records without any evidence. */
   doubtEnd(): void {
-    this.state.expectedEnd.suspect(this.state.offsets.logEndOffset);
+    this.state.manifest.suspectEnd();
   }
 
   /** The log was compared with the other replicas, and lacks nothing that they have. */
   confirmEnd(done: Finished): void {
     const { state } = this;
-    const remove = (finish: Finished) =>
-      state.isClosed || state.violation() ? finish(null) : state.files.removeDurably(expectedEndFileName, finish);
-    if (state.expectedEnd.clear()) state.flushes.runUntilDone(remove, done);
+    const store = (finish: Finished) =>
+      state.isClosed || state.violation() ? finish(null) : state.manifest.store(finish);
+    if (state.manifest.confirmEnd()) state.flushes.runUntilDone(store, done);
     else done(null);
   }
 
   /** The epochs apply at once, and are durable when `done` is called. */
   setUncleanEpochs(epochs: UncleanEpochs, done: Finished): void {
     const { state } = this;
-    state.uncleanEpochs.adopt(epochs);
-    exclusively(
-      this.state,
-      (finish) => (state.isClosed ? finish(null) : state.uncleanEpochs.store(finish)),
-      done,
-      true,
-    );
+    state.manifest.adoptUncleanEpochs(epochs);
+    exclusively(this.state, (finish) => (state.isClosed ? finish(null) : state.manifest.store(finish)), done, true);
   }
 
   /** See `findVanishedFiles`. */

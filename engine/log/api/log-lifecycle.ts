@@ -23,8 +23,10 @@ export class LogLifecycle {
 
   /** Nothing is staged, in flight or waiting. */
   get isIdle(): boolean {
-    const { writes, flushes, maintenance } = this.state;
-    return this.appender.isIdle && !writes.isBusy && !flushes.isBusy && maintenance.cleaning === null;
+    const { writes, flushes, maintenance, manifest } = this.state;
+    return (
+      this.appender.isIdle && !writes.isBusy && !flushes.isBusy && !manifest.isBusy && maintenance.cleaning === null
+    );
   }
 
   get isExportable(): boolean {
@@ -48,7 +50,7 @@ export class LogLifecycle {
       this.state,
       (finish) => {
         if (needsFirstSegment(this.state)) createFirstSegment(this.state, finish);
-        else this.state.files.make(finish);
+        else this.state.manifest.makeDirectory(finish);
       },
       done,
     );

@@ -169,7 +169,7 @@ export class Appender {
     if (failure !== null) this.#fail(failure);
     else if (state.isClosed) this.#fail(closedError(state.directory));
     else if (state.files.isMade) this.#writeNext();
-    else state.files.make((error) => (error === null ? this.#writeNext() : this.#fail(error)));
+    else state.manifest.makeDirectory((error) => (error === null ? this.#writeNext() : this.#fail(error)));
   }
 
   #writeNext(): void {

@@ -36,7 +36,7 @@ export class Committer {
   readonly #pending = new Fifo<PendingCommit>();
   #failure: LogFailure | null = null;
   #isStoringId = false;
-  #isUpdatingMarker = false;
+  #isStoringDurability = false;
 
   constructor(state: LogState, flusher: Flusher) {
     this.#state = state;
@@ -104,28 +104,28 @@ export class Committer {
         state.offsets.flush(endOffset);
         this.#failure = state.violation();
         // Under another config, later records may have been acknowledged from the page cache.
-        if (config === state.config && this.#isMarkerStale) this.#updateMarker();
+        if (config === state.config && this.#isDurabilityStale) this.#storeDurability();
       }
       for (const done of waiting) done(this.#failure);
     }
   }
 
-  /** Whether the marker disagrees with the topic's config. A log that may lack records does not get one yet. */
-  get #isMarkerStale(): boolean {
-    const { config, durableMarker, expectedEnd } = this.#state;
+  /** Whether the manifest disagrees with the topic's config. A log that may lack records is not called durable yet. */
+  get #isDurabilityStale(): boolean {
+    const { config, manifest } = this.#state;
     return isDurable(config)
-      ? durableMarker.value !== 'present' && expectedEnd.value === null
-      : durableMarker.value !== 'absent';
+      ? manifest.durability !== 'durable' && manifest.expectedEnd === null
+      : manifest.durability !== 'cached';
   }
 
   /** If this fails, the log stays durable, and the next commit tries again. */
-  #updateMarker(): void {
+  #storeDurability(): void {
     const state = this.#state;
-    if (this.#isUpdatingMarker) return;
-    this.#isUpdatingMarker = true;
-    state.durableMarker.adopt('uncertain');
-    const change = (done: Finished) => state.durableMarker.change(isDurable(state.config), done);
-    this.#update(change, 'the durable marker was not updated', () => (this.#isUpdatingMarker = false));
+    if (this.#isStoringDurability) return;
+    this.#isStoringDurability = true;
+    state.manifest.doubtDurability();
+    const change = (done: Finished) => state.manifest.storeDurability(isDurable(state.config), done);
+    this.#update(change, 'the durability of a log was not recorded', () => (this.#isStoringDurability = false));
   }
 
   /** If this fails, flushes go on making the log durable, and the next one tries again. */

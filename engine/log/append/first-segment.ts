@@ -12,15 +12,14 @@ export function needsFirstSegment({ segments, offsets, startsAtSnapshot }: LogSt
 
 /**
  * Durably begins the first segment at the end of a log that has none. Its file comes last, so a crash leaves it only
- * with the epochs and producers that belong to it; older epochs would suggest that segments are missing before it.
- * Runs with `writes` and `flushes` held.
+ * with the epochs and producers that belong to it. Runs with `writes` and `flushes` held.
  */
 export function createFirstSegment(state: LogState, done: Finished): void {
   const { file, baseOffset } = rollSegment(state, state.offsets.logEndOffset, state.environment.clock.wallMs());
   state.epochs.setDirty(true);
   inOrder(
     [
-      (next) => state.files.make(next),
+      (next) => state.manifest.makeDirectory(next),
       (next) => writeSnapshots(state, next),
       (next) => writeEpochs(state, next),
       (next) => state.files.syncNames(next),

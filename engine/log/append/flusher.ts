@@ -135,6 +135,7 @@ export class Flusher {
     }
     steps.push((next) => writeSnapshots(state, next, target, background));
     steps.push((next) => writeEpochs(state, next, background));
+    if (isLast) steps.push((next) => state.manifest.storeForClose(target, next));
     // The directory sync comes last, so that it also covers the files created by sealing a segment.
     steps.push((next) => state.files.syncNames(next, background));
     if (closing !== null) steps.push((next) => closing.finish(next));
@@ -145,6 +146,7 @@ export class Flusher {
         // any time.
         assert(target <= state.offsets.logEndOffset, 'only written records can be durable');
         for (const segment of sealed) segment.markFlushed();
+        if (sealed.length > 0) state.manifest.storeLater();
         state.offsets.flush(target);
         state.activity.noteFlush(state.environment.clock.wallMs());
       }

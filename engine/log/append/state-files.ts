@@ -61,9 +61,7 @@ function writeSnapshot(state: LogState, disk: Disk, snapshot: PendingSnapshot, d
 }
 
 export function writeEpochs(state: LogState, done: Finished, disk = state.disk) {
-  // Rebuilt epochs begin after such a segment, so the next start would take their file for proof of its deletion.
-  if (!state.epochs.needsWrite(state.offsets.stagedEndOffset) || state.segments[0]?.mayBeDeleted === true)
-    return done(null);
+  if (!state.epochs.needsWrite(state.offsets.stagedEndOffset)) return done(null);
   state.epochs.setDirty(false);
   const written: Finished = (error) => {
     state.files.noteNames(true);

@@ -17,6 +17,7 @@ export interface WrittenSegment {
   readonly sizeBytes: number;
   readonly maxTimestampMs: number;
   readonly offsetOfMaxTimestamp: number;
+  readonly endOffset: number;
   readonly hasAborts: boolean;
 }
 
@@ -79,7 +80,13 @@ export class CleanedWriter {
     await this.#writeTable(fileSuffix.timeIndex, times.table);
     const hasAborts = transactions.table.count > 0;
     if (hasAborts) await this.#writeTable(fileSuffix.transactionIndex, transactions.table);
-    return { sizeBytes: this.#writtenBytes, maxTimestampMs, offsetOfMaxTimestamp, hasAborts };
+    return {
+      sizeBytes: this.#writtenBytes,
+      endOffset: this.#segment.endOffset,
+      maxTimestampMs,
+      offsetOfMaxTimestamp,
+      hasAborts,
+    };
   }
 
   /** Removes the files. `isClosed` means that `finish` has been called. */

@@ -61,6 +61,8 @@ export interface CleanedSegment {
   /** Base offsets of the segments that it replaces, ascending; the first is its own. */
   readonly sources: readonly number[];
   readonly sizeBytes: number;
+  /** The offset after its last batch. */
+  readonly endOffset: number;
   readonly maxTimestampMs: number;
   readonly offsetOfMaxTimestamp: number;
   readonly hasAborts: boolean;

@@ -77,7 +77,7 @@ export class CompactedCopy {
       this.#store({ state: afterEmptying(compaction.value.state), oldCopies, isSettingAside: true }, next);
     };
     const expect = (next: Finished) =>
-      state.expectedEnd.raise(state.offsets.logEndOffset, state.offsets.highWatermark, next);
+      state.manifest.expectEnd(state.offsets.logEndOffset, state.offsets.highWatermark, next);
     const move = (next: Finished): void => {
       const stray = new StrayLog(state, () => 'oldCopy', state.compaction.value.oldCopies.at(-1)!.id);
       truncateWholeLog(state, state.offsets.logStartOffset, next, stray);

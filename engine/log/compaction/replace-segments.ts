@@ -33,8 +33,7 @@ export function replaceSegments(
   const endOffset = state.segments[first + cleaned.sources.length].baseOffset;
   assert(endOffset <= state.offsets.highWatermark, 'only committed records may be compacted');
   // The effect is stored first, or a crash could leave a log that does not tell its followers of a purge.
-  const store = (next: Finished) => storeCompactionState(state, afterCleaning(compactionOf(state), effect), next);
-  return inOrder([(next) => state.files.expectGaps(next), store], (error) =>
+  return storeCompactionState(state, afterCleaning(compactionOf(state), effect), (error) =>
     error === null ? swapInSegment(state, cleaned, first, done) : done(error, 'stop'),
   );
 }
@@ -60,8 +59,10 @@ function swap(
   const toSwap = (suffix: string, next: Finished) =>
     state.disk.rename(segment.path(suffix) + fileSuffix.cleaned, segment.path(suffix) + fileSuffix.swap, next);
   const ended: Finished = (error) => {
-    if (error === null) state.loadedIndexes.note(segment, state.environment.checksum);
-    else failed(state, segment, error);
+    if (error === null) {
+      state.loadedIndexes.note(segment, state.environment.checksum);
+      state.manifest.storeLater();
+    } else failed(state, segment, error);
     done(error ?? state.violation(), 'replaced');
   };
   inOrder(
@@ -103,7 +104,8 @@ function segmentOf(state: LogState, cleaned: CleanedSegment): Segment {
   const segment = createSegment(state.directory, state.disk.file(state.files.path(name)), cleaned.baseOffset, nowMs);
   segment.size.found(cleaned.sizeBytes);
   segment.times.noteBatch(cleaned.maxTimestampMs, cleaned.offsetOfMaxTimestamp);
-  segment.indexState.found(cleaned.hasAborts);
+  segment.endAt(cleaned.endOffset);
+  segment.indexState.found(cleaned.hasAborts ? 0 : null);
   segment.markFlushed();
   return segment;
 }

@@ -1,9 +1,7 @@
 import { type CleaningEffect, purgeLimit } from '../../protocol/compaction-state.ts';
-import { eachInOrder } from '../common/continuation.ts';
 import { isBadSector, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
 import { collectAborted } from '../lookup/aborted-transactions.ts';
 import { requiredEndOffset } from '../lookup/gaps.ts';
-import { loadIndexes } from '../lookup/index-loader.ts';
 import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import type { ProducerKey } from '../producers/producer-key.ts';
 import { compactionOf } from '../state/compaction-history.ts';
@@ -84,13 +82,7 @@ class RunningCleaning implements ActiveCleaning {
       else if (this.#isStopped || state.isClosed) this.#end(emptyReport('stopped', 'it was cancelled'));
       else this.#begin({ ...requestOf(state, this.#plan, this.#settings), aborted });
     };
-    // The indexes show how far the batches of each segment must reach.
-    eachInOrder(
-      state.segments.filter(({ baseOffset }) => baseOffset < firstUncleanableOffset),
-      (segment, next) =>
-        segment.isGone || segment.knownEndOffset > 0 ? next(null) : loadIndexes(state, segment, next),
-      (error) => (error === null ? collectAborted(state, from, firstUncleanableOffset, begin) : begin(error, [])),
-    );
+    collectAborted(state, from, firstUncleanableOffset, begin);
   }
 
   stop(): void {

@@ -24,6 +24,8 @@ export interface CheckpointedOffset {
  * ignores the line, and drops it when it rewrites the file.
  */
 const checksumTopic = '#checksum';
+/** The line before it may hold the generation of the log directory, and is dropped in the same way. */
+const generationTopic = '#generation';
 const emptyChecksum = textHash('');
 
 /** An offset checkpoint: version 0, the number of lines, then one line `topic partition offset` for each partition. */
@@ -39,7 +41,9 @@ export class OffsetCheckpoint {
     this.#checksum = asciiHash(lines, this.#checksum);
   }
 
-  addChecksum(): void {
+  /** Adds the lines that only Millrace writes. */
+  addChecksum(generation = 0): void {
+    if (this.#count > 0 && generation !== 0) this.add([{ topic: generationTopic, partition: 0, offset: generation }]);
     if (this.#count > 0) this.add([{ topic: checksumTopic, partition: 0, offset: this.#checksum }]);
   }
 
@@ -68,29 +72,36 @@ function formatLines(entries: readonly CheckpointedOffset[]): Uint8Array {
 
 export type VisitOffset = (topic: string, partition: number, offset: number) => void;
 
+/** The generation in a checkpoint that Millrace has written. An empty one does not show who has written it. */
+export type CheckpointOrigin = number | 'foreign' | 'empty' | 'malformed';
+
 /**
- * Calls `visit` for each line, and yields after each, for large files. Returns false if the file is malformed, in which
- * case the visited lines must be ignored. Memory use does not depend on the declared line count.
+ * Calls `visit` for each line, and yields after each, for large files. If the file is malformed, the visited lines must be
+ * ignored. Memory use does not depend on the declared line count.
  */
-export function* readOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): Generator<void, boolean> {
+export function* readOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): Generator<void, CheckpointOrigin> {
   const reader = new LineReader(bytes);
-  if (reader.next() !== '0') return false;
+  if (reader.next() !== '0') return 'malformed';
   const expected = parseInteger(reader.next() ?? '', 0, 0x7fffffff);
-  if (expected === null) return false;
-  let count = 0;
+  if (expected === null) return 'malformed';
+  let [count, generation, isOurs] = [0, 0, false];
   let checksum = emptyChecksum;
   for (let line = reader.next(); line !== null; line = reader.next()) {
     const parts = line.split(' ');
-    if (parts.length !== 3 || parts[0] === '') return false;
+    if (parts.length !== 3 || parts[0] === '') return 'malformed';
     const partition = parseInteger(parts[1], 0, 0x7fffffff);
     const offset = parseInteger(parts[2], 0, Number.MAX_SAFE_INTEGER);
-    if (partition === null || offset === null || ++count > expected) return false;
-    if (parts[0] !== checksumTopic) visit(parts[0], partition, offset);
-    else if (offset !== checksum) return false;
+    if (partition === null || offset === null || ++count > expected) return 'malformed';
+    isOurs = parts[0] === checksumTopic;
+    if (parts[0] === generationTopic) generation = offset;
+    else if (!isOurs) visit(parts[0], partition, offset);
+    else if (offset !== checksum) return 'malformed';
     checksum = textHash(`${line}\n`, checksum);
     yield;
   }
-  return count === expected;
+  if (count !== expected) return 'malformed';
+  if (count === 0) return 'empty';
+  return isOurs ? generation : 'foreign';
 }
 
 /** The lines of a file, one at a time; a last line without a line feed counts as well. */

@@ -19,23 +19,16 @@ export interface DirectoryFiles {
   readonly snapshots: number[];
   /** Base offsets of `.log.swap` files: the cleaning was complete, and the replacement had begun. */
   readonly swaps: number[];
-  /**
-   * Base offsets of indexes whose `.log` file is missing, ascending. A segment that was being deleted or swapped still
-   * has that file under another name, and is not listed.
-   */
-  readonly orphans: number[];
-  /** Names to remove: deleted or unfinished files, and indexes without a segment, except for orphans before the last one. */
+  /** Indexes whose `.log` file is missing. Those of a segment that the log must have help to repair it. */
+  readonly orphans: string[];
+  /** Names to remove: deleted or unfinished files. */
   readonly leftovers: string[];
-  /**
-   * Indexes that are kept, and still end in `.swap`: those of orphans, and transaction indexes whose `.log` already has
-   * its final name.
-   */
+  /** Transaction indexes that still end in `.swap`, although their `.log` file already has its final name. */
   readonly lateSwaps: string[];
   readonly names: ReadonlySet<string>;
 }
 
-/** `wasClosedCleanly` means that no deletion was interrupted. */
-export function classifyFiles(entries: readonly DirectoryEntry[], wasClosedCleanly = false): DirectoryFiles {
+export function classifyFiles(entries: readonly DirectoryEntry[]): DirectoryFiles {
   const names = new Set<string>();
   for (const entry of entries) if (!entry.isDirectory) names.add(entry.name);
   let lowestCleaned = Number.POSITIVE_INFINITY;
@@ -43,12 +36,11 @@ export function classifyFiles(entries: readonly DirectoryEntry[], wasClosedClean
     const parsed = parseOffsetFileName(name);
     if (parsed?.suffix.endsWith(fileSuffix.cleaned)) lowestCleaned = Math.min(lowestCleaned, parsed.offset);
   }
-  const orphans = orphansAmong(names, wasClosedCleanly, lowestCleaned);
   const files: DirectoryFiles = {
     segments: [],
     snapshots: [],
     swaps: [],
-    orphans,
+    orphans: [],
     leftovers: [],
     lateSwaps: [],
     names,
@@ -60,7 +52,7 @@ export function classifyFiles(entries: readonly DirectoryEntry[], wasClosedClean
     else if (parsed.suffix === fileSuffix.log) files.segments.push(parsed.offset);
     else if (parsed.suffix === fileSuffix.snapshot) files.snapshots.push(parsed.offset);
     else if (indexSuffixes.includes(parsed.suffix)) {
-      if (!names.has(offsetFileName(parsed.offset, fileSuffix.log))) files.leftovers.push(name);
+      if (!names.has(offsetFileName(parsed.offset, fileSuffix.log))) files.orphans.push(name);
     } else if (parsed.suffix === fileSuffix.log + fileSuffix.swap && parsed.offset < lowestCleaned) {
       // If there are `.cleaned` files at or below its offset, a split was in progress, and the swap is not complete.
       files.swaps.push(parsed.offset);
@@ -69,36 +61,11 @@ export function classifyFiles(entries: readonly DirectoryEntry[], wasClosedClean
   files.segments.sort(ascending);
   files.snapshots.sort(ascending);
   files.swaps.sort(ascending);
-  const evidence = new Set(orphans.filter((offset) => offset < (files.segments.at(-1) ?? 0)).flatMap(indexNames));
-  const isSwappedEvidence = (name: string): boolean =>
-    name.endsWith(fileSuffix.swap) && evidence.has(withoutSwap(name));
-  return {
-    ...files,
-    leftovers: files.leftovers.filter((name) => !evidence.has(name) && !isSwappedEvidence(name)),
-    lateSwaps: [...files.lateSwaps, ...files.leftovers.filter(isSwappedEvidence)],
-  };
+  return files;
 }
 
 function indexNames(baseOffset: number): string[] {
   return indexSuffixes.map((suffix) => offsetFileName(baseOffset, suffix));
-}
-
-function orphansAmong(names: ReadonlySet<string>, wasClosedCleanly: boolean, lowestCleaned: number): number[] {
-  const orphans = new Set<number>();
-  for (const found of names) {
-    // A swap renames the `.log` file first, so the indexes that a crash has left as `.swap` files had their segment too.
-    const isSwapped = found.endsWith(fileSuffix.swap);
-    const name = isSwapped ? withoutSwap(found) : found;
-    const parsed = parseOffsetFileName(name);
-    if (parsed?.suffix !== fileSuffix.offsetIndex && parsed?.suffix !== fileSuffix.timeIndex) continue;
-    if (isSwapped && parsed.offset >= lowestCleaned) continue;
-    const log = offsetFileName(parsed.offset, fileSuffix.log);
-    if (names.has(log) || names.has(log + fileSuffix.swap)) continue;
-    // If there is a `.deleted` index too, both belong to the segment that compaction has replaced with this one.
-    const isBeingDeleted = !isSwapped && names.has(log + fileSuffix.deleted) && !names.has(name + fileSuffix.deleted);
-    if (wasClosedCleanly || !isBeingDeleted) orphans.add(parsed.offset);
-  }
-  return [...orphans].sort(ascending);
 }
 
 /**
@@ -124,23 +91,11 @@ function isLeftover(name: string): boolean {
   return name.endsWith(fileSuffix.deleted) || name.endsWith(fileSuffix.cleaned) || name.endsWith(fileSuffix.temporary);
 }
 
-/**
- * Removes leftovers. An incomplete swap must not come back among newer files after a crash, and an index must not
- * outlive the `.deleted` file that explains it.
- */
+/** Durably removes files, or an incomplete swap or a stale index could come back among newer files after a crash. */
 export function removeLeftovers(directory: Readonly<PartitionFiles>, names: readonly string[], done: Finished): void {
-  const deleted = names.filter((name) => name.endsWith(fileSuffix.deleted));
-  const others = names.filter((name) => !name.endsWith(fileSuffix.deleted));
-  inOrder(
-    [
-      (next) => removeNames(directory, others, next),
-      (next) => {
-        if (others.every((name) => name.endsWith(fileSuffix.temporary))) next(null);
-        else directory.sync(next);
-      },
-      (next) => removeNames(directory, deleted, next),
-    ],
-    done,
+  const isInert = (name: string) => name.endsWith(fileSuffix.deleted) || name.endsWith(fileSuffix.temporary);
+  removeNames(directory, names, (error) =>
+    error !== null || names.every(isInert) ? done(error) : directory.sync(done),
   );
 }
 
@@ -164,7 +119,7 @@ export function removeIndexes(directory: Readonly<PartitionFiles>, baseOffset: n
 
 /**
  * Removes the files of one segment, and with `andSnapshot` the producers' snapshot at its base offset. The `.log` file
- * is renamed first and removed last, so that a crash leaves no indexes that look like those of a lost segment.
+ * goes first and durably, or a crash could leave its aborted transactions without their index. The caller syncs the rest.
  */
 export function removeSegmentFiles(
   directory: Readonly<PartitionFiles>,
@@ -174,11 +129,9 @@ export function removeSegmentFiles(
 ): void {
   const log = offsetFileName(baseOffset, fileSuffix.log);
   const snapshots = andSnapshot ? [offsetFileName(baseOffset, fileSuffix.snapshot)] : [];
-  directory.disk.rename(directory.path(log), directory.path(log + fileSuffix.deleted), (error) => {
-    if (error !== null && error.code !== 'ENOENT') done(error);
-    else if (!directory.isMade) done(null);
-    else removeLeftovers(directory, [...indexNames(baseOffset), ...snapshots, log + fileSuffix.deleted], done);
-  });
+  const rest = (next: Finished) => removeNames(directory, [...indexNames(baseOffset), ...snapshots], next);
+  if (directory.isMade) inOrder([(next) => directory.removeDurably(log, next), rest], done);
+  else done(null);
 }
 
 /** Performs the remaining steps of swapping a cleaned segment in for those in `replaced`. */

@@ -28,23 +28,11 @@ export const partitionMetadataFileName = 'partition.metadata';
 /** This file is specific to Millrace, and exists only in logs with delayed records. */
 export const delayFileName = 'delayed-records-checkpoint';
 
-/** This file is specific to Millrace, and exists only while a replica may lack committed records. */
-export const expectedEndFileName = 'expected-end-checkpoint';
-
-/** This file is specific to Millrace, and exists only if a leader of the partition may have lacked committed records. */
-export const uncleanEpochFileName = 'unclean-epoch-checkpoint';
-
-/** This file is specific to Millrace, and exists only from a power failure until the replica is in sync. */
-export const recoveredStraysFileName = 'recovered-strays';
-
 /** This file is specific to Millrace, and exists only in logs that were compacted, here or on another replica. */
 export const compactionFileName = 'compaction-checkpoint';
 
 /** This file is specific to Millrace, and exists only in logs that have used a journal. */
 export const journalIdFileName = 'journal.id';
-
-/** This file is specific to Millrace, and exists only while a replica acknowledges nothing before it is on disk. */
-export const durableMarkerFileName = 'durable';
 
 /** Offsets in file names have twenty digits. */
 const offsetDigits = 20;

@@ -3,14 +3,6 @@ import type { Disk } from '../../base/disk.ts';
 import { inOrder } from '../common/continuation.ts';
 import { type Finished, isUnusableFile } from '../common/log-error.ts';
 import { partitionMetadataFileName } from './file-names.ts';
-import { formatPartitionMetadata } from './partition-metadata.ts';
-
-/**
- * - absent: the first append or checkpoint creates the directory.
- * - gapless: `partition.metadata` records that this node created the log and has never compacted it.
- * - present: the directory exists, and its log may have gaps.
- */
-export type DirectoryStatus = 'absent' | 'gapless' | 'present';
 
 /** The directory of one log. */
 export class PartitionFiles {
@@ -19,7 +11,8 @@ export class PartitionFiles {
   /** The path within the log directory. It changes when a future log becomes the current one. */
   directory: string;
   readonly topicId: Uuid;
-  status: DirectoryStatus = 'absent';
+  /** The first append or checkpoint creates the directory. */
+  isMade = false;
   /** Files were created, renamed or removed since the directory was last made durable. */
   areNamesDirty = false;
 
@@ -27,10 +20,6 @@ export class PartitionFiles {
     this.disk = disk;
     this.directory = directory;
     this.topicId = topicId;
-  }
-
-  get isMade(): boolean {
-    return this.status !== 'absent';
   }
 
   path(name: string): string {
@@ -42,43 +31,33 @@ export class PartitionFiles {
   }
 
   /** The directory existed before this thread opened the log. */
-  found(status: DirectoryStatus): void {
-    this.status = status;
+  found(): void {
+    this.isMade = true;
   }
 
   noteNames(areDirty: boolean): void {
     this.areNamesDirty = areDirty;
   }
 
-  /** Creates `topic-N` with its `partition.metadata`, which ties it to the topic's id before it has any records. */
-  make(done: Finished) {
-    if (this.isMade) return done(null);
+  /** Creates the directory with its `partition.metadata`. */
+  make(metadata: Uint8Array, done: Finished): void {
     const { disk, directory } = this;
-    return inOrder(
-      [(next) => disk.makeDirectory(directory, next), (next) => this.writeMetadata(true, next)],
+    inOrder(
+      [
+        (next) => disk.makeDirectory(directory, next),
+        (next) => this.replace(partitionMetadataFileName, metadata, next),
+      ],
       (error) => {
-        if (error === null) this.status = 'gapless';
+        if (error === null) this.isMade = true;
         else disk.fail(`cannot create ${directory}: ${error.message}`);
         done(error);
       },
     );
   }
 
-  writeMetadata(hasNoGaps: boolean, done: Finished): void {
-    const metadata = formatPartitionMetadata({ version: 0, topicId: this.topicId, hasNoGaps });
-    this.disk.replaceFile(this.path(partitionMetadataFileName), metadata, done);
-  }
-
-  /** Must precede the first compaction, or the next recovery would take its gaps for lost records. */
-  expectGaps(done: Finished) {
-    if (this.status !== 'gapless') return done(null);
-    this.status = 'present';
-    return this.writeMetadata(false, done);
-  }
-
-  /** Durably replaces a small file. A log without records may need its directory first. */
+  /** Durably replaces a small file. */
   replace(name: string, bytes: Uint8Array, done: Finished): void {
-    inOrder([(next) => this.make(next), (next) => this.disk.replaceFile(this.path(name), bytes, next)], done);
+    this.disk.replaceFile(this.path(name), bytes, done);
   }
 
   removeDurably(name: string, done: Finished): void {

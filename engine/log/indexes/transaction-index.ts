@@ -3,7 +3,7 @@ import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import { readProducerKey, writeProducerKey } from '../producers/producer-key.ts';
 import { EntryTable } from './entry-table.ts';
 
-const entryBytes = 34;
+export const transactionIndexEntryBytes = 34;
 const at = { version: 0, producerId: 2, firstOffset: 10, lastOffset: 18, lastStableOffset: 26 } as const;
 
 /**
@@ -11,7 +11,7 @@ const at = { version: 0, producerId: 2, firstOffset: 10, lastOffset: 18, lastSta
  * the markers: version int16 = 0, producer id int64, first offset int64, last offset int64, last stable offset int64.
  */
 export class TransactionIndex {
-  readonly table = new EntryTable(entryBytes);
+  readonly table = new EntryTable(transactionIndexEntryBytes);
 
   append(transaction: AbortedTransaction): void {
     const start = this.table.push();
@@ -32,7 +32,7 @@ export class TransactionIndex {
   }
 
   at(index: number): AbortedTransaction {
-    const bytes = entryBytesOf(this.table, index * entryBytes);
+    const bytes = entryBytesOf(this.table, index * transactionIndexEntryBytes);
     return {
       producerId: readProducerKey(bytes, at.producerId),
       firstOffset: readInt64(bytes, at.firstOffset),
@@ -66,7 +66,7 @@ export class TransactionIndex {
   isSane(baseOffset: number): boolean {
     let lastOffset = -1;
     for (let i = 0; i < this.table.count; i++) {
-      const bytes = entryBytesOf(this.table, i * entryBytes);
+      const bytes = entryBytesOf(this.table, i * transactionIndexEntryBytes);
       const transaction = this.at(i);
       if (readInt16(bytes, at.version) !== 0) return false;
       if (transaction.lastOffset < baseOffset || transaction.lastOffset < lastOffset) return false;
@@ -77,11 +77,11 @@ export class TransactionIndex {
   }
 
   #lastOffsetAt(index: number): number {
-    return readInt64(entryBytesOf(this.table, index * entryBytes), at.lastOffset);
+    return readInt64(entryBytesOf(this.table, index * transactionIndexEntryBytes), at.lastOffset);
   }
 }
 
 function entryBytesOf(table: EntryTable, start: number): Uint8Array {
   const view = table.view;
-  return new Uint8Array(view.buffer, view.byteOffset + start, entryBytes);
+  return new Uint8Array(view.buffer, view.byteOffset + start, transactionIndexEntryBytes);
 }

@@ -1,24 +1,45 @@
 /** What a log directory does about a journal that it cannot replay. Both functions throw DiskError. */
+
+import type { Checksum } from '../../base/codec.ts';
 import type { DirectoryEntry, Disk } from '../../base/disk.ts';
 import { completed, promised } from '../../base/promised.ts';
-import { formatExpectedEnd } from '../evidence/expected-end.ts';
+import { isUnusableFile } from '../common/log-error.ts';
 import { classifyFiles } from '../files/directory-files.ts';
 import {
-  expectedEndFileName,
   fileSuffix,
   journalIdFileName,
   offsetFileName,
   parseDirectoryName,
+  partitionMetadataFileName,
 } from '../files/file-names.ts';
+import {
+  formatPartitionMetadata,
+  parsePartitionMetadata,
+  partitionMetadataMaxBytes,
+} from '../files/partition-metadata.ts';
+import { emptyManifest, formatManifest, parseManifest } from '../manifest/manifest.ts';
 import { syncSegment } from './checkpointer.ts';
 
 /** Records in every log that may have used it that its end is in doubt (docs/decisions/0064). Returns their number. */
-export async function doubtJournaledLogs(disk: Disk): Promise<number> {
+export async function doubtJournaledLogs(disk: Disk, checksum: Checksum): Promise<number> {
   let count = 0;
-  for await (const { directory, names } of journaledLogs(disk)) {
+  for await (const { directory } of journaledLogs(disk)) {
     count += 1;
-    if (names.has(expectedEndFileName)) continue;
-    await completed((done) => disk.replaceFile(`${directory}/${expectedEndFileName}`, formatExpectedEnd(0, 0), done));
+    const path = `${directory}/${partitionMetadataFileName}`;
+    const bytes = await promised<Uint8Array | null>((done) =>
+      disk.readFile(path, partitionMetadataMaxBytes, (error, read) =>
+        error !== null && isUnusableFile(error) ? done(null, null) : done(error, read),
+      ),
+    );
+    const metadata = bytes && parsePartitionMetadata(bytes);
+    const manifest = metadata && (metadata.rest.length === 0 ? emptyManifest : parseManifest(metadata.rest, checksum));
+    // A log that has lost its manifest is in doubt anyway.
+    if (!metadata || manifest?.expectedEnd !== null) continue;
+    const text = formatManifest(
+      { ...manifest, expectedEnd: { offset: 0, flushedOffset: 0, loss: 'evident' } },
+      checksum,
+    );
+    await completed((done) => disk.replaceFile(path, formatPartitionMetadata(metadata.topicId, text), done));
   }
   return count;
 }

@@ -4,7 +4,7 @@ import type { Finished } from '../common/log-error.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /**
- * Writes in-memory state (index tails, epochs, producers) unless the last flush did so, and closes the files. Runs with
+ * Writes in-memory state (index tails, epochs, producers, manifest) unless the last flush did so, and closes the files. Runs with
  * `writes` and `flushes` held.
  */
 export function closeLog(state: LogState, done: Finished) {
@@ -20,6 +20,7 @@ export function closeLog(state: LogState, done: Finished) {
       (next) => writeIndexTails(state, next),
       (next) => writeSnapshots(state, next),
       (next) => writeEpochs(state, next),
+      (next) => state.manifest.storeForClose(state.offsets.flushedOffset, next),
       (next) => state.files.syncNames(next),
     );
   }

@@ -15,14 +15,7 @@ import type { OffsetValues } from '../state/log-offsets.ts';
 import type { LogState } from '../state/log-state.ts';
 import { closeFiles } from './close.ts';
 
-const stateFiles = [
-  'expectedEnd',
-  'uncleanEpochs',
-  'recoveredStrays',
-  'durableMarker',
-  'journalId',
-  'compaction',
-] as const;
+const stateFiles = ['journalId', 'compaction'] as const;
 
 type EncodedSnapshot = { readonly endOffset: number; readonly bytes: Uint8Array };
 
@@ -30,7 +23,8 @@ export interface LogData {
   readonly end: PlainData<LogState['end']>;
   readonly activity: PlainData<LogState['activity']>;
   readonly offsets: OffsetValues;
-  readonly files: Pick<PartitionFiles, 'status' | 'areNamesDirty'>;
+  readonly files: Pick<PartitionFiles, 'isMade' | 'areNamesDirty'>;
+  readonly manifest: ReturnType<LogState['manifest']['export']>;
   readonly values: { readonly [Name in (typeof stateFiles)[number]]: LogState[Name]['value'] };
   readonly segments: readonly SegmentData[];
   readonly epochs: { readonly entries: readonly EpochStart[]; readonly isDirty: boolean };
@@ -52,7 +46,8 @@ export function exportLog(state: LogState, closed: Finished): LogData {
     end: state.end.export(),
     activity: state.activity.export(),
     offsets: { ...state.offsets },
-    files: { status: state.files.status, areNamesDirty: state.files.areNamesDirty },
+    files: { isMade: state.files.isMade, areNamesDirty: state.files.areNamesDirty },
+    manifest: state.manifest.export(),
     values: Object.fromEntries(stateFiles.map((name) => [name, state[name].value])) as LogData['values'],
     segments: state.segments.map((segment) => segment.export(segment === state.activeSegment)),
     epochs: { entries: state.epochs.entries(), isDirty: state.epochs.isDirty },
@@ -70,7 +65,8 @@ export function importLog(state: LogState, data: LogData): void {
   state.end.import(data.end);
   state.activity.import(data.activity);
   state.offsets.resume(data.offsets);
-  state.files.found(data.files.status);
+  state.manifest.import(data.manifest);
+  if (data.files.isMade) state.files.found();
   state.files.noteNames(data.files.areNamesDirty);
   for (const name of stateFiles) state[name].adopt(data.values[name] as never);
   for (const segment of data.segments)

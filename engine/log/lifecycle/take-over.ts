@@ -20,13 +20,13 @@ export function takeOver(state: LogState, from: LogState, done: Finished) {
   state.offsets.clean(from.offsets.cleanedOffset);
   inheritState(state, from);
   if (logEndOffset > 0) state.snapshots.take(state.producers, logEndOffset);
-  if (state.activeSegment === null || state.activeSegment.sizeBytes === 0) return state.uncleanEpochs.store(done);
+  if (state.activeSegment === null || state.activeSegment.sizeBytes === 0) return state.manifest.store(done);
   const { file } = rollSegment(state, logEndOffset, state.environment.clock.wallMs());
   inOrder(
     [
       (next) => state.disk.write(file, 0, [new Uint8Array(0)], next),
       (next) => state.files.sync(next),
-      (next) => state.uncleanEpochs.store(next),
+      (next) => state.manifest.store(next),
     ],
     done,
   );
@@ -34,10 +34,8 @@ export function takeOver(state: LogState, from: LogState, done: Finished) {
 
 /** Copies the state that can change without an append. */
 export function inheritState(state: LogState, from: LogState): void {
-  const expectedEnd = from.expectedEnd.value;
   state.epochs.replaceWith(from.epochs.entries(), true);
-  state.expectedEnd.adopt(expectedEnd && { ...expectedEnd, loss: 'suspected' });
-  state.uncleanEpochs.adopt(from.uncleanEpochs.value);
+  state.manifest.inherit(from.manifest);
   state.offsets.tier(from.offsets.highestTieredOffset);
   state.offsets.commit(from.offsets.highWatermark);
 }

@@ -1,4 +1,4 @@
-/** Decides whether a gap after the last batch of a sealed segment means that records are missing. */
+/** Keeps readers from passing the end of a sealed segment whose batches do not reach as far as they must. */
 import { LogError } from '../common/log-error.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
@@ -19,16 +19,10 @@ export function endOffsetOf({ segments, offsets }: LogState, { baseOffset }: Seg
   return Math.min(segments[segmentIndexFor(segments, baseOffset) + 1]?.baseOffset ?? logEndOffset, logEndOffset);
 }
 
-/**
- * The offset that a segment's batches must reach, or 0 without evidence. The evidence is the mark of a log without
- * gaps, or the segment's indexes once they have been loaded. Apache Kafka leaves the mark when it compacts the log.
- */
+/** The offset that a sealed segment's batches must reach, or 0 if those records are deleted. */
 export function requiredEndOffset(state: LogState, segment: Segment): number {
   if (segment === state.activeSegment) return 0;
-  const endOffset = endOffsetOf(state, segment);
-  const isContiguous =
-    state.files.status === 'gapless' && !state.config.cleanupCompact && endOffset > state.offsets.cleanedOffset;
-  const required = isContiguous ? endOffset : segment.knownEndOffset;
+  const required = Math.min(segment.requiredEndOffset, endOffsetOf(state, segment));
   return required > state.offsets.logStartOffset ? required : 0;
 }
 

@@ -6,10 +6,9 @@ import { hasBatchHeader, StoredHeader } from '../../protocol/records/old-batches
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { type Finished, isBadSector, isUnusableFile, LogError } from '../common/log-error.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
-import type { OffsetIndex } from '../indexes/offset-index.ts';
 import { TimeIndex, timeIndexEntryBytes } from '../indexes/time-index.ts';
-import { type BatchVisitor, scanBatches, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
-import { type Segment, segmentIndexFor } from '../segments/segment.ts';
+import { type BatchVisitor, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
+import type { Segment } from '../segments/segment.ts';
 import { emptyIndexes, type NamedTable, type SegmentIndexes, sparseTables } from '../segments/segment-indexes.ts';
 import type { LogState } from '../state/log-state.ts';
 
@@ -36,23 +35,11 @@ function loadFiles(state: LogState, segment: Segment, done: Finished): void {
     ],
     (error) => {
       if (error !== null) return done(error);
-      if (segment !== state.activeSegment) noteEndOffset(state, segment, loaded);
       if (isSound && areSane(state, segment, loaded)) return done(install(state, segment, loaded));
-      if (segment.sizeBytes > 0) return rebuildUnlessShortened(state, segment, loaded, done);
-      if (segment.knownEndOffset === 0) return rebuild(state, segment, loaded, done);
-      return done(keepAsEvidence(state, segment, loaded));
+      const isShort = segment.lacksRecords && (segment.sizeBytes === 0 || loaded.offsets.isSane(Infinity));
+      return isShort ? done(installRemaining(state, segment, loaded)) : rebuild(state, segment, loaded, done);
     },
   );
-}
-
-/** Sets `knownEndOffset` of a sealed segment from its index files, before recovery replaces them. */
-export function loadKnownEndOffset(state: LogState, segment: Segment, done: Finished): void {
-  const loaded = emptyIndexes(segment.baseOffset);
-  const note: Finished = (error) => {
-    noteEndOffset(state, segment, loaded);
-    done(error);
-  };
-  readIndexes(state, segment, loaded, () => {}, note);
 }
 
 /** Reads the offset and time index. Calls `unsound` for one that is missing or ends inside an entry. */
@@ -67,39 +54,8 @@ function readIndexes(state: LogState, segment: Segment, into: SegmentIndexes, un
   eachInOrder(sparseTables(into), read, done);
 }
 
-function noteEndOffset({ segments }: LogState, segment: Segment, { offsets, times }: SegmentIndexes): void {
-  const endOffset = segments[segmentIndexFor(segments, segment.baseOffset) + 1]?.baseOffset ?? 0;
-  const note = (index: OffsetIndex | TimeIndex): void => {
-    const lastOffset = index.table.count > 0 ? index.offsetAt(index.table.count - 1) : endOffset;
-    if (lastOffset < endOffset) segment.expectEnd(Math.max(segment.knownEndOffset, lastOffset + 1));
-  };
-  // An index that was preallocated or zeroed has its only entry at position 0.
-  if (offsets.isSane(Number.POSITIVE_INFINITY) && offsets.positionFor(endOffset) > 0) note(offsets);
-  if (times.isSane() && !times.isZeroed) note(times);
-}
-
-/** Index entries beyond the end of a sealed segment mean that either the index is corrupt or the segment is shortened. */
-function rebuildUnlessShortened(state: LogState, segment: Segment, loaded: SegmentIndexes, done: Finished) {
-  const { offsets } = loaded;
-  const isBeyond = !offsets.isSane(segment.sizeBytes) && offsets.isSane(Number.POSITIVE_INFINITY);
-  if (!isBeyond || segment.knownEndOffset === 0) return rebuild(state, segment, loaded, done);
-  const entry = offsets.indexAt(segment.sizeBytes - 1);
-  let endOffset = segment.baseOffset;
-  const visit: BatchVisitor = (bytes, at) => {
-    endOffset = batchLastOffset(bytes, at) + 1;
-    return true;
-  };
-  const request = scanRequest(segment, entry < 0 ? 0 : offsets.positionAt(entry), logLimits.scanChunkBytes);
-  return scanBatches(state.disk, request, visit, (error) => {
-    if (error !== null) return done(error);
-    if (endOffset >= segment.knownEndOffset) return rebuild(state, segment, loaded, done);
-    state.suspect(segment.baseOffset);
-    return done(keepAsEvidence(state, segment, loaded));
-  });
-}
-
 /** Uses the entries for the batches that are left, and leaves the files as they are until the segment is repaired. */
-function keepAsEvidence(state: LogState, segment: Segment, loaded: SegmentIndexes): null {
+function installRemaining(state: LogState, segment: Segment, loaded: SegmentIndexes): null {
   const { offsets, times } = loaded;
   offsets.table.truncateTo(segment.sizeBytes === 0 ? 0 : offsets.indexAt(segment.sizeBytes - 1) + 1);
   if (!times.isSane()) times.table.truncateTo(0);
@@ -114,7 +70,10 @@ function loadTransactions(state: LogState, segment: Segment, loaded: SegmentInde
     if (error !== null && !isUnusableFile(error)) return next(error);
     const { transactions } = loaded;
     if (error === null) transactions.table.adopt(bytes);
-    const isWhole = error === null && bytes.length % transactions.table.entryBytes === 0;
+    const isWhole =
+      error === null &&
+      bytes.length % transactions.table.entryBytes === 0 &&
+      transactions.table.count >= segment.indexState.abortCount;
     if (isWhole && bytes.length === 0 && segment.isFlushed) {
       // A truncation may also leave an empty file, so the markers decide. They are verified once.
       segment.indexState.ruleOutAborts();
@@ -124,7 +83,7 @@ function loadTransactions(state: LogState, segment: Segment, loaded: SegmentInde
     // Only a verification of the whole log can rebuild it.
     state.suspect(-1);
     const path = segment.path(fileSuffix.transactionIndex);
-    return next(new LogError('corrupt', error?.message ?? `${path} is not a transaction index`));
+    return next(new LogError('corrupt', error?.message ?? `${path} is corrupt or incomplete`));
   });
 }
 

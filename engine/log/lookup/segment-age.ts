@@ -3,7 +3,7 @@ import { logLimits } from '../../base/limits.ts';
 import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch-view.ts';
 import { inOrder } from '../common/continuation.ts';
 import { type Finished, isUnusableFile, LogError } from '../common/log-error.ts';
-import { fileSuffix, offsetFileName, partitionMetadataFileName } from '../files/file-names.ts';
+import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
@@ -14,20 +14,25 @@ import { findPosition } from './index-lookup.ts';
 /**
  * Without timestamps, segment.ms counts from the creation of the active segment. If it counted from the opening of the log,
  * a quiet topic would never roll, and so never expire. The producer snapshot at the base offset was written with the
- * segment or at the close before it, and `partition.metadata` with the first segment.
+ * segment or at the close before it, and the manifest has the time of the first segment.
  */
 export function loadCreationTime(state: LogState, done: Finished) {
   const segment = state.activeSegment;
   if (segment === null || segment.sizeBytes === 0 || segment.times.firstTimestampMs >= 0) return done(null);
   const { baseOffset } = segment;
-  const hasSnapshot = state.snapshots.offsets.includes(baseOffset);
-  const name = hasSnapshot ? offsetFileName(baseOffset, fileSuffix.snapshot) : partitionMetadataFileName;
-  return state.disk.modifiedMs(state.files.path(name), (error, modifiedMs) => {
-    // The log can do without either file, and so without its time.
-    if (error !== null) return done(isUnusableFile(error) ? null : error);
-    if (modifiedMs > 0) segment.times.noteExistence(modifiedMs);
+  if (!state.snapshots.offsets.includes(baseOffset)) {
+    segment.times.noteExistence(state.manifest.createdMs);
     return done(null);
-  });
+  }
+  return state.disk.modifiedMs(
+    state.files.path(offsetFileName(baseOffset, fileSuffix.snapshot)),
+    (error, modifiedMs) => {
+      // The log can do without the file, and so without its time.
+      if (error !== null) return done(isUnusableFile(error) ? null : error);
+      if (modifiedMs > 0) segment.times.noteExistence(modifiedMs);
+      return done(null);
+    },
+  );
 }
 
 /** Loads the values that `largestTimestampMs` needs. They may come from the time index, which has no checksum. */

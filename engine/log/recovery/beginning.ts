@@ -48,7 +48,7 @@ export function beginLog(state: LogState, beginning: LogBeginning, done: Finishe
     state.offsets.restartAt(logStartOffset, offset);
     createFirstSegment(state, next);
   };
-  inOrder([removeRecords, takeState], done);
+  inOrder([removeRecords, takeState, (next) => state.manifest.endTruncation(next)], done);
 }
 
 /** Reads what a future log needs in order to start at the same offset as this log. */

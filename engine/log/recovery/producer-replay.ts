@@ -16,7 +16,7 @@ import { decodeProducerSnapshot } from '../producers/producer-snapshot.ts';
 import { scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
-import { warnIfBroken } from './loss-evidence.ts';
+import { warnIfBroken } from './broken-batches.ts';
 
 /**
  * Restores the state of the producers up to the log end: first from the newest intact snapshot at or below

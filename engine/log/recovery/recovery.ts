@@ -11,24 +11,16 @@ import {
 import { persistIndexes } from '../append/index-files.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { type Finished, type LogDone, LogError } from '../common/log-error.ts';
-import { maxRecoveredStrays } from '../evidence/recovered-strays.ts';
 import { removeSegmentFiles } from '../files/directory-files.ts';
 import { fileSuffix } from '../files/file-names.ts';
-import { loadFirstTimestamp, loadIndexes, loadKnownEndOffset } from '../lookup/index-loader.ts';
+import { loadFirstTimestamp, loadIndexes } from '../lookup/index-loader.ts';
+import { type Required, verdictOf } from '../manifest/verdict.ts';
 import { type BatchVisitor, type ScanOutcome, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import type { Segment } from '../segments/segment.ts';
 import { TolerantReader } from '../segments/tolerant-reader.ts';
 import type { LogState } from '../state/log-state.ts';
-import { findIntactBatch, isIndexedBeyond, warnIfBroken } from './loss-evidence.ts';
+import { findIntactBatch, warnIfBroken } from './broken-batches.ts';
 import { StrayLog } from './stray-log.ts';
-
-/**
- * The last writer of a log.
- * - gapless: this node, in a log that it created and has never compacted.
- * - node: this node, as a recorded recovery point shows.
- * - unknown: possibly Apache Kafka.
- */
-export type LogWriter = 'gapless' | 'node' | 'unknown';
 
 export interface RecoveryOptions {
   /**
@@ -39,9 +31,10 @@ export interface RecoveryOptions {
   /** The machine has crashed, which explains holes from `recoveryPoint` on. */
   readonly isAfterSystemCrash?: boolean;
   readonly recoveryPoint: number;
-  /** Whether this node wrote the segment, and had not given it an index yet. */
-  readonly isUnindexed?: (segment: Segment) => boolean;
 }
+
+/** Further stray logs are reported at once, instead of waiting until the replica is in sync. */
+const maxRecoveredStrays = 8;
 
 interface Recovery {
   readonly state: LogState;
@@ -57,50 +50,39 @@ interface Recovery {
 export function recoverSegments(
   state: LogState,
   first: number,
-  writer: LogWriter,
-  { replicaCount = 0, isAfterSystemCrash = false, recoveryPoint, isUnindexed }: RecoveryOptions,
+  required: Required,
+  { replicaCount = 0, isAfterSystemCrash = false, recoveryPoint }: RecoveryOptions,
   done: Finished,
 ): void {
-  const mayWait = replicaCount > 1 && state.recoveredStrays.value.length < maxRecoveredStrays;
-  const mayHaveHoles = mayWait && isAfterSystemCrash && state.durableMarker.value === 'absent';
+  const mayWait = replicaCount > 1 && state.manifest.strays.length < maxRecoveredStrays;
+  const mayHaveHoles = mayWait && isAfterSystemCrash && state.manifest.durability === 'cached';
   const reason = () =>
     mayHaveHoles && state.offsets.logEndOffset >= recoveryPoint ? 'powerFailure' : 'mayBeCommitted';
   const stray = replicaCount > 0 ? new StrayLog(state, reason) : null;
   const reader = stray === null ? state.disk : new TolerantReader(state.disk);
   const recovery = { state, hasOtherReplicas: replicaCount > 1, reader, stray };
-  // A cleaner gives every segment an index, so the gap after one without is a tail that the crash has taken.
-  const isUnflushedTail = (segment: Segment, later: Segment | undefined): boolean =>
-    later !== undefined &&
-    later.baseOffset > Math.max(state.offsets.logEndOffset, recoveryPoint, state.offsets.cleanedOffset) &&
-    isAfterSystemCrash &&
-    isUnindexed?.(segment) === true;
   let at = first;
   state.epochs.truncateFromEnd(state.segments[first].baseOffset);
   repeat((again) => {
     const segment = state.segments[at++];
-    const recovered: LogDone<boolean> = (error, isWhole) => {
+    recoverSegment(recovery, segment, (error, isWhole) => {
       if (error !== null) return done(error);
-      // Compaction explains no gap that the indexes contradict. A sole replica keeps the later segments all the same.
-      const isShort =
-        recovery.hasOtherReplicas &&
-        (state.offsets.logEndOffset < segment.knownEndOffset || isUnflushedTail(segment, state.segments[at]));
-      segment.expectEnd(0);
-      if (!isWhole || isShort || !continuesWith(state, at, writer)) return removeFrom(recovery, at, done);
+      if (!isWhole || !continuesWith(state, required, at)) return removeFrom(recovery, at, done);
       return persistSealedIndexes(state, segment, (putError) => (putError === null ? again() : done(putError)));
-    };
-    const recover: Finished = (error) => (error === null ? recoverSegment(recovery, segment, recovered) : done(error));
-    const mayHaveGap = recovery.hasOtherReplicas && writer !== 'gapless' && segment !== state.activeSegment;
-    return mayHaveGap ? loadKnownEndOffset(state, segment, recover) : recover(null);
+    });
   });
 }
 
-/** Whether segment `next` is a valid continuation of the log. */
-function continuesWith(state: LogState, next: number, writer: LogWriter): boolean {
-  const later = state.segments[next];
-  // An overlapping segment is one whose deletion a crash undid, after the log had continued in the previous segment.
-  return (
-    later !== undefined && later.baseOffset >= state.offsets.logEndOffset && !isFollowedByLoss(state, next, writer)
-  );
+/** Whether the log goes on with segment `at`. A power failure may keep a segment, and lose the end of the one before. */
+function continuesWith(state: LogState, required: Required, at: number): boolean {
+  const later = state.segments[at];
+  const endOffset = state.offsets.logEndOffset;
+  if (later === undefined) return false;
+  const { kind } = verdictOf(required, { endOffset, next: { baseOffset: later.baseOffset, endOffset: Infinity } });
+  // An empty segment after a gap would make the log end at its name, and so never fetch the records before it again.
+  if (kind === 'whole' || (kind === 'unknown' && later.baseOffset > endOffset && later.sizeBytes > 0)) return true;
+  state.environment.logger.warn({ segment: later.file.path, endOffset }, 'log truncated at a gap before this segment');
+  return false;
 }
 
 /**
@@ -116,41 +98,20 @@ function persistSealedIndexes(state: LogState, segment: Segment, done: Finished)
 function removeFrom(recovery: Recovery, at: number, done: Finished) {
   const { state } = recovery;
   const removed = state.replaceSegments(at, state.segments.length);
-  // An overlapping segment was already deleted once.
-  const isLoss = removed.length > 0 && removed[0].baseOffset >= state.offsets.logEndOffset;
-  inOrder(
+  if (removed.length === 0) return done(null);
+  return inOrder(
     [
-      (next) => (isLoss ? expectEnd(recovery, removed.at(-1)!.baseOffset, next) : next(null)),
-      (next) => (isLoss ? state.journalId.revoke(state.segments, next) : next(null)),
-      (next) => removeDurably(state, removed, next, isLoss ? recovery.stray : null),
+      (next) => expectEnd(recovery, removed.at(-1)!.baseOffset, next),
+      (next) => state.journalId.revoke(state.segments, next),
+      (next) => removeDurably(state, removed, next, recovery.stray),
     ],
     done,
   );
 }
 
 function expectEnd({ state, hasOtherReplicas }: Recovery, offset: number, done: Finished): void {
-  if (hasOtherReplicas) state.expectedEnd.raise(offset, 0, done);
+  if (hasOtherReplicas) state.manifest.expectEnd(offset, 0, done);
   else done(null);
-}
-
-/**
- * Whether records before segment `next` were lost in a power failure, which may keep the start of one segment and lose
- * the end of the previous one at a batch boundary. This node writes no gaps between segments, but Apache Kafka's
- * compaction leaves some, and the topic may have had another cleanup policy then. So a gap is accepted unless this node
- * is known to have written the log and nothing suggests that it was compacted.
- */
-function isFollowedByLoss(state: LogState, next: number, writer: LogWriter): boolean {
-  const later = state.segments[next];
-  if (later === undefined || later.baseOffset <= state.offsets.logEndOffset) return false;
-  const mayBeCompacted =
-    state.config.cleanupCompact || later.baseOffset <= state.offsets.cleanedOffset || writer === 'unknown';
-  // An empty segment has no records to lose.
-  if (writer !== 'gapless' && mayBeCompacted && later.sizeBytes > 0) return false;
-  state.environment.logger.warn(
-    { segment: later.file.path, endOffset: state.offsets.logEndOffset },
-    'log truncated at a gap before this segment',
-  );
-  return true;
 }
 
 /** Removes segments so that a crash does not bring them back among segments that are written later. */
@@ -201,7 +162,6 @@ function recoverSegment(recovery: Recovery, segment: Segment, done: LogDone<bool
       if (segment !== state.activeSegment) segment.times.seal(indexes.times);
       inOrder(
         [
-          (next) => checkIndex(recovery, segment, endBytes, next),
           (next) => removeIndexFiles(state, segment, next),
           (next) => truncateSegment(recovery, segment, endBytes, outcome, next),
         ],
@@ -238,15 +198,6 @@ function recoverUpTo(recovery: Recovery, segment: Segment, endBytes: number, don
       (next) => recoverSegment(recovery, segment, next),
     ],
     (error) => done(error, false),
-  );
-}
-
-/** An index entry beyond the last intact batch shows that the segment was longer. */
-function checkIndex(recovery: Recovery, segment: Segment, endBytes: number, done: Finished) {
-  const { state } = recovery;
-  if (!recovery.hasOtherReplicas) return done(null);
-  return isIndexedBeyond(state, segment, endBytes, (error, isBeyond) =>
-    error === null && isBeyond ? expectEnd(recovery, state.offsets.logEndOffset + 1, done) : done(error),
   );
 }
 
@@ -303,7 +254,7 @@ function removeIndexFiles(state: LogState, segment: Segment, done: Finished): vo
  * Finds the log end after a clean shutdown, beginning at the last index entry of the last segment. Reports whether
  * everything is as a clean shutdown leaves it.
  */
-export function findEnd(state: LogState, highWatermark: number, done: LogDone<boolean>): void {
+export function findEnd(state: LogState, required: Required, highWatermark: number, done: LogDone<boolean>): void {
   const segment = state.activeSegment!;
   loadIndexes(state, segment, (loadError) => {
     if (loadError !== null) return done(null, false);
@@ -325,13 +276,15 @@ export function findEnd(state: LogState, highWatermark: number, done: LogDone<bo
     const request = scanRequest(segment, fromBytes, logLimits.scanChunkBytes);
     return scanBatches(state.disk, request, visit, (error, endBytes, outcome) => {
       if (error !== null || outcome !== 'end') return done(error, false);
-      // No later batch can confirm the last batch's offsets, so use the snapshot and checkpoint written at close.
-      const isClosedThere = state.snapshots.offsets.at(-1) === highWatermark && highWatermark > minEndOffset;
-      state.offsets.recover(isClosedThere ? Math.min(endOffset, highWatermark) : endOffset);
+      // No later batch can confirm the last batch's offsets, so use the end that was recorded at the close.
+      const isClosedThere = required.isEndExact && required.endOffset > minEndOffset;
+      segment.endAt(isClosedThere ? Math.min(endOffset, required.endOffset) : endOffset);
+      state.offsets.recover(segment.endOffset);
       segment.indexState.resumeAfter(endBytes - fromBytes);
       if (segment.sizeBytes === 0) return done(null, true);
       return loadFirstTimestamp(state, segment, (readError) => {
-        const isConfirmed = [highWatermark, state.snapshots.offsets.at(-1)].includes(state.offsets.logEndOffset);
+        // Other replicas can repair a committed batch in place.
+        const isConfirmed = endOffset === required.endOffset || segment.endOffset === highWatermark;
         if (readError !== null || isConfirmed) done(readError, true);
         else verifyLastBatch(state, lastBytes, done);
       });

@@ -27,8 +27,8 @@ export const strayMessages = {
     'records that the leader lacks are kept in a stray log as a precaution; they were never committed, unless the files of the other replicas were damaged while their brokers were down',
   powerFailure:
     'a system crash has left a hole before intact batches, which are kept in a stray log until the replica is in sync',
-  merged:
-    'segments that compaction has merged into another one are back, as after a copy without --delete; they are moved to a stray log, which you can delete',
+  removed:
+    'segments that compaction or retention had removed are back, as after a copy without --delete; they are moved to a stray log, which you can delete',
   oldCopy: 'the segments of a replica are kept in a stray log until its new copy is in sync',
 } as const;
 
@@ -109,13 +109,13 @@ export class StrayLog {
     const [id, reason] = [this.id ?? randomDirectoryId(environment.random), this.reason()];
     const stray = strayDirectoryName(topic, partition, id);
     this.directory = stray;
-    const level = reason === 'mayBeCommitted' || reason === 'merged' ? 'warn' : 'info';
+    const level = reason === 'mayBeCommitted' || reason === 'removed' ? 'warn' : 'info';
     environment.logger[level]({ directory: disk.root, log, stray }, strayMessages[reason]);
-    const waiting = [...this.state.recoveredStrays.value, { id, isOfLastCrash: true }];
-    const metadata = formatPartitionMetadata({ version: 0, topicId: files.topicId, hasNoGaps: false });
+    const waiting = [...this.state.manifest.strays, { id, isOfLastCrash: true }];
+    const metadata = formatPartitionMetadata(files.topicId);
     return inOrder(
       [
-        (next) => (reason === 'powerFailure' ? this.state.recoveredStrays.store(waiting, next) : next(null)),
+        (next) => (reason === 'powerFailure' ? this.state.manifest.storeStrays(waiting, next) : next(null)),
         (next) => disk.makeDirectory(stray, next),
         (next) => disk.replaceFile(`${stray}/${partitionMetadataFileName}`, metadata, next),
       ],

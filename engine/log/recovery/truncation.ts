@@ -39,7 +39,9 @@ export function truncateLog(state: LogState, offset: number, done: Finished, str
     [
       (next) => storeTruncation(state, offset, next),
       (next) => state.journalId.revoke(state.segments, next),
+      (next) => state.manifest.beginTruncation(offset, false, next),
       (next) => removeFrom(state, offset, next, stray),
+      (next) => state.manifest.endTruncation(next),
     ],
     done,
   );
@@ -89,15 +91,23 @@ function removeFrom(state: LogState, offset: number, done: Finished, stray: Stra
 
 /** Removes every record; the next one gets `offset`, also after a crash. */
 export function truncateWholeLog(state: LogState, offset: number, done: Finished, stray: Stray = null) {
-  inOrder([(next) => clearLog(state, offset, offset, next, stray), (next) => ensureFirstSegment(state, next)], done);
+  inOrder(
+    [
+      (next) => clearLog(state, offset, offset, next, stray),
+      (next) => ensureFirstSegment(state, next),
+      (next) => state.manifest.endTruncation(next),
+    ],
+    done,
+  );
 }
 
-/** Leaves a log without segments at `offset`. The caller must create the first one, at `baseOffset`. */
+/** Leaves a log without segments at `offset`. The caller creates the first one at `baseOffset`, and ends the truncation. */
 export function clearLog(state: LogState, offset: number, baseOffset: number, done: Finished, stray: Stray = null) {
   assert(state.offsets.stagedEndOffset === state.offsets.logEndOffset, 'a log is truncated while batches are staged');
   inOrder(
     [
       (next) => state.journalId.revoke(state.segments, next),
+      (next) => state.manifest.beginTruncation(baseOffset, true, next),
       (next) => removeAll(state, offset, baseOffset, next, stray),
     ],
     done,
@@ -193,11 +203,12 @@ function truncateSegment(state: LogState, segment: Segment, offset: number, stra
 }
 
 function truncateAt(state: LogState, segment: Segment, offset: number, point: TruncationPoint | null, done: Finished) {
-  const left = segment.truncateTo(point?.positionBytes ?? segment.sizeBytes);
+  const { positionBytes, endOffset } = point ?? { positionBytes: segment.sizeBytes, endOffset: segment.endOffset };
+  const left = segment.truncateTo(positionBytes, Math.min(offset, endOffset));
   state.replaceSegments(-1, 1, left);
-  // End the log at its last remaining batch, since a gap after that batch may be due to a corrupt base offset.
+  // End the log at its last remaining batch, since a gap after that batch may be due to a corrupt base offset or a loss.
   state.offsets.truncate(
-    point === null ? offset : Math.max(state.offsets.logStartOffset, Math.min(offset, point.endOffset)),
+    point === null && !segment.lacksRecords ? offset : Math.max(state.offsets.logStartOffset, left.endOffset),
   );
   return state.violation() !== null || point === null
     ? done(state.violation())

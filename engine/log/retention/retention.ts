@@ -108,7 +108,14 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
   for (const segment of deletable) segment.markGone();
   if (!isUploadEnabled(state.config)) advanceLogStart(state, state.segments[0].baseOffset);
   if (state.violation() !== null) return done(state.failure, 0);
-  return recordLogStart(state, () => deleteSegments(state, deletable, (error) => done(error, count)));
+  // The new start is recorded first, or the segments would seem lost after a crash. If that fails, the disk may be full,
+  // so they are deleted all the same.
+  return state.manifest.store((storeError) =>
+    deleteSegments(state, deletable, (error) => {
+      if (storeError !== null) state.manifest.storeLater();
+      done(error, count);
+    }),
+  );
 }
 
 /** Why a deletable segment is deleted. */
@@ -119,20 +126,6 @@ function deletionReason(state: LogState, index: number, nowMs: number): string {
   const key = isUploadEnabled(state.config) ? 'local.retention' : 'retention';
   const isExpired = retentionMs >= 0 && hasExpired(state, index, nowMs - retentionMs);
   return isExpired ? `${key}.ms=${retentionMs}` : `${key}.bytes=${retentionBytes}`;
-}
-
-/**
- * The first leader epoch begins at the log start offset, so its file tells deleted segments from lost ones after a
- * crash. Deletion continues if it cannot be written, because the disk may be full.
- */
-function recordLogStart(state: LogState, done: () => void): void {
-  writeEpochs(state, (error) => {
-    if (error !== null) {
-      state.epochs.setDirty(true);
-      state.environment.logger.warn({ err: error, log: state.directory }, 'the leader epochs are not written yet');
-    }
-    done();
-  });
 }
 
 /**
@@ -147,8 +140,9 @@ function rollBeforeDeletingAll(state: LogState, nowMs: number, done: Finished) {
   const { file } = active.size.stagedBytes === 0 ? active : rollSegment(state, state.offsets.logEndOffset, nowMs);
   return inOrder(
     [
-      // The records are about to be deleted, so only a snapshot can preserve the producer state.
+      // The records are about to be deleted, so only these files can preserve the producer state and the last epoch.
       (next) => writeSnapshots(state, next),
+      (next) => writeEpochs(state, next),
       (next) => state.disk.write(file, 0, [new Uint8Array(0)], next),
       (next) => state.files.sync(next),
     ],

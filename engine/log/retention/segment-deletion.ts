@@ -49,12 +49,7 @@ export function deleteSegments(state: LogState, deletable: readonly Segment[], d
     removeLater(state, renamed);
     done(failure);
   };
-  eachInOrder(deletable, renameRecords, () =>
-    eachConcurrently(groups, logLimits.segmentsAtOnce, removeRest, () =>
-      // An index that outlived the `.deleted` file would look like that of a lost segment.
-      disk.syncDirectory(state.directory, notingFailure(finish)),
-    ),
-  );
+  eachInOrder(deletable, renameRecords, () => eachConcurrently(groups, logLimits.segmentsAtOnce, removeRest, finish));
 }
 
 function auxiliaryNames({ baseOffset, indexState }: Segment): string[] {

@@ -68,14 +68,6 @@ export class IndexCheck {
     };
   }
 
-  /** Whether indexes that agree with all batches go on beyond `endOffset`, at which the last batch ends. */
-  reachesBeyond(endOffset: number): boolean {
-    const { times, segment } = this;
-    const lastTimed = times.length === 0 ? -1 : segment.baseOffset + readInt32(times, times.length - 4);
-    const isBeyond = (offset: number) => offset >= endOffset && offset < segment.nextOffset;
-    return segment.isFlushed && !this.hasMismatch && (isBeyond(lastTimed) || isBeyond(this.lastEntry?.offset ?? -1));
-  }
-
   /** Valid after the last batch. The files of a segment that is not flushed may have grown since it was described. */
   get isCorrupt(): boolean {
     const hasMore = this.offsetsAt < this.offsets.length || this.timesAt < this.times.length;

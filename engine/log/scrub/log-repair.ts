@@ -88,11 +88,11 @@ export class LogRepair {
     return (await promised<number>((done) => this.state.disk.size(path, done))) >= 0;
   }
 
-  /** A verification has accepted the segment's transaction index. If that has no file, readers need not expect one. */
+  /** A verification has accepted the segment's transaction index. Readers need not expect more entries, or a file. */
   async confirmAborts(segment: Segment): Promise<void> {
     const isExpected = () => segment.indexState.mayHaveAborts && segment.indexes === null;
-    if (isExpected() && !(await this.hasFile(segment, fileSuffix.transactionIndex)) && isExpected())
-      segment.indexState.ruleOutAborts();
+    const hasFile = isExpected() && (await this.hasFile(segment, fileSuffix.transactionIndex));
+    if (isExpected()) segment.indexState.found(hasFile ? 0 : null);
   }
 
   isCurrent(segment: Segment): boolean {

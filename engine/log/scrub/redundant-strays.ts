@@ -1,15 +1,15 @@
-/** Decides what becomes of the stray logs that a power failure has left (../recovered-strays.ts). */
+/** Decides what becomes of the stray logs that a power failure has left (`Manifest.strays`). */
 
 import { type DirectoryEntry, DiskError } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { completed, promised } from '../../base/promised.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import { LogError } from '../common/log-error.ts';
-import type { RecoveredStray } from '../evidence/recovered-strays.ts';
 import { classifyFiles } from '../files/directory-files.ts';
 import { fileSuffix, offsetFileName, strayDirectoryName } from '../files/file-names.ts';
 import { scanFrom } from '../lookup/scan-from.ts';
-import { findIntactBatch } from '../recovery/loss-evidence.ts';
+import type { RecoveredStray } from '../manifest/manifest-file.ts';
+import { findIntactBatch } from '../recovery/broken-batches.ts';
 import { type SegmentSuffix, strayMessages } from '../recovery/stray-log.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import { segmentIndexFor } from '../segments/segment.ts';
@@ -39,7 +39,7 @@ class BatchSum {
  */
 export async function settleStrays(state: LogState, isUncommitted: UncommittedTest): Promise<void> {
   const { disk, directory: log, environment } = state;
-  for (const stray of state.recoveredStrays.value) {
+  for (const stray of state.manifest.strays) {
     const name = strayDirectoryName(state.topic, state.partition, stray.id);
     const fields = { directory: disk.root, log, stray: name };
     const isRedundant = await holdsNothingElse(state, stray, name, isUncommitted).catch((error: unknown) => {
@@ -53,7 +53,7 @@ export async function settleStrays(state: LogState, isUncommitted: UncommittedTe
       environment.logger.info(fields, 'a stray log is deleted, because the replica has all committed records again');
     } else environment.logger.warn(fields, strayMessages.mayBeCommitted);
   }
-  await completed((done) => state.recoveredStrays.store([], done));
+  await completed((done) => state.whileOpen((finish) => state.manifest.storeStrays([], finish), done));
 }
 
 async function holdsNothingElse(state: LogState, stray: RecoveredStray, name: string, isUncommitted: UncommittedTest) {

@@ -157,7 +157,7 @@ class SegmentScan {
     }
     if (this.endBytes === segment.sizeBytes) this.confirmPrevious(segment.nextOffset);
     this.resolveShift(segment.nextOffset);
-    const isShort = this.nextOffset < segment.requiredEndOffset || this.indexes.reachesBeyond(this.nextOffset);
+    const isShort = this.nextOffset < segment.requiredEndOffset;
     if (this.endBytes < segment.sizeBytes || isShort) this.addRange(segment.sizeBytes, segment.nextOffset);
     else this.addGap(segment.nextOffset);
     return this.result();

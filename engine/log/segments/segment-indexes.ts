@@ -39,7 +39,9 @@ export function hasTail(indexes: SegmentIndexes): boolean {
 }
 
 /** `tables` is null if the indexes are to be loaded from disk on demand. */
-export type IndexStateData = Omit<PlainData<IndexState>, 'loaded'> & { readonly tables: readonly TableData[] | null };
+export type IndexStateData = Omit<PlainData<IndexState>, 'loaded' | 'abortCount'> & {
+  readonly tables: readonly TableData[] | null;
+};
 
 /** A segment's indexes while they are in memory, and what is known about their files also while they are not. */
 export class IndexState {
@@ -50,11 +52,18 @@ export class IndexState {
   mayHaveAborts = false;
   /** Entries were written while the segment was active, and are not durable yet. */
   hasUnflushedEntries = false;
+  /** How many entries the transaction index must have while it is not loaded. */
+  storedAbortCount = 0;
 
-  /** The indexes are in files, which are read when they are needed. */
-  found(hasTransactionIndex: boolean): void {
+  get abortCount(): number {
+    return this.loaded?.transactions.table.count ?? this.storedAbortCount;
+  }
+
+  /** The indexes are in files, which are read when they are needed. `abortCount` is null without a transaction index. */
+  found(abortCount: number | null): void {
     this.loaded = null;
-    this.mayHaveAborts = hasTransactionIndex;
+    this.mayHaveAborts = abortCount !== null;
+    this.storedAbortCount = abortCount ?? 0;
   }
 
   /** Begins with empty indexes, to which every batch and every abort is then added. */
@@ -75,6 +84,7 @@ export class IndexState {
   }
 
   unload(): void {
+    this.storedAbortCount = this.abortCount;
     this.loaded = null;
   }
 
@@ -116,7 +126,11 @@ export class IndexState {
   export(areNeeded: boolean): IndexStateData {
     const { loaded, ...fields } = this;
     const hasTables = loaded !== null && (areNeeded || hasTail(loaded));
-    return { ...fields, tables: hasTables ? indexNames.map((name) => loaded[name].table.export()) : null };
+    return {
+      ...fields,
+      storedAbortCount: this.abortCount,
+      tables: hasTables ? indexNames.map((name) => loaded[name].table.export()) : null,
+    };
   }
 
   import(baseOffset: number, { tables, ...fields }: IndexStateData): void {

@@ -38,9 +38,11 @@ class LogSegment {
   #holds = 0;
   #whenFree: (() => void)[] | null = null;
 
-  /** The sealed segment once had records up to this offset, as its indexes show; 0 if unknown. */
-  knownEndOffset = 0;
-  /** The first segment is missing, and without the leader epochs only other replicas can tell whether it was deleted. */
+  /** The offset after its last batch, including staged ones. */
+  endOffset: number;
+  /** The manifest requires records up to this offset, which the file lacks; otherwise 0. */
+  lackedOffset = 0;
+  /** The first segment is missing, and without a manifest only other replicas can tell whether it was deleted. */
   mayBeDeleted = false;
   /** A reader has met a gap after the last batch, and has asked for it to be checked. */
   wasGapReported = false;
@@ -48,7 +50,7 @@ class LogSegment {
   constructor(directory: string, file: DiskFile, baseOffset: number, createdMs: number, rollJitterMs: number) {
     this.directory = directory;
     this.file = file;
-    this.baseOffset = baseOffset;
+    this.baseOffset = this.endOffset = baseOffset;
     this.times = new SegmentTimes(createdMs, rollJitterMs);
   }
 
@@ -62,15 +64,25 @@ class LogSegment {
     return this.indexState.loaded;
   }
 
+  get lacksRecords(): boolean {
+    return this.lackedOffset > this.endOffset;
+  }
+
+  /** The offset that its batches must reach. */
+  get requiredEndOffset(): number {
+    return Math.max(this.endOffset, this.lackedOffset);
+  }
+
   /** An earlier process has written the segment, so its indexes and timestamps are known only from its files. */
-  found(hasTransactionIndex: boolean): void {
-    this.indexState.found(hasTransactionIndex);
+  found(abortCount: number | null): void {
+    this.indexState.found(abortCount);
     this.times.requireCheck();
   }
 
   /** Recovery reads every batch again, and the replay of the producers then finds the aborts. Returns empty indexes. */
   beginRecovery(): SegmentIndexes {
     this.isFlushed = false;
+    this.endAt(this.baseOffset);
     this.times.forgetBatches();
     return this.indexState.begin(this.baseOffset);
   }
@@ -88,8 +100,13 @@ class LogSegment {
     this.directory = directory;
   }
 
-  expectEnd(offset: number, mayBeDeleted = this.mayBeDeleted): void {
-    this.knownEndOffset = offset;
+  endAt(offset: number): void {
+    this.endOffset = offset;
+  }
+
+  /** The segment lacks the records from its last batch up to `offset`, until a repair replaces it. */
+  lack(offset: number, mayBeDeleted = false): void {
+    this.lackedOffset = offset;
     this.mayBeDeleted = mayBeDeleted;
   }
 
@@ -123,10 +140,11 @@ class LogSegment {
    * Returns a new object for what is left of the segment after truncation. Operations that still use the old object
    * find it gone, and cannot mistake new records for the truncated ones.
    */
-  truncateTo(sizeBytes: number): Segment {
+  truncateTo(sizeBytes: number, endOffset: number): Segment {
     this.markGone();
     const { createdMs, rollJitterMs } = this.times;
     const left = new LogSegment(this.directory, this.file, this.baseOffset, createdMs, rollJitterMs);
+    left.endOffset = endOffset;
     left.size.import(this.size);
     left.size.truncate(sizeBytes);
     left.times.requireCheck();
@@ -147,6 +165,7 @@ class LogSegment {
     maxTimestampMs: number,
     indexIntervalBytes: number,
   ): void {
+    if (lastOffset >= this.endOffset) this.endOffset = lastOffset + 1;
     if (positionBytes === 0) this.times.noteFirstBatch(maxTimestampMs);
     this.times.noteBatch(maxTimestampMs, lastOffset);
     if (!this.indexState.countBatch(sizeBytes, indexIntervalBytes)) return;
@@ -173,14 +192,14 @@ class LogSegment {
 
   /** The segment as plain data, for `importSegment` on another thread. */
   export(isActive: boolean) {
-    const { baseOffset, isFlushed, knownEndOffset, mayBeDeleted, wasGapReported } = this;
+    const { baseOffset, isFlushed, endOffset, lackedOffset, mayBeDeleted, wasGapReported } = this;
     return {
       baseOffset,
       path: this.file.path,
       size: this.size.export(),
       times: this.times.export(),
       indexState: this.indexState.export(isActive || !isFlushed),
-      fields: { isFlushed, knownEndOffset, mayBeDeleted, wasGapReported },
+      fields: { isFlushed, endOffset, lackedOffset, mayBeDeleted, wasGapReported },
     };
   }
 }
@@ -208,7 +227,7 @@ export function importSegment(disk: Disk, directory: string, data: SegmentData):
 }
 
 /** Index of the last segment whose base offset is at or before `offset`, or -1. */
-export function segmentIndexFor(segments: readonly Segment[], offset: number): number {
+export function segmentIndexFor(segments: readonly { readonly baseOffset: number }[], offset: number): number {
   let low = 0;
   let high = segments.length - 1;
   if (high >= 0 && segments[high].baseOffset <= offset) return high;

@@ -21,9 +21,13 @@ export function loadCompactionCheckpoint(state: LogState, done: Finished): void 
 }
 
 /** Writes the file unless it has this state already. Runs with `flushes` held. */
-export function storeCompactionState({ compaction, environment }: LogState, next: CompactionState, done: Finished) {
+export function storeCompactionState(state: LogState, next: CompactionState, done: Finished) {
+  const { compaction, environment, manifest } = state;
   if (isSameCompaction(next, compaction.value.state)) done(null);
-  else compaction.store({ state: next }, environment.checksum, done);
+  else
+    manifest.makeDirectory((error) =>
+      error ? done(error) : compaction.store({ state: next }, environment.checksum, done),
+    );
 }
 
 /** The stored state, together with what the cleaner's checkpoint and the leader epochs show. */

@@ -11,6 +11,12 @@ export class LogEnd {
   /** The CRC of the batch that was last staged or loaded, and the offset after it; -1 if the log has changed since. */
   lastBatchChecksum = 0;
   lastBatchEndOffset = -1;
+  /** The log ended before `offset` when it was opened. Its manifest had the records up to `flushedOffset` as flushed. */
+  lack: { readonly offset: number; readonly flushedOffset: number } | null = null;
+
+  foundShort(offset: number, flushedOffset: number): void {
+    this.lack = { offset, flushedOffset };
+  }
 
   foundBroken(): void {
     this.wasBroken = true;

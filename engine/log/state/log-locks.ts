@@ -3,14 +3,16 @@ import type { LogState } from './log-state.ts';
 
 type Task = (finish: Finished) => void;
 
-/** Runs a task while no write, flush or cleaning is in flight. */
-export function withLocks({ writes, flushes, maintenance }: LogState, task: Task, done: Finished): void {
+/** Runs a task while no write, flush, cleaning or write of the manifest is in flight. */
+export function withLocks({ writes, flushes, maintenance, manifest }: LogState, task: Task, done: Finished): void {
   const ended: Finished = (error) => {
     writes.release();
     maintenance.resumeCleaning();
     done(error);
   };
-  maintenance.pauseCleaning(() => writes.run(() => flushes.runUntilDone(task, ended)));
+  maintenance.pauseCleaning(() =>
+    writes.run(() => flushes.runUntilDone((finish) => manifest.whenIdle(() => task(finish)), ended)),
+  );
 }
 
 /** Runs a task that may leave the parts of the log in disagreement until it has succeeded. */

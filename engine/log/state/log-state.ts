@@ -6,14 +6,11 @@ import { isDurable, type LogConfig } from '../../base/log-config.ts';
 import { inOrder, TaskQueue } from '../common/continuation.ts';
 import { closedError, type Finished, LogError, type LogFailure, violationOf } from '../common/log-error.ts';
 import { LeaderEpochs } from '../epochs/leader-epochs.ts';
-import { DurableMarkerFile } from '../evidence/durable-marker.ts';
-import { ExpectedEndFile } from '../evidence/expected-end.ts';
-import { RecoveredStrayFile } from '../evidence/recovered-strays.ts';
-import { noUncleanEpochs, UncleanEpochFile } from '../evidence/unclean-epochs.ts';
 import { DelayFile } from '../files/delay-file.ts';
 import { partitionDirectoryName } from '../files/file-names.ts';
 import { PartitionFiles } from '../files/partition-files.ts';
 import { JournalIdFile } from '../journal/journal-id.ts';
+import { ManifestFile } from '../manifest/manifest-file.ts';
 import { ProducerSnapshots } from '../producers/producer-snapshots.ts';
 import { ProducerState } from '../producers/producer-state.ts';
 import { LoadedIndexes } from '../segments/loaded-indexes.ts';
@@ -77,10 +74,7 @@ class State {
   readonly maintenance: Readonly<Maintenance> = new Maintenance();
   readonly snapshots: Readonly<ProducerSnapshots> = new ProducerSnapshots();
   readonly files: Readonly<PartitionFiles>;
-  readonly expectedEnd: ExpectedEndFile;
-  readonly uncleanEpochs: UncleanEpochFile;
-  readonly recoveredStrays: RecoveredStrayFile;
-  readonly durableMarker: DurableMarkerFile;
+  readonly manifest: Readonly<ManifestFile>;
   readonly journalId: JournalIdFile;
   readonly compaction: CompactionFile;
   readonly delayFile: DelayFile;
@@ -107,10 +101,7 @@ class State {
     this.startsAtSnapshot = startsAtSnapshot ?? false;
     this.config = config;
     this.files = new PartitionFiles(disk, directory ?? partitionDirectoryName(topic, partition), topicId);
-    this.expectedEnd = new ExpectedEndFile(this.files, null);
-    this.uncleanEpochs = new UncleanEpochFile(this.files, noUncleanEpochs);
-    this.recoveredStrays = new RecoveredStrayFile(this.files, []);
-    this.durableMarker = new DurableMarkerFile(this.files, 'absent');
+    this.manifest = new ManifestFile(this, environment.clock.wallMs());
     this.journalId = new JournalIdFile(this.files, 'absent');
     this.compaction = new CompactionFile(this.files, emptyCheckpoint);
     this.delayFile = new DelayFile(this.files, false);
@@ -146,7 +137,7 @@ class State {
 
   /** The records below this offset may be acknowledged and committed, as far as this replica is concerned. */
   get committableOffset(): number {
-    const awaitsFlush = isDurable(this.config) || this.durableMarker.value !== 'absent';
+    const awaitsFlush = isDurable(this.config) || this.manifest.durability !== 'cached';
     return awaitsFlush ? this.offsets.flushedOffset : this.offsets.logEndOffset;
   }
 

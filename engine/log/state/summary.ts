@@ -15,8 +15,8 @@ export function summaryOf(state: LogState): LogSummary | null {
     logStartOffset,
     logEndOffset,
     ...last,
-    uncleanEpoch: state.uncleanEpochs.value.unclean,
-    unverifiedEpoch: state.uncleanEpochs.value.unverified,
+    uncleanEpoch: state.manifest.uncleanEpochs.unclean,
+    unverifiedEpoch: state.manifest.uncleanEpochs.unverified,
     recoveryPoint: state.recoveryPoint,
     cleanedOffset,
     sizeBytes: state.sizeBytes,
@@ -45,13 +45,12 @@ export function lastBatchOf(state: LogState): Pick<LogSummary, 'lastEpoch' | 'la
 }
 
 function isSettled(state: LogState): boolean {
-  const { offsets, producers, segments, maintenance } = state;
+  const { offsets, producers, segments, maintenance, manifest } = state;
   const { state: compaction, oldCopies, isSettingAside } = state.compaction.value;
   const isCommitted = state.lastStableOffset === offsets.stagedEndOffset && !producers.hasOpenTransaction;
-  // A missing segment stays in the log as an empty one.
-  const lacksSegment = segments.some((each) => each.sizeBytes === 0 && each !== state.activeSegment);
+  const lacksSegment = segments.some(({ lacksRecords }) => lacksRecords);
   const isDamaged = lacksSegment || producers.hasSkippedBatches || maintenance.corruption?.isEmpty === false;
-  const isInDoubt = state.expectedEnd.value !== null || state.recoveredStrays.value.length > 0;
+  const isInDoubt = manifest.expectedEnd !== null || manifest.strays.length > 0 || manifest.isTruncating;
   // Only a log that ends beyond everything that compaction has relied on needs no check against its source.
   const isCopying = oldCopies.length > 0 || isSettingAside || compaction.compactedOffset > offsets.logEndOffset;
   const isPlain = !state.config.isTiered && !state.delayFile.value && state.failure === null && !state.end.isRestarting;

@@ -14,8 +14,15 @@ export interface LogDirectory {
   readonly logs: Int32Array;
 }
 
-/** `summarySlots` is the length of the summary file in slots. While it is 0 or absent, no summaries are kept. */
-export const directoryWord = { logs: 0, summarySlots: 1 } as const;
+/**
+ * - summarySlots: the length of the summary file in slots. While it is 0 or absent, no summaries are kept.
+ * - generation: changes whenever Apache Kafka has used the directory, which outdates the manifests of its logs.
+ */
+export const directoryWord = { logs: 0, summarySlots: 1, generation: 2 } as const;
+
+export function generationOf({ logs }: LogDirectory): number {
+  return logs[directoryWord.generation] ?? 0;
+}
 
 /** A directory keeps its broker epoch if the process has died but the kernel has kept running. */
 export function crashOf(directory: { isClean: boolean; previousBrokerEpoch: number }): LogDirectory['crash'] {

@@ -2,7 +2,7 @@ import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import type { BatchIdentity } from '../../forks/fork-search.ts';
-import type { UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
+import type { UncleanEpochs } from '../../log/manifest/manifest.ts';
 import type { SourceCompaction } from '../../protocol/compaction-state.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { readerId } from '../../protocol/fetch-reader.ts';

@@ -6,6 +6,7 @@ import { inOrder } from '../../log/common/continuation.ts';
 import type { Finished } from '../../log/common/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import type { Partition } from '../partition/partition.ts';
+import { checkpointEnd } from '../partition/restart-log.ts';
 import { CopyReservation } from './copy-space.ts';
 
 /** The partitions whose old copies are being deleted. */
@@ -44,7 +45,7 @@ export function setLogAside(partition: Partition, reason: string, done: Finished
     partition.disk?.health?.strayAdded();
     partition.logChanged('truncated');
     partition.waiters.notify();
-    host.writeCheckpoints('all', () => next(null));
+    checkpointEnd(log, host, () => next(null));
   };
   inOrder([(next) => copy.setAside(next), checkpoint, (next) => copy.endSettingAside(next)], done);
 }

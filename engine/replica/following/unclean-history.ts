@@ -3,7 +3,7 @@
  * records notes its epoch, and every replica takes those epochs over before it copies from a leader or a peer.
  */
 import type { NodeId } from '../../base/brands.ts';
-import { noUncleanEpochs, type UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
+import { noUncleanEpochs, type UncleanEpochs } from '../../log/manifest/manifest.ts';
 import type { StrayReason } from '../../log/recovery/stray-log.ts';
 import { peerFailures } from '../comparing/fork-check.ts';
 import type { PeerLogs, PeerRole } from '../comparing/peer-logs.ts';

@@ -9,7 +9,7 @@ import type { LogEnvironment } from '../../log/state/log-environment.ts';
 import { noFutureLog, type PartitionRuntime } from '../../metadata/columns/partition-runtime.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ReplicaHost } from '../common/host.ts';
-import type { LogDirectory } from '../common/log-directory.ts';
+import { generationOf, type LogDirectory } from '../common/log-directory.ts';
 import type { LogRetirement } from '../common/log-retirement.ts';
 import type { NameLocks } from '../common/name-locks.ts';
 import type { Partition } from '../partition/partition.ts';
@@ -191,7 +191,16 @@ export class LogMoves {
       opened(errorCode.KAFKA_STORAGE_ERROR);
     };
     openLog(
-      { disk, environment, config, highWatermark: 0, hasNoGaps: true, ...identity, ...found },
+      {
+        disk,
+        environment,
+        config,
+        highWatermark: 0,
+        hasNoGaps: true,
+        generation: generationOf(this.options.directories[directory]!),
+        ...identity,
+        ...found,
+      },
       (error, future) => {
         if (error instanceof LogError && !isAgain) {
           // The existing directory holds no log, or another partition's, so recreate the future log.

@@ -1,4 +1,6 @@
 import { type Finished, LogError } from '../../log/common/log-error.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
+import type { ReplicaHost } from '../common/host.ts';
 import type { Partition } from './partition.ts';
 
 /**
@@ -27,8 +29,20 @@ export function publishTruncation(partition: Partition, oldHighWatermark: number
   const isBelowCheckpoint = partition.published.isRecoveryPointStale || partition.log.logEndOffset < oldHighWatermark;
   partition.logChanged('truncated');
   partition.waiters.notify();
-  if (isBelowCheckpoint) partition.host.writeCheckpoints('all', done);
+  if (isBelowCheckpoint || partition.log.evidence.isTruncating) checkpointEnd(partition.log, partition.host, done);
   else checkpointLogStart(partition, done);
+}
+
+/** Checkpoints the published offsets of a log that has become shorter, so that its manifest need not excuse the old ones. */
+export function checkpointEnd(log: PartitionLog, host: ReplicaHost, done: () => void): void {
+  host.writeCheckpoints('all', () => {
+    if (!log.evidence.isTruncating) return done();
+    return log.evidence.confirmTruncation((error) => {
+      if (error !== null && !log.isClosed)
+        host.logger.warn({ err: error, log: log.directory }, 'a manifest is not written yet');
+      done();
+    });
+  });
 }
 
 /** Calls `done` when no crash can lower the start offset of the partition's log, or of its future log. */

@@ -2,7 +2,7 @@ import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { DiskError } from '../../base/disk.ts';
 import { LogError } from '../../log/common/log-error.ts';
-import type { UncleanEpochs } from '../../log/evidence/unclean-epochs.ts';
+import type { UncleanEpochs } from '../../log/manifest/manifest.ts';
 import type { ReplicaWaits } from '../../protocol/scrub-report.ts';
 import { BrokerRestart } from '../common/broker-restart.ts';
 import { type PeerCalls, PeerLogs } from '../comparing/peer-logs.ts';

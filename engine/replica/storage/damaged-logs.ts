@@ -1,6 +1,6 @@
 /**
- * Finds the logs that lack records which they once held: a directory or segment was removed, or a file was truncated.
- * Such a replica goes offline, and is replicated again (../copying/damaged-replicas.ts).
+ * Decides what becomes of a replica whose log was found to lack its end: a directory or segment was removed, or a file
+ * was truncated. Such a replica goes offline, and is replicated again (../copying/damaged-replicas.ts).
  *
  * A replica stays online instead if it has lost only records that were not flushed, or if fewer than two replicas are in
  * sync when its broker starts. It then remembers its expected end, and catches up before it leads (../recovery).
@@ -11,7 +11,7 @@ import { type Finished, LogError } from '../../log/common/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import { areOtherReplicasLost } from '../../metadata/columns/assigned-directory.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
-import { type LogSummary, oldestTime } from '../../protocol/log-summary.ts';
+import type { LogSummary } from '../../protocol/log-summary.ts';
 import type { LogDirectory } from '../common/log-directory.ts';
 import type { Partition, PartitionHost } from '../partition/partition.ts';
 
@@ -67,17 +67,17 @@ export class DamagedLogs {
     const { partitions, runtime } = metadata;
     const { row } = partition.identity;
     const replicaCount = partitions.replicaCount(row);
-    const committedOffset = runtime.highWatermark(row);
+    // Whatever a sole replica has flushed is committed, also if the checkpoints lag or are lost.
+    const soleOffset = replicaCount === 1 ? (log.evidence.lackedEnd?.flushedOffset ?? 0) : 0;
+    const committedOffset = Math.max(runtime.highWatermark(row), soleOffset);
     // A follower may have truncated records beyond the high watermark. After an unclean shutdown, a power failure may
     // have lost those beyond the recovery point.
     const isSoleAndDurable = replicaCount === 1 && log.evidence.durability === 'durable';
     const flushedOffset =
       isFirstOpen && !wasClosedCleanly && !isSoleAndDurable && summary === null
-        ? Math.min(committedOffset, runtime.recoveryPoint(row))
+        ? Math.min(committedOffset, Math.max(runtime.recoveryPoint(row), soleOffset))
         : committedOffset;
-    // Segments that have vanished while the node was down are repaired in place, so only this process's size counts.
-    const mustHaveSize = wasClosedCleanly && !isFirstOpen && !mayLackOldestSegments(log, summary);
-    const loss = describeLoss(log, flushedOffset, mustHaveSize ? runtime.sizeBytes(row) : 0);
+    const loss = describeLoss(log, flushedOffset);
     // No other replica can disagree with a sole one, into whose place an operator may have put another copy.
     const missing = loss ?? (replicaCount > 1 ? difference : null);
     const mayCompare = isFirstOpen && replicaCount > 1 && host.uncleanRecovery !== undefined;
@@ -116,7 +116,7 @@ export class DamagedLogs {
     // The checkpoint is seconds old, so even a file that was cut after the death of the process leaves no evidence.
     if (crash !== undefined || host.uncleanRecovery?.restart.areDirectoriesOutdated === true) log.evidence.doubtEnd();
     if (crash === 'system') host.uncleanRecovery?.restart.recoveredAfterCrash();
-    const missing = describeLoss(log, committedOffset, 0);
+    const missing = describeLoss(log, committedOffset);
     if (missing === null) return done(null);
     if (crash === 'process' || log.evidence.durability === 'durable') {
       host.replication.countLoss('damagedLogs');
@@ -126,15 +126,8 @@ export class DamagedLogs {
   }
 }
 
-/**
- * Operators delete or empty the oldest segments to free a disk, often on every replica, which would leave none to lead.
- * A repair copies those records or raises the log start offset, and the ones below that offset are no loss.
- */
-function mayLackOldestSegments(log: PartitionLog, summary: LogSummary | null): boolean {
-  return log.lookup.precedesStoredRecords(log.logStartOffset) || summary?.oldestMs === oldestTime.belowStart;
-}
-
-function describeLoss(log: PartitionLog, endOffset: number, sizeBytes: number): string | null {
-  if (log.logEndOffset < endOffset) return `it ends at offset ${log.logEndOffset} instead of ${endOffset}`;
-  return log.sizeBytes < sizeBytes ? `it has ${log.sizeBytes} bytes instead of ${sizeBytes}` : null;
+/** Null unless the records that the log lacks at its end begin below `offset`. */
+function describeLoss({ evidence, logEndOffset }: PartitionLog, offset: number): string | null {
+  const endOffset = Math.min(offset, evidence.lackedEnd?.offset ?? 0);
+  return logEndOffset < endOffset ? `it ends at offset ${logEndOffset} instead of ${endOffset}` : null;
 }

@@ -9,11 +9,12 @@ import type { LogEnvironment } from '../../log/state/log-environment.ts';
 import { type EndDoubt, endDoubt, type PartitionRuntime } from '../../metadata/columns/partition-runtime.ts';
 import type { PartitionTable } from '../../metadata/columns/partition-table.ts';
 import type { ReplicaHost } from '../common/host.ts';
-import type { LogDirectory } from '../common/log-directory.ts';
+import { generationOf, type LogDirectory } from '../common/log-directory.ts';
 import type { LogRetirement } from '../common/log-retirement.ts';
 import { finishSettingAside } from '../copying/old-copies.ts';
 import { loadDelayState } from '../delays/delay-file.ts';
 import type { Partition } from '../partition/partition.ts';
+import { checkpointEnd } from '../partition/restart-log.ts';
 import type { DamagedLogs, LeftLog } from './damaged-logs.ts';
 
 export interface PartitionLogOpenerOptions {
@@ -63,6 +64,7 @@ export class PartitionLogOpener {
           topicId,
           config: host.settingsOf(topicRow).log,
           cleanShutdown: wasClosedCleanly,
+          generation: generationOf(directory),
           replicaCount: partitions.replicaCount(row),
           isAfterSystemCrash: directory.crash === 'system' && !wasClosedCleanly,
           wasOpen: !isNew && !isFirstOpen && wasClosedCleanly && runtime.sizeBytes(row) > 0,
@@ -113,7 +115,7 @@ export class PartitionLogOpener {
       runtime.open(row, { logDirectory, logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes });
     }
     // Checkpoint the lower recovery point, or records that replace the lost ones would not be verified after a crash.
-    if (hasLostRecords) host.writeCheckpoints('all', done);
+    if (hasLostRecords || log.evidence.isTruncating) checkpointEnd(log, host, done);
     else done();
   }
 

@@ -1,6 +1,5 @@
 /** Only a topic has `flush.messages=1`, and not its brokers. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { commitOffsets } from '#client/groups.ts';
@@ -11,6 +10,7 @@ import { TestCluster } from '../../support/nodes/cluster.ts';
 import { durable, endBoot, entriesIn, isWithoutJournal } from '../../support/nodes/journals.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { until } from '../../support/nodes/until.ts';
+import { isRecordedAsDurable } from '../../support/samples/manifests.ts';
 import { Ext4Image } from './ext4-image.ts';
 import { canObserveSyncs, SyncSwitches } from './sync-switches.ts';
 
@@ -54,8 +54,7 @@ test('offsets and transactions are synced on all their replicas, and only while 
     const calls = switches.flatMap((each) => each.calls('trace'));
     return calls.filter((call) => /\/(millrace-journal-|plain-|__consumer_offsets-|__transaction_state-)/.test(call));
   };
-  const markers = () =>
-    directories.flatMap((home) => internalLogs.map((log) => existsSync(join(home, log, 'durable'))));
+  const markers = () => directories.flatMap((home) => internalLogs.map((log) => isRecordedAsDurable(join(home, log))));
 
   // The first appends create the directories.
   await work();

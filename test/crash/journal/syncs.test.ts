@@ -1,6 +1,5 @@
 /** Counts the system calls with which real nodes sync, whichever file they are for. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { NodeClient } from '../../support/clients/calls.ts';
@@ -11,6 +10,7 @@ import { TestCluster } from '../../support/nodes/cluster.ts';
 import { durable, isWithoutJournal, losePower } from '../../support/nodes/journals.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { until } from '../../support/nodes/until.ts';
+import { isRecordedAsDurable } from '../../support/samples/manifests.ts';
 import { write } from '../gates.ts';
 import { canObserveSyncs, SyncSwitches } from './sync-switches.ts';
 
@@ -19,15 +19,17 @@ const isOfJournal = (call: string) => call.includes('/millrace-journal-');
 const isOfTopic = (call: string, topic: string) => new RegExp(`/${topic}-\\d+(/|$)`).test(call);
 
 /**
- * A log stores its `durable` marker once, in the background. If the marker has a sync of its own, the sync of its
+ * A log records its durability once, in the background. If the manifest has a sync of its own, the sync of its
  * directory comes last. Otherwise it shares a flush of the file system, and nothing of the log is synced after the rename.
  */
 function haveDurableMarkers(switches: SyncSwitches, root: string, { name, partitions }: NumberedTopic): boolean {
-  if (!partitions.every((partition) => existsSync(join(root, `${name}-${partition}`, 'durable')))) return false;
+  if (!partitions.every((partition) => isRecordedAsDurable(join(root, `${name}-${partition}`)))) return false;
   const calls = switches.calls('trace');
   const lastIndexes = new Map(calls.map((call, index) => [call.slice(call.lastIndexOf(`/${name}-`) + 1), index]));
   return partitions.every((partition) => {
-    const [marker, directory] = ['/durable.tmp', ''].map((file) => lastIndexes.get(`${name}-${partition}${file}`));
+    const [marker, directory] = ['/partition.metadata.tmp', ''].map((file) =>
+      lastIndexes.get(`${name}-${partition}${file}`),
+    );
     return marker === undefined || (directory !== undefined && marker < directory);
   });
 }

@@ -7,6 +7,7 @@ import { parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts'
 import { parseJournalId } from '#engine/log/journal/journal-id.ts';
 import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
 import { decodeQuorumState } from '#engine/quorum/quorum-state-file.ts';
+import { manifestOf } from '../../support/samples/manifests.ts';
 import { parseOffsetCheckpoint } from '../../support/samples/offset-checkpoint.ts';
 import { ProducerModel } from '../../support/worlds/producer-model.ts';
 
@@ -25,7 +26,8 @@ export function assertReplacedFilesAreWhole(files: Files): void {
       );
     else if (name === '.kafka_cleanshutdown') assert.notEqual(parseCleanShutdown(bytes), -1, `${path} is whole`);
     else if (name === 'leader-epoch-checkpoint') assert.ok(parseEpochs(bytes) !== null, `${path} is whole`);
-    else if (name === 'partition.metadata') assert.ok(parsePartitionMetadata(bytes) !== null, `${path} is whole`);
+    else if (name === 'partition.metadata')
+      assert.ok(parsePartitionMetadata(bytes)?.rest.length === 0 || manifestOf(bytes) !== null, `${path} is whole`);
     else if (name === 'journal.id') assert.ok(parseJournalId(bytes) !== null, `${path} is whole`);
     else if (name === 'meta.properties') decodeMetaProperties(bytes);
     else if (name === 'quorum-state') decodeQuorumState(bytes);

@@ -60,7 +60,7 @@ export class SmallNode {
     this.#metadata = new SharedMetadata(this.#writer.describe());
     for (const topic of topics) this.#publish(topic);
     this.#directories = disks.map((disk) => {
-      const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(8)];
+      const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(12)];
       return { path: disk.root, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 };
     });
     this.#checkpoints = new LogCheckpoints(this.#directories, this.#metadata, this.fixture.logger);

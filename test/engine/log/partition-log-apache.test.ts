@@ -127,7 +127,7 @@ test('Millrace and Apache Kafka each load a partition directory that the other h
   const metadataBytes = readFileSync(join(directory, 'partition.metadata'));
   const metadata = parsePartitionMetadata(metadataBytes);
   assert.ok(metadata !== null);
-  assert.deepEqual(Buffer.from(formatPartitionMetadata(metadata)), metadataBytes);
+  assert.deepEqual(Buffer.from(formatPartitionMetadata(metadata.topicId)), metadataBytes);
   const epochBytes = readFileSync(join(directory, 'leader-epoch-checkpoint'));
   assert.deepEqual(Buffer.from(LeaderEpochs.fromFile(epochBytes)!.toFile()), epochBytes);
 

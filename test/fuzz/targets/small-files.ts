@@ -7,6 +7,7 @@ import type { NewTopic } from '#client/admin.ts';
 import { formatEpochs, parseEpochs } from '#engine/log/epochs/epoch-checkpoint.ts';
 import { type CheckpointedOffset, formatCleanShutdown, parseCleanShutdown } from '#engine/log/files/checkpoints.ts';
 import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
+import { emptyManifest, formatManifest, parseManifest } from '#engine/log/manifest/manifest.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '#engine/log/producers/producer-snapshot.ts';
 import { ProducerTable } from '#engine/log/producers/producer-table.ts';
 import { formatCompactionCheckpoint, parseCompactionCheckpoint } from '#engine/log/state/compaction-checkpoint.ts';
@@ -82,9 +83,26 @@ const epochs: FileKind = {
 
 const partitionMetadata: FileKind = {
   name: 'partition.metadata',
-  make: (random) => formatPartitionMetadata({ version: 0, topicId: pick(random, uuids), hasNoGaps: random.oneIn(2) }),
-  read: (bytes) => parsePartitionMetadata(bytes) ?? undefined,
-  write: (metadata) => formatPartitionMetadata(metadata),
+  make: (random) => {
+    const endOffset = random.below(1000);
+    const layout = {
+      startOffset: 0,
+      segments: [{ baseOffset: 0, endOffset, sizeBytes: 9, abortCount: 1 }],
+      contiguousOffset: endOffset,
+    };
+    return formatPartitionMetadata(
+      pick(random, uuids),
+      random.oneIn(4) ? '' : formatManifest({ ...emptyManifest, layout }, checksum),
+    );
+  },
+  read: (bytes) => {
+    const metadata = parsePartitionMetadata(bytes);
+    return metadata === null
+      ? undefined
+      : { topicId: metadata.topicId, manifest: parseManifest(metadata.rest, checksum) };
+  },
+  write: ({ topicId, manifest }) =>
+    formatPartitionMetadata(topicId, manifest === null ? '' : formatManifest(manifest, checksum)),
 };
 
 const compactionCheckpoint: FileKind = {

@@ -2,7 +2,7 @@ import type { Disk } from '#engine/base/disk.ts';
 import { type NodeDirectory, readCleanShutdown } from '#engine/coordinator/log-directories.ts';
 
 export function newDirectory(disk: Disk, isClean = false): NodeDirectory {
-  const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(8)];
+  const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(12)];
   return { path: disk.root, disk, stateWord, logsWord, isClean, previousBrokerEpoch: -1 };
 }
 

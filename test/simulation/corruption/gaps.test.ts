@@ -4,6 +4,8 @@ import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { isAbandoned } from '#engine/protocol/scrub-report.ts';
+import { Scrubber } from '#engine/scrub/scrubber.ts';
+import { withManifest } from '../../support/samples/manifests.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { findingsOf, ScrubbedCluster } from '../../support/worlds/scrubbed-cluster.ts';
 import { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
@@ -37,7 +39,6 @@ for (const [name, damage] of Object.entries(damages)) {
     [1, false],
     [1, true],
   ] as const) {
-    if (isCompacted && name === 'removed with its indexes') continue;
     test(`segment ${at} of a ${isCompacted ? 'compacted' : 'plain'} log is not skipped if it is ${name}`, async () => {
       const world = await clusterWithRecords({ isCompacted });
       const { cluster } = world;
@@ -136,30 +137,36 @@ test('retention causes no warning if the leader epochs and the checkpoint of the
   assert.deepEqual(await world.scrub(1), []);
   const messages = spies.flatMap(({ mock }) => mock.calls.map(({ arguments: [, message] }) => message));
   assert.deepEqual(messages, []);
-  await cluster.finish(completed((done) => log.retention.apply(cluster.clock.wallMs(), done)));
+  await cluster.finish(completed((done) => log.flush(done)));
   assert.equal(world.files(1, /leader-epoch-checkpoint$/).length, 1);
 });
 
-test('a gap in a compacted log is damage only if another replica has a current record there', async () => {
+/** Another broker has written the log, so that no manifest shows whether the gap is damage. */
+function leaveUnknownGap(files: Record<string, Uint8Array>, world: ScrubbedCluster): void {
+  damages['removed with its indexes']!(files, world.files(1)[1]![0], world);
+  Object.assign(files, withManifest(files, null, 'orders-0'));
+}
+
+test('an unknown gap in a compacted log is damage only if another replica has a current record there', async () => {
   for (const isSuperseded of [true, false]) {
     const world = await ScrubbedCluster.start({ nodes: 2, isCompacted: true });
     for (let batch = 0; batch < 40; batch++) await world.write([isSuperseded ? 'same' : `k${batch}`]);
     await world.replicated();
-    await world.restartWith(1, (files) => damages['removed with its indexes']!(files, world.files(1)[1]![0], world));
+    await world.restartWith(1, (files) => leaveUnknownGap(files, world));
     assert.match((await world.scrub(1)).join(), isSuperseded ? /^$/ : /^\d+-\d+ repaired$/);
     assert.equal((await world.consume(1)).size < 40, isSuperseded);
   }
 });
 
-test('a follower that has copied a gap fills it from another replica', async () => {
+test('a follower that has copied a gap fills it from another replica', async (t) => {
   const world = await clusterWithRecords({ nodes: 3 });
   const { cluster } = world;
-  // Without the mark, nothing on the leader shows the gap to be damage, and its own repair is held up.
-  await world.restartWith(1, (files) => {
-    damages['removed with its indexes']!(files, world.files(1)[1]![0], world);
-    files['orders-0/partition.metadata'] = files['orders-0/partition.metadata']!.subarray(0, -2);
-  });
+  // The leader's own repair is held up.
+  const { mock } = t.mock.method(Scrubber.prototype, 'suspect', () => {});
+  await world.restartWith(1, (files) => leaveUnknownGap(files, world));
+  await world.replica(1);
   cluster.nodes.get(1)!.shards[0]!.scrubbing.scrubber!.close();
+  mock.restore();
   const follower = await world.replica(3);
   await cluster.finish(completed((done) => follower.log.truncateFully(0, done)));
   follower.logChanged('truncated');

@@ -124,6 +124,7 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
     'a shard may die while a log restarts at a later offset',
   ],
   [{ ...data, withHandoffs: true }, [660_189], 'a log is not closed as idle while a fetch reads its files'],
+  [{ ...data, withFlips: true, withDelays: true }, [21_001], 'the successor of a stray log is not taken for damaged'],
   [{ withHosts: true }, [29], 'a voter does not take records that its leader has just deleted for a fork'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
 ];

@@ -5,10 +5,14 @@ import {
   type VisitOffset,
 } from '#engine/log/files/checkpoints.ts';
 
-/** Formats a whole checkpoint file in one step. */
-export function formatOffsetCheckpoint(entries: readonly CheckpointedOffset[]): Uint8Array {
+/** Formats a whole checkpoint file in one step, by default as Apache Kafka writes it. */
+export function formatOffsetCheckpoint(
+  entries: readonly CheckpointedOffset[],
+  generation: number | 'foreign' = 'foreign',
+): Uint8Array {
   const checkpoint = new OffsetCheckpoint();
   checkpoint.add(entries);
+  if (generation !== 'foreign') checkpoint.addChecksum(generation);
   return checkpoint.toBytes();
 }
 
@@ -17,5 +21,5 @@ export function parseOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): bo
   const lines = readOffsetCheckpoint(bytes, visit);
   let step = lines.next();
   while (step.done !== true) step = lines.next();
-  return step.value;
+  return step.value !== 'malformed';
 }

@@ -18,7 +18,7 @@ export type TestJournalOptions = Partial<Pick<NodeDirectory, 'previousBrokerEpoc
 /** By default the directory has lost power. */
 export function testJournals(disk: Disk, { environment }: LogFixture, options: TestJournalOptions = {}) {
   const { previousBrokerEpoch = -1, journalBytes = 64 * 1024, usableBytes = async () => 2 ** 30 } = options;
-  const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(4)];
+  const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(12)];
   const directory = { path: disk.root, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch };
   const sizes = { journalBytes, usableBytes, maxJournalCount: options.maxJournalCount ?? 1 };
   return new DirectoryJournals({ ...environment, directory, ...sizes, rewritten: async () => {} });

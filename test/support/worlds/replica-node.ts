@@ -114,7 +114,7 @@ export class ReplicaNode {
     }
     this.#metadata = new SharedMetadata(this.#writer.describe());
     this.#directories = options.disks.map((disk, index) => {
-      const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(8)];
+      const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(12)];
       // The slots of the summary file outlive the shards.
       const slots = predecessor && new Int32Array(predecessor.#directories[index].logsWord)[directoryWord.summarySlots];
       new Int32Array(logsWord)[directoryWord.summarySlots] = slots ?? 0;

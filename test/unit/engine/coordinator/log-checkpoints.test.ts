@@ -21,7 +21,7 @@ function openCheckpoints(disk: HoldingDisk['disk'], topic: string) {
   const writer = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 4096, topicBuckets: 16 });
   const topicRow = writer.createTopic({ ...plain, name: topic, id }, [partitionState(), partitionState()]);
   const metadata = new SharedMetadata(writer.describe());
-  const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(4)];
+  const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(12)];
   const directories = [{ path: '/d', disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 }];
   const logger = new MemoryLogger();
   const checkpoints = new LogCheckpoints(directories, metadata, logger);
@@ -106,7 +106,7 @@ test('a very large checkpoint file does not block the thread', async () => {
   writer.createTopic({ ...plain, name: 'many', id }, Array.from({ length: count }, partitionState));
   const metadata = new SharedMetadata(writer.describe());
   metadata.partitions.forEachRow((row) => metadata.runtime.setLogDirectory(row, 0));
-  const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(4)];
+  const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(12)];
   const directories = [{ path: '/d', disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 }];
   let turns = 0;
   let isWritten = false;

@@ -2,14 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
 import { LogFinder } from '#engine/coordinator/log-finder.ts';
-
 import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { futureDirectoryName } from '#engine/log/files/file-names.ts';
-
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { PartitionState } from '#engine/metadata/image/partition-state.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
-import { lostDirectory } from '#engine/replica/common/log-directory.ts';
+import { directoryWord, lostDirectory } from '#engine/replica/common/log-directory.ts';
 import { formatOffsetCheckpoint } from '../../../support/samples/offset-checkpoint.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { firstDirectory, partitionState } from '../../../support/worlds/partition-state.ts';
@@ -28,6 +26,7 @@ async function find(
   replicas = [1],
   checkpointed: Partial<Record<keyof typeof checkpointFileNames, number>> = { recoveryPoint: 7, highWatermark: 7 },
   state: Partial<PartitionState> = {},
+  generations: Record<string, number | 'foreign'> = {},
 ) {
   const writer = new SharedMetadataWriter({ rowsPerSegment: 64, bytesSegmentBytes: 4096, topicBuckets: 16 });
   writer.createTopic({ name: 't', id: topicId, isInternal: false, config: encodeTopicConfig(new Map()) }, [
@@ -37,7 +36,7 @@ async function find(
   const files = Object.fromEntries(
     Object.entries(checkpointed).map(([kind, offset]) => [
       checkpointFileNames[kind as keyof typeof checkpointed],
-      formatOffsetCheckpoint([{ topic: 't', partition: 0, offset }]),
+      formatOffsetCheckpoint([{ topic: 't', partition: 0, offset }], generations[kind] ?? 0),
     ]),
   );
   const disks = names.map((directories, index) => {
@@ -46,7 +45,7 @@ async function find(
     return disk;
   });
   const directories = disks.map((disk) => {
-    const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(4)];
+    const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(12)];
     return { path: disk.root, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch: -1 };
   });
   const logger = new MemoryLogger();
@@ -81,6 +80,8 @@ async function find(
     logStartOffset: runtime.logStartOffset(row),
     left,
     warnings: logger.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields),
+    generation: new Int32Array(directories[0].logsWord)[directoryWord.generation],
+    files: disks[0].contents(),
     counts: directories.map(({ logsWord }) => new Int32Array(logsWord)[0]),
   };
 }
@@ -184,4 +185,19 @@ test('the start waits for new checkpoint files only if the old ones name a log t
   assert.equal(mock.callCount(), 0);
   await find([[]], -1);
   assert.equal(mock.callCount(), 1);
+});
+
+test('a log directory gets a new generation if Apache Kafka has written a checkpoint, or they disagree', async () => {
+  const withOrigins = (recoveryPoint: number | 'foreign', highWatermark: number | 'foreign') =>
+    find([['t-0']], -1, [], 1, [1], undefined, {}, { recoveryPoint, highWatermark });
+  for (const generation of [0, 7]) assert.equal((await withOrigins(generation, generation)).generation, generation);
+  for (const { generation, files } of [
+    await withOrigins(7, 'foreign'),
+    await withOrigins('foreign', 'foreign'),
+    await withOrigins(7, 8),
+  ]) {
+    assert.ok(![0, 7, 8].includes(generation));
+    for (const name of [checkpointFileNames.recoveryPoint, checkpointFileNames.highWatermark])
+      assert.match(Buffer.from(files[name]).toString(), new RegExp(`^#generation 0 ${generation}$`, 'm'));
+  }
 });

@@ -75,10 +75,17 @@ test('the clean-shutdown marker carries the broker epoch', () => {
 });
 
 test('partition.metadata names the topic by its id', () => {
-  for (const hasNoGaps of [false, true]) {
-    const metadata = { version: 0, topicId: 'mJ0wfgvBSt2cEv-a1_9kGw', hasNoGaps } as const;
-    assert.deepEqual(parsePartitionMetadata(formatPartitionMetadata(metadata)), metadata);
-  }
+  const topicId = 'mJ0wfgvBSt2cEv-a1_9kGw';
+  for (const rest of ['', 'a\n\0'])
+    assert.deepEqual(parsePartitionMetadata(formatPartitionMetadata(topicId, rest)), {
+      topicId,
+      rest: encodeText(rest),
+    });
+  for (const end of ['\n', '\r\n'])
+    assert.deepEqual(parsePartitionMetadata(encodeText(`version: 0${end}topic_id: ${topicId}${end}`)), {
+      topicId,
+      rest: encodeText(''),
+    });
   for (const bad of ['', 'version: 1\ntopic_id: mJ0wfgvBSt2cEv-a1_9kGw', 'version: 0\ntopic_id: short', 'version: 0']) {
     assert.equal(parsePartitionMetadata(encodeText(bad)), null);
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
+import { manifestIn } from '../../../../support/samples/manifests.ts';
 import { formattedFiles, shardWithJournal, testJournals } from '../../../../support/worlds/journal-fixture.ts';
 import { appendTo, logFixture, openTestLog, testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { type DiskOperation, SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
@@ -28,7 +29,7 @@ async function logBeforeItsMarker() {
   log.stage(bytes, 0, bytes.length);
   await completed((done) => log.write(done));
   await turn();
-  const hasMarker = () => 'topic-0/durable' in disk.contents();
+  const hasMarker = () => manifestIn(disk.contents())!.isDurable;
   assert.deepEqual([held.length, hasMarker()], [1, false]);
   const finishSyncs = async () => {
     gate.holdsSyncs = false;

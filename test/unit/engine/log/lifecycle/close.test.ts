@@ -66,20 +66,27 @@ test('a log that was not written to is closed without a sync', async () => {
 });
 
 test('a clean stop syncs each file of a log once, and its directory once', async () => {
-  const disk = new RecordingDisk<never>(new SimulatedDisk());
-  const log = await openTestLog(disk, logFixture());
-  for (let i = 0; i < 3; i++) await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: i });
-  const before = disk.recorded.length;
-  await completed((done) => log.flushForClose(done));
-  const flushed = disk.recorded.length;
-  await completed((done) => log.close(done));
-  const steps = disk.recorded.slice(before);
-  assert.deepEqual(disk.recorded.slice(flushed), [], 'nothing is left to the close');
-  const synced = steps.flatMap((step) => (step.kind === 'sync' ? [step.path.slice('topic-0/'.length)] : []));
-  // An empty offset index needs no sync.
-  const names = ['00000000000000000000.log', '00000000000000000000.timeindex', '00000000000000000003.snapshot.tmp'];
-  assert.deepEqual(synced.sort(), [...names, 'leader-epoch-checkpoint.tmp']);
-  assert.equal(steps.filter(({ kind }) => kind === 'syncDirectory').length, 1);
+  // The manifest records only an end that the high watermark does not.
+  for (const [highWatermark, manifest] of [
+    [3, []],
+    [2, ['partition.metadata.tmp']],
+  ] as const) {
+    const disk = new RecordingDisk<never>(new SimulatedDisk());
+    const log = await openTestLog(disk, logFixture());
+    for (let i = 0; i < 3; i++) await appendTo(log, { producerId: 7n, producerEpoch: 0, baseSequence: i });
+    log.setHighWatermark(highWatermark);
+    const before = disk.recorded.length;
+    await completed((done) => log.flushForClose(done));
+    const flushed = disk.recorded.length;
+    await completed((done) => log.close(done));
+    const steps = disk.recorded.slice(before);
+    assert.deepEqual(disk.recorded.slice(flushed), [], 'nothing is left to the close');
+    const synced = steps.flatMap((step) => (step.kind === 'sync' ? [step.path.slice('topic-0/'.length)] : []));
+    // An empty offset index needs no sync.
+    const names = ['00000000000000000000.log', '00000000000000000000.timeindex', '00000000000000000003.snapshot.tmp'];
+    assert.deepEqual(synced.sort(), [...names, 'leader-epoch-checkpoint.tmp', ...manifest]);
+    assert.equal(steps.filter(({ kind }) => kind === 'syncDirectory').length, 1);
+  }
 });
 
 test('the producer snapshot for a new segment is encoded incrementally, with the state at the roll', async () => {

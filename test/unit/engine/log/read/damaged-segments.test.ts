@@ -4,6 +4,7 @@ import { completed, promised } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import type { ReadLocation } from '#engine/log/read/reader.ts';
 import type { CorruptRange } from '#engine/log/segments/corrupt-ranges.ts';
+import { withManifest } from '../../../../support/samples/manifests.ts';
 import { holdingDisk } from '../../../../support/worlds/holding-disk.ts';
 import { appendTo, logFixture, openTestLog, readFrom } from '../../../../support/worlds/log-fixture.ts';
 import { batchBytes, openStored, pathOf, storedLog, without } from '../stored-log.ts';
@@ -163,7 +164,7 @@ test('the leftovers of a cleaning do not hide a missing segment, at the first st
   }
 });
 
-test('a segment that vanishes after a crash in its swap is missing at every start, unless the swap was abandoned', async () => {
+test('a segment that vanishes after a crash in its swap is missing at every start', async () => {
   const options = { config: { cleanupCompact: true }, cleanShutdown: false, recoveryPoint: 10, highWatermark: 10 };
   const stored = await storedLog();
   /** `old` is the suffix that the indexes of the replaced segment have got so far. */
@@ -184,10 +185,6 @@ test('a segment that vanishes after a crash in its swap is missing at every star
       files = disk.contents();
     }
   }
-  // A `.cleaned` file at or below its offset means that the swap was never committed, as in a split by Apache Kafka.
-  const abandoned = { ...interrupted('.deleted'), [pathOf(0, '.log.cleaned')]: stored[pathOf(0)] };
-  const { log, suspected } = await openStored(abandoned, options);
-  assert.deepEqual([log.segmentCount, suspected], [2, []]);
 });
 
 test('the indexes of a segment below the log start offset are leftovers, not a loss', async () => {
@@ -195,8 +192,8 @@ test('the indexes of a segment below the log start offset are leftovers, not a l
   assert.deepEqual([log.segmentCount, suspected, pathOf(0, '.index') in disk.contents()], [2, [], false]);
 });
 
-test('a zeroed index is no evidence that a segment which compaction has emptied has lost records', async () => {
-  const files = without(await storedLog(), pathOf(4, '.timeindex'));
+test('a segment that another broker has emptied by compaction lacks nothing', async () => {
+  const files = without(withManifest(await storedLog(), null), pathOf(4, '.timeindex'));
   const emptied = { ...files, [pathOf(4)]: new Uint8Array(0), [pathOf(4, '.index')]: new Uint8Array(8) };
   const { log, suspected } = await openStored(emptied, { config: { cleanupCompact: true }, cleanedOffset: 8 });
   assert.deepEqual([await nextAfter(log, 4), suspected], [10, []]);

@@ -14,6 +14,7 @@ async function reopen(last: TestBatch, damage: (bytes: Uint8Array, lastBatchAt: 
   await appendTo(log);
   const lastBatchAt = log.sizeBytes;
   await appendTo(log, last);
+  await completed((done) => log.flushForClose(done));
   await completed((done) => log.close(done));
   const files = disk.contents();
   const damaged = new SimulatedDisk({ files: { ...files, [segment]: damage(files[segment]!, lastBatchAt) } });
@@ -27,7 +28,7 @@ test('a corrupt last batch after a clean shutdown is a loss, not a torn write', 
   assert.deepEqual(await reopen({}, (bytes, at) => bytes.fill(0, at)), [1, 2]);
 });
 
-test('a producer snapshot shows that a closed log has lost a whole batch', async () => {
+test('the manifest shows that a closed log has lost a whole batch', async () => {
   assert.deepEqual(await reopen(idempotent, (bytes, at) => bytes.subarray(0, at)), [1, 2]);
 });
 

@@ -8,6 +8,7 @@ import { batchBaseOffset } from '#engine/protocol/records/batch-view.ts';
 import { writeInt64 } from '#engine/protocol/records/big-endian.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
 import { checksum } from '#native/checksum.ts';
+import { withManifest } from '../../../../support/samples/manifests.ts';
 import { cleanTestLog, jobsOver } from '../../../../support/worlds/cleaning-jobs.ts';
 import {
   appendTo,
@@ -83,7 +84,10 @@ for (const [kept, keyOf] of Object.entries(keys)) {
 
 test('a reader that has passed overlapping segments continues after them', async () => {
   const { files, offsets } = await copiedInTwoPasses(String);
-  const { log, strayOffsets } = await open(files, { wasOpen: true });
+  // The manifest hides the overlap, because it has the size of the merged segment and the end of the old one.
+  const first = { baseOffset: 0, endOffset: 1, sizeBytes: files[segmentPath(0)].length, abortCount: 0 };
+  const unmerged = { startOffset: 0, segments: [first], contiguousOffset: 8 };
+  const { log, strayOffsets } = await open(withManifest(files, { layout: unmerged }), { wasOpen: true });
   assert.deepEqual([await offsetsFrom(log, 0), strayOffsets], [offsets, []]);
 });
 
@@ -96,10 +100,10 @@ test('a corrupt base offset sets no segment aside', async () => {
   assert.deepEqual([log.segmentCount, strayOffsets], [5, []]);
 });
 
-test('an overlap beyond the durable records is left to recovery, because a crash may have undone a truncation', async () => {
+test('after a crash, an overlap beyond the checkpoints deletes no segment', async () => {
   const { files } = await copiedInTwoPasses(String);
   const { log, strayOffsets } = await open(files, { cleanShutdown: false, highWatermark: 1 });
-  assert.deepEqual([log.segmentCount, strayOffsets], [1, []]);
+  assert.deepEqual([log.logEndOffset, strayOffsets], [recordCount, [1, 2, 3]]);
 });
 
 test('a corrupt base offset in a merged segment displaces only the segments that it certainly covers', async () => {

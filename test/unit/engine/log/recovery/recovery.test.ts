@@ -6,6 +6,7 @@ import { encodeText } from '#engine/log/files/text-lines.ts';
 import { LoadedIndexes } from '#engine/log/segments/loaded-indexes.ts';
 import { batchBaseOffset, batchSizeBytes } from '#engine/protocol/records/batch-view.ts';
 import { splitBatches } from '#engine/protocol/records/split-batches.ts';
+import { withManifest, withNewManifest } from '../../../../support/samples/manifests.ts';
 import { oldBatch } from '../../../../support/samples/old-batches.ts';
 import {
   appendTo,
@@ -124,7 +125,7 @@ test("recovery leaves no offset gap if a power failure loses a segment's tail an
   const [next, last] = logNames(files).reverse();
   const [lost] = splitBatches(files[last]).slice(-1);
   const left = files[last].subarray(0, files[last].length - lost.length);
-  const truncated = { ...files, [last]: left, [next]: new Uint8Array(0) };
+  const truncated = { ...withNewManifest(files), [last]: left, [next]: new Uint8Array(0) };
   for (const cleanupCompact of [false, true]) {
     const choices = { config: { ...config, cleanupCompact }, cleanShutdown: false };
     const log = await openTestLog(new SimulatedDisk({ files: truncated }), fixture, choices);
@@ -451,17 +452,15 @@ test('recovery keeps a gap between segments unless this node is known to have wr
   assert.equal(batchBaseOffset(read.bytes, 0), 150);
 });
 
-test('recovery truncates at a gap in a log that this node created, unless the log has been compacted', async () => {
+test('recovery truncates at a gap among unflushed segments, unless another broker has written the log', async () => {
   const fixture = logFixture();
   const disk = new SimulatedDisk();
   const log = await openTestLog(disk, fixture, { config });
   while (log.segmentCount < 4) await appendTo(log, { valueBytes: 100 });
-  const { [logNames(disk.contents())[1]!]: _lost, ...left } = disk.contents();
+  const { [logNames(disk.contents())[1]!]: _lost, ...left } = withNewManifest(disk.contents());
   const [, next] = logNames(disk.contents());
   const { log: again } = await opened(fixture, left, false);
   assert.equal(again.logEndOffset, Number(next!.slice('topic-0/'.length, -'.log'.length)));
 
-  const { 'topic-0/partition.metadata': metadata, ...others } = left;
-  const compacted = { ...others, 'topic-0/partition.metadata': metadata!.subarray(0, -2) };
-  assert.equal((await opened(fixture, compacted, false)).log.logEndOffset, log.logEndOffset);
+  assert.equal((await opened(fixture, withManifest(left, null), false)).log.logEndOffset, log.logEndOffset);
 });

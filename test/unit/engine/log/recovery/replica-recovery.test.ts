@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
-import { checksum } from '#native/checksum.ts';
+import { withManifest, withNewManifest } from '../../../../support/samples/manifests.ts';
 import { appendTo, testBatch } from '../../../../support/worlds/log-fixture.ts';
 import type { SimulatedDiskOptions } from '../../../../support/worlds/simulated-disk.ts';
 import { batchBytes, type Files, openStored, pathOf, storedLog, without } from '../stored-log.ts';
@@ -30,51 +30,43 @@ test('an intact replica keeps all its segments after a crash, and expects no mor
     assert.deepEqual(await endsOf(await storedLog(), options), { end: 10, expected: undefined });
 });
 
-test('after a system crash, a compacted replica ends at a gap behind a segment that was never flushed', async () => {
-  const afterCrash = { ...compacted, isAfterSystemCrash: true };
-  const kept = { end: 10, expected: undefined };
-  for (const count of [0, 2]) {
-    const files = without(shortened(await storedLog(), 4, count), pathOf(4, '.index'), pathOf(4, '.timeindex'));
-    assert.deepEqual(await endsOf(files, afterCrash), { end: 4 + count, expected: 8 });
-    for (const change of [{ isAfterSystemCrash: false }, { replicaCount: 1 }, { cleanedOffset: 8 }])
-      assert.deepEqual(await endsOf(files, { ...afterCrash, ...change }), kept, JSON.stringify(change));
-    const cleaned = {
-      ...files,
-      [pathOf(4, '.index')]: new Uint8Array(0),
-      [pathOf(4, '.timeindex')]: new Uint8Array(0),
-    };
-    assert.deepEqual(await endsOf(cleaned, afterCrash), kept);
+/** No segment was flushed when the node crashed. */
+const unflushedLog = async () => withNewManifest(await storedLog());
+
+test('after a crash, a compacted log ends at a gap behind a segment that was never flushed', async () => {
+  for (const count of [0, 2])
+    for (const recoveryPoint of [0, 1])
+      for (const names of [[], [pathOf(4, '.index'), pathOf(4, '.timeindex')]]) {
+        const files = without(shortened(await unflushedLog(), 4, count), ...names);
+        assert.deepEqual(await endsOf(files, { ...compacted, recoveryPoint }), { end: 4 + count, expected: 8 });
+      }
+});
+
+test('a log goes on after a flushed segment that lacks records, even beyond the recovery point', async () => {
+  for (const replicaCount of [1, 3]) {
+    const { log, suspected } = await openStored(shortened(await storedLog(), 4, 2), { ...compacted, replicaCount });
+    assert.deepEqual([log.logEndOffset, log.evidence.expectedEnd, suspected], [10, null, [4]]);
   }
 });
 
-test('without a recovery point, only a log that Millrace has compacted ends at such a gap', async () => {
-  const unindexed = [pathOf(4, '.index'), pathOf(4, '.timeindex'), 'topic-0/partition.metadata'];
-  const files = without(shortened(await storedLog(), 4, 2), ...unindexed);
-  const options = { ...compacted, isAfterSystemCrash: true, recoveryPoint: 0 };
-  assert.equal((await endsOf(files, options)).end, 10);
-  const state = Buffer.from('0\n0 0 0 0 0 -1 0 0\n');
-  const checkpoint = Buffer.concat([state, Buffer.from(`${checksum.crc32c(state, 0, 0, state.length)}\n`)]);
-  assert.equal((await endsOf({ ...files, 'topic-0/compaction-checkpoint': checkpoint }, options)).end, 6);
+test("another broker's log ends at a gap only beyond its recovery point, and if it is not compacted", async () => {
+  const files = withManifest(shortened(await storedLog(), 4, 2), null);
+  assert.deepEqual(await endsOf(files, crashed), { end: 6, expected: 8 });
+  for (const options of [compacted, { ...crashed, recoveryPoint: 0 }, { ...crashed, cleanedOffset: 8 }])
+    assert.deepEqual(await endsOf(files, options), { end: 10, expected: undefined });
+  const emptied = { ...files, [pathOf(8)]: new Uint8Array(0) };
+  assert.equal((await endsOf(emptied, compacted)).end, 6, 'an empty segment after a gap is removed');
 });
 
-test('a compacted replica ends at a gap that its indexes contradict, unless it is the only replica', async () => {
-  const files = shortened(await storedLog(), 4, 2);
-  assert.deepEqual(await endsOf(files, compacted), { end: 6, expected: 8 });
-  assert.deepEqual(await endsOf(files, { ...compacted, replicaCount: 1 }), { end: 10, expected: undefined });
-  const unindexed = without(files, pathOf(4, '.index'), pathOf(4, '.timeindex'), 'topic-0/partition.metadata');
-  assert.deepEqual(await endsOf(unindexed, compacted), { end: 10, expected: undefined });
-});
-
-test('an index entry beyond the active segment shows a loss, which only other replicas can make up for', async () => {
+test('the manifest shows that the active segment was cut, which only other replicas can make up for', async () => {
   const files = shortened(await storedLog(), 8, 1);
   assert.deepEqual(await endsOf(files, crashed), { end: 9, expected: 10 });
   assert.deepEqual(await endsOf(files, { ...crashed, replicaCount: 1 }), { end: 9, expected: undefined });
-  const preallocated = { ...files, [pathOf(8, '.index')]: new Uint8Array(80) };
-  assert.deepEqual(await endsOf(preallocated, crashed), { end: 9, expected: undefined });
+  assert.deepEqual(await endsOf(withNewManifest(files), crashed), { end: 9, expected: undefined });
 });
 
 test('the intact batches and segments after a corrupt batch are set aside', async () => {
-  const files = await storedLog();
+  const files = await unflushedLog();
   files[pathOf(4)][2 * batchBytes - 1] ^= 1;
   const { log, disk } = await openStored(files, crashed);
   assert.deepEqual([log.logEndOffset, log.evidence.expectedEnd?.offset], [5, 8]);
@@ -114,7 +106,7 @@ test('a segment whose indexes recovery has rewritten is verified again after ano
     recoveryPoint: 5,
     highWatermark: 10,
   });
-  assert.deepEqual([log.logEndOffset, log.recoveryPoint, suspected], [10, 3, [4]]);
+  assert.deepEqual([log.logEndOffset, log.recoveryPoint, suspected], [10, 4, []]);
 });
 
 test('a bad sector among the last batches starts a repair when a retry needs them, and the log still opens', async () => {
@@ -138,7 +130,7 @@ test('a bad sector among the last batches starts a repair when a retry needs the
   );
 });
 
-test('the indexes of a missing segment put the end of the log in doubt only if no segment follows it', async () => {
+test('a missing segment puts the end of the log in doubt only if no segment follows it', async () => {
   const files = await storedLog();
   const replicated = { replicaCount: 3 };
   assert.deepEqual(await endsOf(without(files, pathOf(4)), replicated), { end: 10, expected: undefined });
@@ -151,7 +143,7 @@ test('two brief read errors in a row do not cut a log, but a bad sector does', a
     let left = errorCount;
     const fault: SimulatedDiskOptions['fault'] = ({ kind, path }) =>
       kind === 'read' && path === pathOf(4) && left-- > 0 ? { code: 'EIO' } : null;
-    return endsOf(await storedLog(), crashed, { fault });
+    return endsOf(await unflushedLog(), crashed, { fault });
   };
   assert.deepEqual(await endsAfter(2), { end: 10, expected: undefined });
   assert.deepEqual(await endsAfter(Number.POSITIVE_INFINITY), { end: 4, expected: 8 });

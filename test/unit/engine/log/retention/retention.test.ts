@@ -387,10 +387,11 @@ test('segment.ms counts from the opening of a log if the creation time of its se
     const fixture = logFixture();
     // The files of this disk have no times.
     const disk = new SimulatedDisk({ fault: ({ kind }) => (kind === 'modifiedMs' ? failure : null) });
-    for (const highWatermark of [0, 1]) {
+    // The second segment has a producer snapshot at its base offset, whose time would count.
+    for (const [highWatermark, segmentCount] of [1, 2, 2].entries()) {
       const log = await openTestLog(disk, fixture, { config: { segmentMs: 1000 }, highWatermark });
-      await appendTo(log, { timestampMs: -1 });
-      assert.equal(log.segmentCount, 1);
+      await appendTo(log, { timestampMs: -1, producerId: 1n, producerEpoch: 0, baseSequence: highWatermark });
+      assert.equal(log.segmentCount, segmentCount);
       await completed((done) => log.close(done));
       fixture.clock.advance(2000);
     }

@@ -77,12 +77,12 @@ test('a corrupt header below the log start offset is reported only if reads must
   }
 });
 
-test('a short segment is corrupt if the log has no gaps or its indexes go on, and otherwise has a gap', async () => {
+test('a short segment is corrupt if the manifest requires more, and otherwise has a gap', async () => {
   const shorten = (files: Files) => (files[pathOf(4)] = files[pathOf(4)].subarray(0, 3 * batchBytes));
   const unindexed = (files: Files) => [shorten(files), dropIndexes(files)];
   const lost = [range(3, 3, 7, 8)];
   assert.deepEqual((await findingsAfter(unindexed)).corrupt, lost);
-  assert.deepEqual((await findingsAfter(shorten, { requiredEndOffset: 0 })).corrupt, lost);
+  assert.deepEqual((await findingsAfter(shorten)).corrupt, lost);
   const { corrupt, gaps } = await findingsAfter(unindexed, { requiredEndOffset: 0 });
   assert.deepEqual([corrupt, gaps], [[], lost]);
 });

@@ -10,7 +10,7 @@ import { appendTo, logFixture, openTestLog, testBatch } from '../../../../suppor
 import { privateField } from '../../../../support/worlds/private-field.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
 import { type DiskOperation, SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
-import { batchBytes, openStored, smallSegments, storedLog } from '../stored-log.ts';
+import { batchBytes, openStored, smallSegments, storedLog, without } from '../stored-log.ts';
 
 const stateOf = (log: PartitionLog) => privateField<LogState>(log, 'state');
 const set = Object.assign;
@@ -197,13 +197,15 @@ test('retention and truncation leave the files alone if they have computed a wro
   for (const [operation, run] of Object.entries(cases)) {
     const disk = new SimulatedDisk({ files: await storedLog() });
     const log = await openInProduction(disk, { retentionBytes: 3 * batchBytes });
-    const before = disk.contents();
+    // A truncation is recorded in the manifest before anything is computed.
+    const records = () => without(disk.contents(), 'topic-0/partition.metadata');
+    const before = records();
     const { mock } = t.mock.method(offsetOperations, operation as keyof typeof cases, () =>
       stateOf(log).offsets.commit(50),
     );
     await assert.rejects(run(log), { reason: 'invariant' });
     mock.restore();
-    assert.deepEqual(disk.contents(), before, operation);
+    assert.deepEqual(records(), before, operation);
   }
 });
 

@@ -2,17 +2,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
-import { recoveredStraysFileName, uncleanEpochFileName } from '#engine/log/files/file-names.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { PeerLogs } from '#engine/replica/comparing/peer-logs.ts';
 import { hasUncertainTail } from '#engine/replica/following/unclean-history.ts';
+import { manifestIn } from '../../../../support/samples/manifests.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../../support/worlds/replica-cluster.ts';
 
 const committedCount = 3;
-const epochFile = `${clusterTopic}-0/${uncleanEpochFileName}`;
+const logName = `${clusterTopic}-0`;
+const manifestPath = `${logName}/partition.metadata`;
 const nothing = { strayCount: 0, claimCount: 0 };
 const warning = { strayCount: 1, claimCount: 1 };
+
+function hasUncleanEpoch(cluster: ReplicaCluster, id: number): boolean {
+  const { unclean, unverified } = manifestIn(cluster.disks.get(id)!.contents(), logName)!.uncleanEpochs;
+  return unclean >= 0 || unverified >= 0;
+}
 
 function startCluster(directories = 1): Promise<ReplicaCluster> {
   const properties = new Map([
@@ -96,7 +102,7 @@ test('an uncommitted batch is truncated without a warning after several clean el
   const cluster = await clusterWithoutLeader();
   await handOverToThird(cluster);
   assert.deepEqual(await returnOfFormerLeader(cluster), nothing);
-  assert.equal(epochFile in cluster.disks.get(3)!.contents(), false);
+  assert.equal(hasUncleanEpoch(cluster, 3), false);
 });
 
 test('a batch above the checkpointed high watermark is set aside after an unclean election', async () => {
@@ -112,7 +118,7 @@ test('an unclean election is remembered by the next leader, also after its resta
 test('a corrupt file of unclean epochs does not count as an empty one', async () => {
   const cluster = await clusterWithoutLeader();
   await handOverToThird(cluster, () =>
-    completed((done) => cluster.disks.get(3)!.replaceFile(epochFile, new Uint8Array(8), done)),
+    completed((done) => cluster.disks.get(3)!.replaceFile(manifestPath, new Uint8Array(8), done)),
   );
   assert.deepEqual(await returnOfFormerLeader(cluster), warning);
 });
@@ -152,7 +158,7 @@ test('the first records of a partition are set aside after an unclean election a
   await cluster.until(() => cluster.state(0).isr.includes(3), 'the empty replica is in sync');
   await cluster.run(20);
   await write(cluster, 2);
-  assert.equal(epochFile in cluster.disks.get(2)!.contents(), false, 'the election has left no trace');
+  assert.equal(hasUncleanEpoch(cluster, 2), false, 'the election has left no trace');
   assert.deepEqual(await returnOfFormerLeader(cluster, 0), warning);
 });
 
@@ -182,7 +188,7 @@ for (const [failureCount, expected, outcome] of [
     for (let seconds = 0; seconds < 60 && !cluster.state(0).isr.includes(1); seconds++) await cluster.run(1000, 10);
     assert.equal(cluster.state(0).isr.includes(1), true);
     assert.deepEqual(straysOfFormerLeader(cluster), expected);
-    assert.equal(epochFile in cluster.disks.get(1)!.contents(), expected === warning);
+    assert.equal(hasUncleanEpoch(cluster, 1), expected === warning);
   });
 }
 
@@ -190,7 +196,8 @@ for (const [failureCount, expected, outcome] of [
 async function restartWithRecoveredStray(cluster: ReplicaCluster, before = (): void => {}) {
   await write(cluster, 1);
   const directory = cluster.directoryNames[replica(cluster, 2).logDirectory];
-  const path = `${directory}/${clusterTopic}-0/${recoveredStraysFileName}`;
+  const path = `${directory}/${clusterTopic}-0/recovered-strays`;
+  // The restart moves this file of format version 4 into the manifest.
   const list = Buffer.from(`0\n${'a'.repeat(32)}\n`);
   await completed((done) => cluster.disks.get(2)!.replaceFile(path, list, done));
   before();

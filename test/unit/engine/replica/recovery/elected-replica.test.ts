@@ -1,7 +1,7 @@
 /** What an elected replica waits for before it leads. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noUncleanEpochs } from '#engine/log/evidence/unclean-epochs.ts';
+import { noUncleanEpochs } from '#engine/log/manifest/manifest.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
 import { EpochRaises } from '#engine/replica/recovery/epoch-raises.ts';

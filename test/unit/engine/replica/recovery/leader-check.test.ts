@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noUncleanEpochs, type UncleanEpochs } from '#engine/log/evidence/unclean-epochs.ts';
+import { noUncleanEpochs, type UncleanEpochs } from '#engine/log/manifest/manifest.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { ForkCheck, maxFailedAttempts } from '#engine/replica/comparing/fork-check.ts';
 import type { PeerLogs } from '#engine/replica/comparing/peer-logs.ts';

@@ -43,7 +43,7 @@ function remove(cluster: ReplicaCluster, path: string): Promise<void> {
   return completed((done) => (path === directory ? disk.removeDirectory(path, done) : disk.remove(path, done)));
 }
 
-const removals = { 'its directory': -1, 'a segment in the middle': 2, 'its last segment': 5 };
+const removals = { 'its directory': -1, 'its last segment': 5 };
 
 for (const [what, at] of Object.entries(removals)) {
   test(`a sleeping leader that lost ${what} rejects appends, and recovers from the next leader`, async () => {
@@ -58,6 +58,14 @@ for (const [what, at] of Object.entries(removals)) {
     assert.equal(segmentsOn(cluster, 1, `${directory}.`).length, at < 0 ? 0 : recordCount - 1, 'no file is deleted');
   });
 }
+
+test('a sleeping leader that lost a segment in the middle goes on, and repairs it in place', async () => {
+  const cluster = await sleepingCluster(3);
+  await remove(cluster, segmentsOn(cluster, 1)[2]);
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
+  await cluster.until(() => segmentsOn(cluster, 1).length === recordCount + 1, 'the segment is copied from a follower');
+  assert.deepEqual(segmentsOn(cluster, 1, `${directory}.`), []);
+});
 
 test('a former leader whose truncation meets a corrupt batch is replicated again', async () => {
   const cluster = await clusterWithRecords(3);

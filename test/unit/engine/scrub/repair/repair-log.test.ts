@@ -1,7 +1,6 @@
 /** What `repairLog` restores besides the bytes. Its interruptions and refusals are in test/simulation/corruption. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { errorCode } from '#engine/protocol/errors.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic } from '../../../../support/worlds/replica-cluster.ts';
 import { findingsOf, ScrubbedCluster } from '../../../../support/worlds/scrubbed-cluster.ts';
@@ -121,8 +120,6 @@ test('aborted records stay hidden after the repair of a segment that has vanishe
   await world.restartWith(1, (files) => {
     for (const name of Object.keys(files)) if (name.startsWith(stem)) delete files[name];
   });
-  // Unlike a scrub, a failed fetch starts a repair of only the offsets that it has asked for.
-  assert.equal((await world.cluster.fetchAndWait(1, 0, markerOffset, '')).errorCode, errorCode.CORRUPT_MESSAGE);
   const isRepaired = async () => findingsOf(await world.ask(1)).some((finding) => finding.endsWith('repaired'));
   for (let round = 0; !(await isRepaired()); round++) {
     assert.ok(round < 100, 'the segment is not repaired');

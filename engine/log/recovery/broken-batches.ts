@@ -1,4 +1,4 @@
-/** Finds signs that a log was longer than the intact batches that recovery has read. */
+/** Deals with a corrupt batch in a scan of a segment. */
 
 import type { Disk } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
@@ -6,8 +6,6 @@ import { repeat } from '../../base/repeat.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchSizeBytes, magicV2 } from '../../protocol/records/batch-view.ts';
 import { type Finished, isBadSector, type LogDone } from '../common/log-error.ts';
-import { fileSuffix } from '../files/file-names.ts';
-import { offsetIndexEntryBytes } from '../indexes/offset-index.ts';
 import { type ScanDone, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import { maxOffsetDelta, type Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
@@ -65,27 +63,6 @@ function plausibleHeaderIn(bytes: Uint8Array, segment: Pick<Segment, 'baseOffset
     const fits = sizeBytes >= batchHeaderBytes && at + sizeBytes <= remainingBytes;
     if (fits && delta >= 0 && delta <= maxOffsetDelta) return at;
   }
-}
-
-/** Whether the last entry of the segment's offset index file lies at or beyond `endBytes`. */
-export function isIndexedBeyond(state: LogState, segment: Segment, endBytes: number, done: LogDone<boolean>): void {
-  readLastEntry(state, segment.path(fileSuffix.offsetIndex), offsetIndexEntryBytes, (error, entry) => {
-    // Apache Kafka preallocates its active index with zeros.
-    const positionBytes = entry?.getInt32(4) ?? 0;
-    done(error, positionBytes > 0 && positionBytes >= endBytes);
-  });
-}
-
-/** Reports null for an index that is missing, empty or unreadable, and so shows nothing. */
-export function readLastEntry({ disk }: LogState, path: string, entryBytes: number, done: LogDone<DataView | null>) {
-  disk.size(path, (error, sizeBytes) => {
-    if (error !== null || sizeBytes < entryBytes) return done(error, null);
-    const file = disk.file(path);
-    const entry = new Uint8Array(entryBytes);
-    return disk.read(file, sizeBytes - (sizeBytes % entryBytes) - entryBytes, entry, false, (readError) =>
-      disk.close(file, (closeError) => done(closeError, readError === null ? new DataView(entry.buffer) : null)),
-    );
-  });
 }
 
 /**

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import { batchLayout } from '#engine/protocol/batch-layout.ts';
+import { manifestIn } from '../../../../support/samples/manifests.ts';
 import type { Fault } from '../../../../support/worlds/simulated-disk.ts';
 import { batchBytes, type Files, openStored, pathOf, storedLog } from '../stored-log.ts';
 
@@ -27,7 +28,7 @@ function stateOf({ disk, logger }: Opened) {
   const paths = Object.keys(disk.contents());
   return {
     hasStray: paths.some((path) => path.includes('-stray/')),
-    isListed: paths.includes('topic-0/recovered-strays'),
+    isListed: manifestIn(disk.contents())!.strays.length > 0,
     claimCount: logger.lines.filter(({ message }) => message.includes('only copy')).length,
   };
 }

@@ -3,11 +3,8 @@
  * records notes its epoch, and every replica takes those epochs over before it copies from a leader or a peer.
  */
 import type { NodeId } from '../../base/brands.ts';
-import { noUncleanEpochs, type UncleanEpochs } from '../../log/manifest/manifest.ts';
+import type { UncleanEpochs } from '../../log/manifest/manifest.ts';
 import type { StrayReason } from '../../log/recovery/stray-log.ts';
-import { peerFailures } from '../comparing/fork-check.ts';
-import type { PeerLogs, PeerRole } from '../comparing/peer-logs.ts';
-import { retriableErrors } from '../comparing/peer-logs.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { FollowerLog } from './followed-log.ts';
 
@@ -25,29 +22,6 @@ export function raiseUncleanEpochs(partition: Partition, leaderEpoch: number, ra
       resolve();
     });
   });
-}
-
-/**
- * Takes over the unclean epochs of the replica that the follower will copy from. False means that it must try again.
- * `mayRetry` is called after each failure of the peer, such as that of its disk.
- */
-export async function adoptUncleanEpochs(
-  peers: PeerLogs,
-  node: NodeId,
-  follower: FollowerLog,
-  role: PeerRole,
-  mayRetry = () => true,
-) {
-  const { partition, leaderEpoch } = follower;
-  const { code, offset, uncleanEpochs } = await peers.latestOf(node, follower, role);
-  if (!follower.isCurrent || retriableErrors.has(code)) return false;
-  // An assumed unclean epoch is permanent and spreads to the other replicas, so a passing failure must not cause one.
-  if (peerFailures.has(code) && mayRetry()) return false;
-  // Apache Kafka does not tell, so any of its epochs may be unclean. Empty logs stay without files.
-  const assumed = offset === 0 && follower.endOffset === 0 ? noUncleanEpochs : { unclean: leaderEpoch };
-  await raiseUncleanEpochs(partition, leaderEpoch, uncleanEpochs ?? assumed);
-  follower.knowsUncleanEpochs = uncleanEpochs !== undefined;
-  return follower.isCurrent;
 }
 
 /** The high watermark of a log that was just opened comes from a checkpoint, and may be far too low. */

@@ -5,12 +5,11 @@ import type { LogDurability } from '../../log/api/log-evidence.ts';
 import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.ts';
-import { ForkCheck } from '../comparing/fork-check.ts';
 import type { ComparedLog } from '../comparing/lookup-queue.ts';
 import type { PeerEnd, PeerLogs, PeerRecords } from '../comparing/peer-logs.ts';
 import { FollowedPartition } from '../following/follower.ts';
-import { adoptUncleanEpochs } from '../following/unclean-history.ts';
 import type { Partition } from '../partition/partition.ts';
+import { ReplicaComparison } from './replica-comparison.ts';
 
 export interface ComparisonOptions {
   readonly partition: Partition;
@@ -169,23 +168,18 @@ export class LogComparison implements ComparedLog {
     }
   }
 
-  /** Such a log was written before the controllers were restored. It may extend this one, but never truncates it. */
+  /** See `Source.hasLaterEpoch`. */
   private hasLaterEpoch(node: NodeId): boolean {
     return (this.ends.get(node)?.epoch ?? -1) > this.leaderEpoch;
   }
 
   /** Returns whether the peer's log may continue this one. */
   private async prepareToCopy(node: NodeId): Promise<boolean> {
-    if (!(await adoptUncleanEpochs(this.options.peers, node, this.follower, 'replica'))) return false;
-    const finding = await new ForkCheck(this.options.peers, node, this).run('replica');
-    if (finding.kind === 'retry') return false;
-    if (finding.kind === 'none' || finding.kind === 'refused')
-      return ['ok', 'emptied'].includes(await this.follower.sourceCheck.compareHistory(this.options.peers, node));
-    if (finding.kind === 'fork' || this.hasLaterEpoch(node)) {
-      this.forked.add(node);
-      return false;
-    }
-    return (await new Promise((done) => this.follower.truncateToOffset(finding.offset, done))) === 'ok';
+    const source = { node, role: 'replica', hasLaterEpoch: this.hasLaterEpoch(node) } as const;
+    const steps = ['epochs', 'forks', 'compaction'] as const;
+    const agreement = await new ReplicaComparison(this.options.peers, source, this.follower, steps).attempt();
+    if (agreement === 'forked') this.forked.add(node);
+    return agreement === 'agreed';
   }
 
   /** Returns whether the end of the log has moved. */

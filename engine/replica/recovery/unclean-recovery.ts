@@ -12,8 +12,9 @@ import { raiseUncleanEpochs } from '../following/unclean-history.ts';
 import type { Assignment } from '../leading/leadership.ts';
 import type { Partition, PartitionRecovery } from '../partition/partition.ts';
 import { EpochRaises } from './epoch-raises.ts';
-import { awaitUncleanEpochs, checkAgainstLeader, rewindEmptyLog } from './leader-check.ts';
 import { LogComparison } from './log-comparison.ts';
+import type { ComparisonStep } from './replica-comparison.ts';
+import { ReplicaComparison } from './replica-comparison.ts';
 
 export interface UncleanRecoveryOptions {
   readonly calls: PeerCalls;
@@ -76,11 +77,11 @@ export class UncleanRecovery implements PartitionRecovery {
    * stops following before that.
    */
   checkFollower(follower: FollowedPartition, leader: NodeId, isInIsr: boolean, agreed: () => void): void {
-    const mayHaveForked = !isInIsr && follower.lastEpoch >= 0;
-    const knownUnclean = follower.partition.log.evidence.uncleanEpochs.unclean;
-    awaitUncleanEpochs(this.peers, leader, follower)
-      .then((isCurrent) => isCurrent && (!mayHaveForked || checkAgainstLeader(this.peers, leader, follower)))
-      .then((isCurrent) => isCurrent && (isInIsr || rewindEmptyLog(this.peers, leader, follower, knownUnclean)))
+    const steps: ComparisonStep[] = ['epochs'];
+    if (!isInIsr && follower.lastEpoch >= 0) steps.push('forks', 'compaction');
+    if (!isInIsr) steps.push('start');
+    new ReplicaComparison(this.peers, { node: leader, role: 'leader' }, follower, steps)
+      .untilAgreed()
       .then((mayFetch) => mayFetch && agreed())
       .catch(this.options.fatal);
   }

@@ -1,6 +1,7 @@
 /** What `repairLog` restores besides the bytes. Its interruptions and refusals are in test/simulation/corruption. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { errorCode } from '#engine/protocol/errors.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { clusterTopic } from '../../../../support/worlds/replica-cluster.ts';
 import { findingsOf, ScrubbedCluster } from '../../../../support/worlds/scrubbed-cluster.ts';

@@ -5,7 +5,11 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { ForkCheck, maxFailedAttempts } from '#engine/replica/comparing/fork-check.ts';
 import type { PeerLogs } from '#engine/replica/comparing/peer-logs.ts';
 import type { FollowedPartition } from '#engine/replica/following/follower.ts';
-import { awaitUncleanEpochs, checkAgainstLeader, rewindEmptyLog } from '#engine/replica/recovery/leader-check.ts';
+import { type ComparisonStep, ReplicaComparison } from '#engine/replica/recovery/replica-comparison.ts';
+
+function comparison(peers: object, follower: object, step: ComparisonStep): ReplicaComparison {
+  return new ReplicaComparison(peers as PeerLogs, { node: 1, role: 'leader' }, follower as FollowedPartition, [step]);
+}
 
 test("a follower without a fork is truncated only to drop an empty epoch above its leader's", async (t) => {
   t.mock.method(ForkCheck.prototype, 'run', async () => ({ kind: 'none' }));
@@ -15,9 +19,9 @@ test("a follower without a fork is truncated only to drop an empty epoch above i
       offsets.push(offset);
       done('ok');
     };
-    const sourceCheck = { beforeFetching: async () => 'ok' };
-    const follower = { sourceCheck, isCurrent: true, leaderEpoch: 4, lastEpoch, endOffset: 10, truncateToOffset };
-    assert.ok(await checkAgainstLeader({} as PeerLogs, 1, follower as unknown as FollowedPartition));
+    const partition = { log: { evidence: { uncleanEpochs: noUncleanEpochs } } };
+    const follower = { partition, isCurrent: true, leaderEpoch: 4, lastEpoch, endOffset: 10, truncateToOffset };
+    assert.ok(await comparison({}, follower, 'forks').untilAgreed());
     return offsets;
   };
   assert.deepEqual([await truncationsWith(4), await truncationsWith(5)], [[], [10]]);
@@ -44,7 +48,7 @@ async function adoptAfter(failureCount: number, maxPauses = Number.POSITIVE_INFI
     ++counts.requests <= failureCount
       ? { code: errorCode.KAFKA_STORAGE_ERROR, offset: -1 }
       : { code: errorCode.NONE, offset: 10, uncleanEpochs: noUncleanEpochs };
-  const mayFetch = await awaitUncleanEpochs({ latestOf } as never, 1, follower as never);
+  const mayFetch = await comparison({ latestOf }, follower, 'epochs').untilAgreed();
   return { mayFetch, unclean: evidence.uncleanEpochs.unclean, ...counts };
 }
 
@@ -71,7 +75,11 @@ test('an empty log begins again only if the partition may have gone on below its
     const beginAt: FollowedPartition['beginAt'] = (offset, done) => done(offsets.push(offset) === 1 ? 'later' : 'ok');
     const partition = { log, host, logConfig: { isTiered: false }, ...rest };
     const follower = { partition, isCurrent: true, knowsUncleanEpochs, beginAt };
-    assert.ok(await rewindEmptyLog({ startOf: async () => starts.shift() } as never, 1, follower as never, 3));
+    const { evidence } = log;
+    log.evidence = { uncleanEpochs: { unclean: 3 } };
+    const compared = comparison({ startOf: async () => starts.shift() }, follower, 'start');
+    log.evidence = evidence;
+    assert.ok(await compared.untilAgreed());
     return offsets;
   };
   assert.deepEqual(await beginsOf({}), [2, 2]);

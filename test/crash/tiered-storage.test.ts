@@ -1,6 +1,6 @@
 /** Two brokers tier to a directory, and are killed during uploads and deletions. */
 import assert from 'node:assert/strict';
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { alterConfigs } from '#client/alter-configs.ts';
@@ -196,4 +196,32 @@ test('__remote_log_metadata cannot be deleted, and can be rebuilt from the remot
   assert.deepEqual((await topic.segments()).map(described), before.map(described));
   await topic.assertReadable();
   await until(async () => !(await says(/lists no segment/)));
+});
+
+test('the oldest local segments of a tiered log may be deleted by hand, and are then read from the tier', async () => {
+  const configs = { 'remote.storage.enable': 'true', 'segment.bytes': '1048576' };
+  const assignments = [{ partitionIndex: 0, brokerIds: [2] }];
+  const topics = [{ name: 'cleaned', numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
+  assert.equal(
+    (await client.call(apiKey.CreateTopics, { topics, timeoutMs: 60_000 }, { controller: true })).topics[0].errorCode,
+    0,
+  );
+  await cluster.informed();
+  const topic = new TieredTopic(client, 'cleaned', store);
+  await topic.set({ ...configs, 'segment.ms': '1' });
+  const directory = join(cluster.node(2).directory, 'cleaned-0');
+  const baseOffsets = () =>
+    readdirSync(directory)
+      .filter((name) => name.endsWith('.log'))
+      .map((name) => Number.parseInt(name, 10));
+  do await topic.write(10);
+  while (baseOffsets().length < 3);
+  const activeOffset = Math.max(...baseOffsets());
+  await until(async () => (await topic.offset('latest-tiered')) === activeOffset - 1);
+  await cluster.node(2).stop();
+  for (const name of readdirSync(directory))
+    if (Number.parseInt(name, 10) < activeOffset) rmSync(join(directory, name));
+  await cluster.node(2).start();
+  await until(async () => (await topic.offset('earliest-local')) === activeOffset);
+  await topic.assertReadable();
 });

@@ -227,7 +227,8 @@ function countDeletable(state: LogState, nowMs: number): number {
     // On a full disk, no append will ever roll the active segment.
     const isBefore =
       (next !== undefined || state.disk.health?.isFull === true) && endOffset <= state.offsets.logStartOffset;
-    if (!isExpired && !isSurplus && !isBefore) break;
+    // Readers fail at a segment that lacks records, and are sent to the tier once it has left the log.
+    if (!isExpired && !isSurplus && !isBefore && !(waitsForTier && segment.lacksRecords)) break;
     // Once the segment is flushed, the epochs and the producer snapshot that the next segment starts from are durable
     // too.
     const isSafe = endOffset - 1 <= state.offsets.highestTieredOffset && segment.isFlushed;

@@ -26,6 +26,7 @@ import { resign } from './resign.ts';
 import { keepsOutcomes } from './transaction-outcomes.ts';
 
 export const rebuildingText = 'the replica is replicated again from a verified one';
+const mayBeTieredText = 'the records may be in tiered storage; if they are not, accept their loss';
 const overlapText =
   'two segments overlap, as after a copy without --delete; stop the broker and remove the file that the original lacks, or let `millrace scrub accept-loss` discard the end of the earlier segment';
 /** A position in an index is an int32. */
@@ -189,6 +190,15 @@ export class SegmentRepair {
     return true;
   }
 
+  /** Retention drops the first segments once the tier is known to have them. A higher start offset would delete them there. */
+  private mayBeTiered([first]: readonly OffsetSpan[]): boolean {
+    const { log, logConfig } = this.context.partition;
+    if (!logConfig.isTiered || first === undefined || this.isLossAccepted(first)) return false;
+    const { highestTieredOffset } = log.retention;
+    const isAtStart = log.lookup.precedesStoredRecords(first.firstOffset);
+    return isAtStart && (highestTieredOffset < 0 || highestTieredOffset >= first.firstOffset);
+  }
+
   /**
    * Operators delete or empty the oldest segments to free a disk. If no replica has those records, the log start offset
    * follows. Returns whether it has.
@@ -221,6 +231,7 @@ export class SegmentRepair {
     const isUncommitted = missing.some(({ firstOffset }) => firstOffset >= partition.log.highWatermark);
     if (isUncommitted && (await resign(this.context, this.copies, 1))) return rebuilding();
     if (missing.length > 0 && this.copies.unavailable.size > 0) return reportAll('pending', this.unavailableText);
+    if (this.mayBeTiered(missing)) return reportAll('pending', mayBeTieredText);
     if (this.followLogStart(copies)) return;
     // The offsets that no replica can read may be ones that compaction had removed here.
     if (missing.length > 0 && partition.logConfig.cleanupCompact && (await this.correct(copies))) return;

@@ -3,10 +3,12 @@
  * and clients must see the same state, and idempotent producer state must carry over.
  */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
+import { checksum } from '#native/checksum.ts';
 import { startApacheKafka } from '../../support/apache/apache-broker.ts';
 import { requireApacheKafka } from '../../support/apache/apache-kafka.ts';
 import { ApacheTools, tool } from '../../support/apache/apache-tools.ts';
@@ -14,7 +16,8 @@ import { NodeClient, newProducerId } from '../../support/clients/calls.ts';
 import { type Millrace, startMillrace } from '../../support/nodes/millrace.ts';
 import { scrubBroker } from '../../support/nodes/scrub.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
-import { eventually } from '../../support/nodes/until.ts';
+import { eventually, until } from '../../support/nodes/until.ts';
+import { manifestOf } from '../../support/samples/manifests.ts';
 import { testBatch } from '../../support/worlds/log-fixture.ts';
 import { dumpAll, type HandOverState, handOverState } from './hand-over-state.ts';
 
@@ -200,6 +203,46 @@ test('a data directory moves back and forth between Apache Kafka and Millrace wi
   await check(third, state);
   await third.stop();
   await dumpAll(tools, logDirectory);
+});
+
+test('what Apache Kafka has compacted or deleted is not taken for a loss, although the manifests still list it', async (t) => {
+  if (!requireApacheKafka(t)) return;
+  const logDirectory = join(tempDirFor(t), 'data');
+  const node = await startMillrace({ directory: logDirectory, properties: { 'log.cleaner.enable': 'false' } }, t);
+  const before = await NodeClient.connect(node.port, t);
+  const policies = { compacted: { 'cleanup.policy': 'compact' }, expired: { 'retention.bytes': '1' } };
+  const segmentsOf = (topic: string) =>
+    readdirSync(join(logDirectory, `${topic}-0`)).filter((name) => name.endsWith('.log'));
+  for (const [topic, configs] of Object.entries(policies)) {
+    await before.createTopic(topic, 1, { configs: { ...configs, 'segment.ms': '1000' } });
+    for (let age = 5; age > 0; age--) {
+      const batch = new BatchBuilder({}).append(Date.now() - age * 2000, Buffer.from('key'), Buffer.from('value'));
+      assert.equal((await before.produce(topic, 0, batch.build(checksum))).errorCode, 0);
+    }
+  }
+  await node.stop();
+  const eager = {
+    'log.initial.task.delay.ms': '0',
+    'log.retention.check.interval.ms': '200',
+    'log.cleaner.backoff.ms': '200',
+  };
+  const listed = () =>
+    Object.keys(policies).map(
+      (topic) => manifestOf(readFileSync(join(logDirectory, `${topic}-0/partition.metadata`)))!.layout!.segments.length,
+    );
+  const apache = await startApacheKafka({ logDirectory, format: false, properties: eager });
+  t.after(() => apache.kill());
+  await until(async () => segmentsOf('compacted').length === 2 && segmentsOf('expired').length === 1);
+  await apache.stop();
+  assert.deepEqual(listed(), [4, 4]);
+  for (let start = 0; start < 2; start++) {
+    await node.restart();
+    const client = await NodeClient.connect(node.port, t);
+    assert.deepEqual([await client.offset('expired', 0, -2), await client.offset('compacted', 0, -1)], [4, 5]);
+    assert.deepEqual(await scrubBroker(node.port), []);
+    assert.doesNotMatch(node.output(), /cannot be read|has lost records|start offset is raised/);
+    await node.stop();
+  }
 });
 
 const numbers = (from: number, to: number): string =>

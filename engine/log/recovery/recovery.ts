@@ -17,7 +17,7 @@ import { loadFirstTimestamp, loadIndexes } from '../lookup/index-loader.ts';
 import { type Required, verdictOf } from '../manifest/verdict.ts';
 import { type BatchVisitor, type ScanOutcome, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import type { Segment } from '../segments/segment.ts';
-import { TolerantReader } from '../segments/tolerant-reader.ts';
+import { type FailedWrites, TolerantReader } from '../segments/tolerant-reader.ts';
 import type { LogState } from '../state/log-state.ts';
 import { findIntactBatch, warnIfBroken } from './broken-batches.ts';
 import { StrayLog } from './stray-log.ts';
@@ -59,7 +59,12 @@ export function recoverSegments(
   const reason = () =>
     mayHaveHoles && state.offsets.logEndOffset >= recoveryPoint ? 'powerFailure' : 'mayBeCommitted';
   const stray = replicaCount > 0 ? new StrayLog(state, reason) : null;
-  const reader = stray === null ? state.disk : new TolerantReader(state.disk);
+  const { baseOffset } = state.segments[first];
+  const failedWrites: FailedWrites = {
+    arePossible: () => isAfterSystemCrash && Math.max(baseOffset, state.end.lastBatchEndOffset) >= recoveryPoint,
+    probeDevice: (probed) => state.files.writeMetadata(state.files.status === 'gapless', probed),
+  };
+  const reader = stray === null ? state.disk : new TolerantReader(state.disk, failedWrites);
   const recovery = { state, hasOtherReplicas: replicaCount > 1, reader, stray };
   let at = first;
   state.epochs.truncateFromEnd(state.segments[first].baseOffset);

@@ -221,8 +221,12 @@ static int run_steps(struct task *task, int root, bool is_flushed, bool *has_ren
   return outcome;
 }
 
-/* ext4 without a journal writes its last metadata after syncfs has flushed the disk's cache. The fsync flushes it again. */
-static int sync_file_system(int root) { return syncfs(root) < 0 ? -errno : sync_descriptor(root); }
+/*
+ * syncfs also reports failures of other programs' files, and old ones that an fsync has reported already. So its failure
+ * counts as that of a step: each operation is repeated with an fsync of its own, which reports only its file's failure.
+ * ext4 without a journal writes its last metadata after syncfs has flushed the disk's cache. The fsync flushes it again.
+ */
+static int sync_file_system(int root) { return syncfs(root) < 0 ? errno : sync_descriptor(root); }
 
 static int run_batch(struct task *task) {
   int root = open(task->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -24,7 +24,7 @@ export interface DurableNames {
   writeFiles(path: string, packed: Uint8Array, syncsDirectory: boolean): Promise<number>;
   /**
    * Runs the steps of a `packFiles` result, whose names are relative to `path`, and makes all of them durable by flushing
-   * the whole file system. It ends at the first failure.
+   * the whole file system. It ends at the first failure. That of `syncfs` is not negated, because it may be another file's.
    */
   runBatch(path: string, packed: Uint8Array): Promise<number>;
 }

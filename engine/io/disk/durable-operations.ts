@@ -115,14 +115,14 @@ export const writeFiles =
         check(await durableNames!.writeFiles(path, packFiles(writes), syncsDirectory), 'open', path);
 
 /**
- * Runs steps that share their flushes; null if this system has no such operation. Resolves with false if a step has
- * failed, and throws SyncFailure if a flush has.
+ * Runs steps that share their flushes; null if this system has no such operation. Resolves with false if a step or
+ * `syncfs` has failed, and throws SyncFailure if one of the steps' own files was not written.
  */
 export const runBatch =
   durableNames &&
   (async (root: string, steps: readonly BatchStep[]): Promise<boolean> => {
     const outcome = await durableNames!.runBatch(root, packFiles(steps));
-    if (outcome < 0) check(outcome, 'syncfs', root);
+    if (outcome < 0) check(outcome, 'fsync', root);
     return outcome === 0;
   });
 

@@ -18,7 +18,7 @@ export interface FlushingOperation {
 export interface SharedFlushOptions {
   /** How much a flush of the whole file system would have to write, at most. */
   dirtyBytes(): number;
-  /** Reports false if a step has failed for another reason than a flush. */
+  /** Reports false after a failure that says nothing about the durability of the steps' own files. */
   runBatch(steps: readonly BatchStep[], done: Done<boolean>): void;
 }
 

@@ -247,7 +247,7 @@ export class BrokerSide {
     this.monitors = this.options.directories.flatMap(({ path, logsWord, disk: { health } }) => {
       if (health === undefined) return [];
       const logCount = () => Atomics.load(new Int32Array(logsWord), 0);
-      return new DirectoryMonitor({ ...common, path, health, logCount, measure: (done) => volumeSpace(path, done) });
+      return new DirectoryMonitor({ ...common, path, health, logCount, measure: volumeSpace.bind(null, path) });
     });
     for (const monitor of this.monitors) monitor.start();
   }

@@ -17,6 +17,11 @@ const otherOperationTimeouts = 6;
 const resumeFactor = 1.25;
 /** How long a directory counts as recovering, in multiples of the timeout. The time doubles with each relapse. */
 const recoveryTimeouts = { first: 6, max: 192 };
+const maxDefaultReserveBytes = 1024 * mib;
+/** Producers write less than this between two measurements, so space beyond it need not be measured exactly. */
+const maxBytesPerCheck = 4096 * mib;
+/** A measurement that lists all segments can be slow. The next one waits `factor` times its excess over `slowMs`. */
+const measurementPause = { slowMs: 400, factor: 4, maxMs: 10_000 } as const;
 const defaultTimeoutMs = 5000;
 const maxReserveInodes = 4096;
 /** A log creates its two indexes, a producer snapshot and its epoch checkpoint only later, and cannot be refused then. */
@@ -33,14 +38,15 @@ export interface DirectoryMonitorOptions {
   readonly timeoutMs: number;
   /** The number of logs in the directory. */
   readonly logCount?: () => number;
-  measure(done: (space: VolumeSpace | undefined) => void): void;
+  /** Below `wantedBytes`, it must also count the space that the file system can take back. */
+  measure(done: (space: VolumeSpace | undefined) => void, wantedBytes: number): void;
   /** The condition has changed. */
   changed(): void;
 }
 
 /** 256 MiB for each TiB, within 256 MiB and 1 GiB, but at most a sixteenth of the volume. */
 export function defaultReserveBytes(totalBytes: number): number {
-  return Math.floor(Math.min(totalBytes / 16, Math.max(256 * mib, totalBytes / 4096), 1024 * mib));
+  return Math.floor(Math.min(totalBytes / 16, Math.max(256 * mib, totalBytes / 4096), maxDefaultReserveBytes));
 }
 
 interface WatchedCell {
@@ -60,7 +66,8 @@ export class DirectoryMonitor {
   private readonly timeoutMs: number;
   private readonly intervalMs: number;
   private timer: Timer | undefined;
-  private isMeasuring = false;
+  /** Infinite while a measurement is in progress. */
+  private measuresAtMs = Number.NEGATIVE_INFINITY;
   private hasWarnedOfSpace = false;
   private isFull = false;
   /** The longest wait of an operation in flight, as a fraction of its timeout. */
@@ -117,12 +124,16 @@ export class DirectoryMonitor {
   }
 
   private measure(): void {
-    const { health, logger, path: directory, reserveBytes: configured } = this.options;
-    if (this.isMeasuring || configured === 0) return;
-    this.isMeasuring = true;
+    const { health, clock, logger, path: directory, reserveBytes: configured } = this.options;
+    const beganMs = clock.monotonicMs();
+    if (beganMs < this.measuresAtMs || configured === 0) return;
+    this.measuresAtMs = Number.POSITIVE_INFINITY;
+    const wantedBytes = resumeFactor * Math.max(configured, maxDefaultReserveBytes) + maxBytesPerCheck;
     const measured = health.beginMeasurement();
     this.options.measure((space) => {
-      this.isMeasuring = false;
+      const nowMs = clock.monotonicMs();
+      const { slowMs, factor: pauseFactor, maxMs } = measurementPause;
+      this.measuresAtMs = nowMs + Math.min(pauseFactor * (nowMs - beganMs - slowMs), maxMs);
       // Some FUSE file systems report a size of 0.
       if (space === undefined || space.totalBytes === 0) {
         if (!this.hasWarnedOfSpace) logger.warn({ directory }, 'the free space of a log directory is unknown');
@@ -144,7 +155,7 @@ export class DirectoryMonitor {
       if (isFull) logger.error(fields, 'a log directory is full, and rejects producers until space is freed');
       else logger.info(fields, 'a log directory that was full accepts producers again');
       this.publish();
-    });
+    }, wantedBytes);
   }
 
   private inodeBudget({ inodes }: VolumeSpace): InodeBudget | undefined {

@@ -2,9 +2,10 @@
 import { readFileSync, statfsSync } from 'node:fs';
 import { release } from 'node:os';
 import { errnoOf } from './errors.ts';
+import { xfsMagic } from './preallocated-bytes.ts';
 
 /** The magic numbers of ext4, XFS and Btrfs. On others, such as FUSE, `syncfs` may not reach the storage. */
-const fileSystems = [0xef53, 0x58465342, 0x9123683e];
+const fileSystems = [0xef53, xfsMagic, 0x9123683e];
 
 /** Before Linux 5.17, `syncfs` could report success after a failure. */
 export function isFlushReliable(kernelRelease: string, fileSystem: number): boolean {

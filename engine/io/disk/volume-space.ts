@@ -1,5 +1,7 @@
-import { type StatsFs, statfs } from 'node:fs';
+import type { StatsFs } from 'node:fs';
+import { statfs } from 'node:fs/promises';
 import type { VolumeSpace } from '../../base/disk.ts';
+import { preallocatedBytes, xfsMagic } from './preallocated-bytes.ts';
 
 /**
  * Blocks are counted in `frsize`, which older versions of Node do not report. File systems without a fixed number of
@@ -17,7 +19,19 @@ export function spaceIn(found: Omit<StatsFs, 'frsize'> & { readonly frsize?: num
 
 /**
  * The size of the volume that holds a path, and how much unprivileged processes may still write; undefined on failure.
+ * If less than `wantedBytes` is free, the space that XFS has only preallocated for the logs in `path` is counted too,
+ * which takes a `stat` of each segment.
  */
-export function volumeSpace(path: string, onResponse: (space: VolumeSpace | undefined) => void): void {
-  statfs(path, (error, found) => onResponse(error === null ? spaceIn(found) : undefined));
+export function volumeSpace(path: string, onResponse: (space: VolumeSpace | undefined) => void, wantedBytes = 0): void {
+  measure(path, wantedBytes).then(onResponse, () => onResponse(undefined));
+}
+
+async function measure(path: string, wantedBytes: number): Promise<VolumeSpace> {
+  const found = await statfs(path);
+  const before = spaceIn(found);
+  if (found.type !== xfsMagic || before.usableBytes >= wantedBytes) return before;
+  const preallocated = await preallocatedBytes(path);
+  // Blocks that are preallocated or freed during the search would otherwise count twice.
+  const after = spaceIn(await statfs(path));
+  return { ...after, usableBytes: Math.min(before.usableBytes, after.usableBytes) + preallocated };
 }

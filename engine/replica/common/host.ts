@@ -171,7 +171,9 @@ export interface ReplicaHost {
   /** Whether the scrub rate allows this shard to verify `bytes` now. If so, they are counted. */
   mayVerify(bytes: number): boolean;
   /** Absent if free space cannot be measured. */
-  readonly volumeSpace?: ((root: string, done: (space: VolumeSpace | undefined) => void) => void) | undefined;
+  readonly volumeSpace?:
+    | ((root: string, done: (space: VolumeSpace | undefined) => void, wantedBytes: number) => void)
+    | undefined;
   /** Whether a log directory takes no new logs (cordoned.log.dirs). */
   isCordoned(root: string): boolean;
   /** Counts what was appended. */

@@ -89,14 +89,14 @@ export class CopyReservation {
     }
     // The reservation is published first, so that of two shards at least one sees the other.
     const owedBytes = this.track(() => 0) + (disk.health?.owedBytesExcept(host.shard) ?? 0);
-    volumeSpace(disk.root, (space) => {
-      const fits = (bytes: number): boolean =>
-        space !== undefined && space.usableBytes >= bytes * (1 + spareShare) + (disk.health?.reserveBytes ?? 0);
-      if (fits(owedBytes)) return done('reserved');
+    const neededBytes = owedBytes * (1 + spareShare) + (disk.health?.reserveBytes ?? 0);
+    const decide: Parameters<typeof volumeSpace>[1] = (space) => {
+      if (space !== undefined && space.usableBytes >= neededBytes) return done('reserved');
       // A copy that waits writes nothing. If it counted, two that must start over could wait for each other.
       this.release();
       return done(owedBytes > Math.max(1, sizeBytes) ? 'busy' : 'lacking');
-    });
+    };
+    volumeSpace(disk.root, decide, neededBytes);
   }
 
   /** Logs why the copy waits, unless the last attempt had the same verdict. `lacking` tells the operator what to do. */

@@ -140,3 +140,18 @@ test('both checks can be disabled', () => {
   clock.advance(100_000);
   assert.deepEqual([changes, health.isFull, health.fits(tib)], [[], false, true]);
 });
+
+test('slow measurements of the free space are followed by a pause', () => {
+  const clock = new SteppedClock();
+  const beganMs: number[] = [];
+  const startMs = clock.monotonicMs();
+  const measure = (done: (space: undefined) => void): void => {
+    beganMs.push(clock.monotonicMs() - startMs);
+    clock.schedule(900, () => done(undefined));
+  };
+  const health = new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(1)));
+  const options = { path: '/d', health, clock, logger: new MemoryLogger(), reserveBytes: -1, timeoutMs: 5000 };
+  new DirectoryMonitor({ ...options, measure, changed() {} }).start();
+  clock.advance(10_500);
+  assert.deepEqual(beganMs, [0, 3000, 6000, 9000]);
+});

@@ -2,7 +2,7 @@ import type { Uuid } from '../../base/brands.ts';
 import type { Disk } from '../../base/disk.ts';
 import { inOrder } from '../common/continuation.ts';
 import { type Finished, isUnusableFile } from '../common/log-error.ts';
-import { partitionMetadataFileName } from './file-names.ts';
+import { fileSuffix, partitionMetadataFileName } from './file-names.ts';
 
 /** The directory of one log. */
 export class PartitionFiles {
@@ -58,6 +58,15 @@ export class PartitionFiles {
   /** Durably replaces a small file. */
   replace(name: string, bytes: Uint8Array, done: Finished): void {
     this.disk.replaceFile(this.path(name), bytes, done);
+  }
+
+  /** Finds out whether the device accepts a durable write. After a crash, the next start removes the file. */
+  probe(done: Finished): void {
+    const name = `probe${fileSuffix.temporary}`;
+    inOrder(
+      [(next) => this.replace(name, new Uint8Array(1), next), (next) => this.disk.remove(this.path(name), next)],
+      done,
+    );
   }
 
   removeDurably(name: string, done: Finished): void {

@@ -62,7 +62,7 @@ export function recoverSegments(
   const { baseOffset } = state.segments[first];
   const failedWrites: FailedWrites = {
     arePossible: () => isAfterSystemCrash && Math.max(baseOffset, state.end.lastBatchEndOffset) >= recoveryPoint,
-    probeDevice: (probed) => state.files.writeMetadata(state.files.status === 'gapless', probed),
+    probeDevice: (probed) => state.files.probe(probed),
   };
   const reader = stray === null ? state.disk : new TolerantReader(state.disk, failedWrites);
   const recovery = { state, hasOtherReplicas: replicaCount > 1, reader, stray };

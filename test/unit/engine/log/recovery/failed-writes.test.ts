@@ -14,7 +14,7 @@ function unreadable(device: 'works' | 'fails' | 'returns'): SimulatedDiskOptions
   return {
     fault: ({ kind, path }) => {
       if (kind === 'read') return path === pathOf(4) && !isReadable ? { code: 'EIO' } : null;
-      if (kind !== 'replaceFile') return null;
+      if (kind !== 'replaceFile' || !path.includes('probe')) return null;
       isReadable = device === 'returns';
       return device === 'fails' ? { code: 'EIO' } : null;
     },

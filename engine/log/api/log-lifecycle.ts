@@ -34,9 +34,11 @@ export class LogLifecycle {
     return this.isIdle && retention === null && !isCleaningPaused;
   }
 
-  /** The log must stay open while it is being repaired, or has corrupt ranges that are recorded only in memory. */
+  /** The log must stay open while it is being repaired, or has damage that is recorded only in memory. */
   get isUnderRepair(): boolean {
-    return this.state.maintenance.repairCount > 0 || this.state.maintenance.corruption?.isEmpty === false;
+    const { maintenance, segments } = this.state;
+    if (maintenance.repairCount > 0 || maintenance.corruption?.isEmpty === false) return true;
+    return segments.some(({ indexState }) => indexState.mayLackAborts);
   }
 
   /** See `exportLog`; `resumeLog` continues with the result. */

@@ -16,6 +16,13 @@ export class LogError extends ReasonedError<LogErrorReason> {
   override readonly name = 'LogError';
 }
 
+/** A transaction index cannot be used. A verification of the whole log rebuilds it, so readers should try again. */
+export class TransactionIndexError extends LogError {
+  constructor(message: string) {
+    super('corrupt', message);
+  }
+}
+
 export function closedError(logDirectory: string): LogError {
   return new LogError('closed', `the log ${logDirectory} is closed`);
 }

@@ -43,6 +43,9 @@ export function swapInSegment(state: LogState, cleaned: CleanedSegment, first: n
   const segment = segmentOf(state, cleaned);
   const suffixes = segmentSuffixes.filter((suffix) => suffix !== fileSuffix.transactionIndex || cleaned.hasAborts);
   return loadCleaned(state, segment, (error) => {
+    // A repair of batches copies the transaction index as it is.
+    const sources = state.segments.slice(first, first + cleaned.sources.length);
+    if (sources.some(({ indexState }) => indexState.mayLackAborts)) segment.markAbortsIncomplete();
     if (error === null) swap(state, segment, first, cleaned.sources.length, suffixes, done);
     else state.disk.close(segment.file, () => done(error, 'stop'));
   });

@@ -1,13 +1,20 @@
 import { repeat } from '../../base/repeat.ts';
-import type { LogDone } from '../common/log-error.ts';
+import { type LogDone, LogError, TransactionIndexError } from '../common/log-error.ts';
+import { fileSuffix } from '../files/file-names.ts';
 import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
-import { segmentIndexFor } from '../segments/segment.ts';
+import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { loadIndexes } from './index-loader.ts';
 
 export function mayHaveAborts({ segments }: LogState): boolean {
   for (let i = 0; i < segments.length; i++) if (segments[i].indexState.mayHaveAborts) return true;
   return false;
+}
+
+/** Null unless the segment's transaction index may lack entries. Its users would take aborted records for committed. */
+export function incompleteIndexError(segment: Segment): LogError | null {
+  if (!segment.indexState.mayLackAborts) return null;
+  return new TransactionIndexError(`${segment.path(fileSuffix.transactionIndex)} may be incomplete`);
 }
 
 /**
@@ -26,11 +33,13 @@ export function collectAborted(
   repeat((again) => {
     const segment = segments[index++];
     if (segment === undefined) return done(null, found);
-    if (!segment.indexState.mayHaveAborts) return again();
+    const isEmpty = segment === state.activeSegment && segment.sizeBytes === 0;
+    if (!segment.indexState.mayHaveAborts || isEmpty) return again();
     return loadIndexes(state, segment, (error) => {
-      if (error !== null) return done(error, found);
-      const isComplete = segment.indexes?.transactions.collect(fetchOffset, upperBound, found) ?? false;
-      return isComplete ? done(null, found) : again();
+      const failure = error ?? incompleteIndexError(segment);
+      if (failure !== null) return done(failure, found);
+      if (segment.indexes === null) return done(new LogError('gone', `${segment.file.path} is gone`), found);
+      return segment.indexes.transactions.collect(fetchOffset, upperBound, found) ? done(null, found) : again();
     });
   });
 }

@@ -4,7 +4,7 @@ import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchLastOffset, batchMaxTimestamp } from '../../protocol/records/batch-view.ts';
 import { hasBatchHeader, StoredHeader } from '../../protocol/records/old-batches.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
-import { type Finished, isBadSector, isUnusableFile, LogError } from '../common/log-error.ts';
+import { type Finished, isBadSector, isUnusableFile, LogError, TransactionIndexError } from '../common/log-error.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import { TimeIndex, timeIndexEntryBytes } from '../indexes/time-index.ts';
 import { type BatchVisitor, scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
@@ -70,20 +70,19 @@ function loadTransactions(state: LogState, segment: Segment, loaded: SegmentInde
     if (error !== null && !isUnusableFile(error)) return next(error);
     const { transactions } = loaded;
     if (error === null) transactions.table.adopt(bytes);
-    const isWhole =
-      error === null &&
-      bytes.length % transactions.table.entryBytes === 0 &&
-      transactions.table.count >= segment.indexState.abortCount;
-    if (isWhole && bytes.length === 0 && segment.isFlushed) {
-      // A truncation may also leave an empty file, so the markers decide. They are verified once.
-      segment.indexState.ruleOutAborts();
-      state.suspect(-1);
+    const { count, entryBytes } = transactions.table;
+    const isSane = error === null && bytes.length % entryBytes === 0 && transactions.isSane(segment.baseOffset);
+    // Apache Kafka and earlier releases leave an empty file after a truncation, so only the markers can tell.
+    if (isSane && count >= Math.max(segment.indexState.abortCount, Number(segment.isFlushed))) return next(null);
+    // Only a verification of the whole log can rebuild the index.
+    if (!segment.indexState.mayLackAborts) state.suspect(-1);
+    // Other readers can do without it. The active segment cannot, because new entries would follow the gap.
+    if (segment !== state.activeSegment && (isSane || error?.code === 'ENOENT')) {
+      segment.markAbortsIncomplete();
+      return next(null);
     }
-    if (isWhole && transactions.isSane(segment.baseOffset)) return next(null);
-    // Only a verification of the whole log can rebuild it.
-    state.suspect(-1);
     const path = segment.path(fileSuffix.transactionIndex);
-    return next(new LogError('corrupt', error?.message ?? `${path} is corrupt or incomplete`));
+    return next(new TransactionIndexError(error?.message ?? `${path} is corrupt or incomplete`));
   });
 }
 

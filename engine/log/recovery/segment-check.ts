@@ -88,6 +88,7 @@ export class SegmentCheck {
     if (recorded?.endOffset !== segment.requiredEndOffset || recorded.abortCount <= segment.indexState.abortCount)
       return;
     segment.indexState.found(recorded.abortCount);
+    segment.markAbortsIncomplete();
     this.suspects.push(segment);
   }
 

@@ -267,9 +267,20 @@ function truncateFiles(state: LogState, segment: Segment, offset: number, done: 
       (next) => findEntry(state, segment, offsets, lastOffset, () => truncate(fileSuffix.offsetIndex, offsets, next)),
       (next) => findEntry(state, segment, times, lastTime, () => truncate(fileSuffix.timeIndex, times, next)),
       (next) => truncate(fileSuffix.transactionIndex, transactions, next),
+      (next) => removeEmptyAborts(state, segment, next),
     ],
     done,
   );
+}
+
+/** An empty transaction index looks as if it had lost its entries, and would keep read_committed consumers waiting. */
+function removeEmptyAborts(state: LogState, segment: Segment, done: Finished) {
+  const { indexState, sizeBytes } = segment;
+  const { table } = segment.indexes!.transactions;
+  if (!indexState.mayHaveAborts || table.count > 0 || (indexState.mayLackAborts && sizeBytes > 0)) return done(null);
+  indexState.confirmAborts(0);
+  table.hasFile = false;
+  return state.disk.remove(segment.path(fileSuffix.transactionIndex), done);
 }
 
 function truncateIndex(state: LogState, path: string, index: SegmentIndex, offset: number, done: Finished) {

@@ -4,6 +4,7 @@ import { logLimits } from '../../base/limits.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { closedError, type Finished, type LogDone } from '../common/log-error.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import { incompleteIndexError } from '../lookup/aborted-transactions.ts';
 import { loadIndexes } from '../lookup/index-loader.ts';
 import { readWholeIndex } from '../lookup/index-lookup.ts';
 import { confirmLargestTimestamp } from '../lookup/segment-age.ts';
@@ -114,7 +115,8 @@ function describe(state: LogState, segment: Segment, nextOffset: number, done: L
     if (producerSnapshot === null) return done(snapshotError, null);
     return loadIndexes(state, segment, (error) => {
       const { baseOffset, sizeBytes, indexes } = segment;
-      if (error !== null || indexes === null) return done(error, null);
+      const failure = error ?? incompleteIndexError(segment);
+      if (failure !== null || indexes === null) return done(failure, null);
       const aborts = indexes.transactions.table;
       return readWholeIndex(state, segment, indexes.offsets, (offsetError, offsetIndex) =>
         readWholeIndex(state, segment, indexes.times, (timeError, timeIndex) => {

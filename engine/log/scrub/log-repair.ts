@@ -5,6 +5,7 @@ import { rollSegment } from '../append/roll.ts';
 import { inOrder } from '../common/continuation.ts';
 import { type Finished, LogError } from '../common/log-error.ts';
 import { fileSuffix } from '../files/file-names.ts';
+import { transactionIndexEntryBytes } from '../indexes/transaction-index.ts';
 import { endOffsetOf, requiredEndOffset } from '../lookup/gaps.ts';
 import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
 import { restoreProducersAgain } from '../recovery/producer-replay.ts';
@@ -88,11 +89,22 @@ export class LogRepair {
     return (await promised<number>((done) => this.state.disk.size(path, done))) >= 0;
   }
 
-  /** A verification has accepted the segment's transaction index. Readers need not expect more entries, or a file. */
+  /** A verification has accepted the transaction index of this flushed segment. */
   async confirmAborts(segment: Segment): Promise<void> {
-    const isExpected = () => segment.indexState.mayHaveAborts && segment.indexes === null;
-    const hasFile = isExpected() && (await this.hasFile(segment, fileSuffix.transactionIndex));
-    if (isExpected()) segment.indexState.found(hasFile ? 0 : null);
+    const { state } = this;
+    const { indexState } = segment;
+    const isSettled = () => !indexState.mayLackAborts && (!indexState.mayHaveAborts || segment.indexes !== null);
+    if (isSettled()) return;
+    const path = segment.path(fileSuffix.transactionIndex);
+    const sizeBytes = await promised<number>((done) => state.disk.size(path, done));
+    // An empty file would be doubted again whenever the log is opened.
+    const remove = (finish: Finished) => (segment.isGone ? finish(null) : state.disk.remove(path, finish));
+    if (sizeBytes === 0) await completed((done) => state.whileOpen(remove, done));
+    if (isSettled()) return;
+    // It is the file that was verified, and it may have been restored since the index was loaded.
+    state.loadedIndexes.forget(segment);
+    indexState.unload();
+    indexState.confirmAborts(Math.floor(Math.max(0, sizeBytes) / transactionIndexEntryBytes));
   }
 
   isCurrent(segment: Segment): boolean {

@@ -50,13 +50,17 @@ export class IndexState {
   bytesSinceEntry = 0;
   /** False if the segment certainly has no aborted transaction. */
   mayHaveAborts = false;
+  /** The transaction index may lack entries, so it is not used until a verification has compared it with the markers. */
+  mayLackAborts = false;
   /** Entries were written while the segment was active, and are not durable yet. */
   hasUnflushedEntries = false;
   /** How many entries the transaction index must have while it is not loaded. */
   storedAbortCount = 0;
 
+  /** An incomplete index does not lower it, or the manifest would forget that entries are missing. */
   get abortCount(): number {
-    return this.loaded?.transactions.table.count ?? this.storedAbortCount;
+    const count = this.loaded?.transactions.table.count ?? this.storedAbortCount;
+    return this.mayLackAborts ? Math.max(count, this.storedAbortCount) : count;
   }
 
   /** The indexes are in files, which are read when they are needed. `abortCount` is null without a transaction index. */
@@ -69,7 +73,7 @@ export class IndexState {
   /** Begins with empty indexes, to which every batch and every abort is then added. */
   begin(baseOffset: number): SegmentIndexes {
     this.bytesSinceEntry = 0;
-    this.mayHaveAborts = false;
+    this.confirmAborts(0);
     this.loaded = emptyIndexes(baseOffset);
     return this.loaded;
   }
@@ -112,9 +116,15 @@ export class IndexState {
     this.mayHaveAborts = true;
   }
 
-  /** Readers need not expect a transaction index any more. */
-  ruleOutAborts(): void {
-    this.mayHaveAborts = false;
+  doubtAborts(): void {
+    this.mayHaveAborts = this.mayLackAborts = true;
+  }
+
+  /** The transaction index is known to be complete. Without aborts, readers need not expect its file. */
+  confirmAborts(abortCount: number): void {
+    this.mayHaveAborts = abortCount > 0;
+    this.mayLackAborts = false;
+    this.storedAbortCount = abortCount;
   }
 
   /** A write of the index files begins. A durable one also covers the earlier ones. */

@@ -87,6 +87,14 @@ class LogSegment {
     return this.indexState.begin(this.baseOffset);
   }
 
+  /**
+   * The transaction index is known or suspected to lack entries. Whatever needs them fails until it has been verified or
+   * rebuilt, which `state.suspect(-1)` starts, and so does the first reader that fails.
+   */
+  markAbortsIncomplete(): void {
+    this.indexState.doubtAborts();
+  }
+
   markFlushed(): void {
     this.isFlushed = true;
   }

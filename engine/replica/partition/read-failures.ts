@@ -1,4 +1,4 @@
-import { LogError } from '../../log/common/log-error.ts';
+import { LogError, TransactionIndexError } from '../../log/common/log-error.ts';
 import { type ReadLocation, verifiedBytes } from '../../log/read/reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { LocalReplica, ReadableReplica } from '../common/local-replica.ts';
@@ -75,12 +75,15 @@ export class ReadFailures {
       );
     }
     this.failed(error, offset);
-    return isBroken && !this.partition.isDamaged ? errorCode.CORRUPT_MESSAGE : errorCode.KAFKA_STORAGE_ERROR;
+    // Consumers give up at CORRUPT_MESSAGE.
+    const isTemporary = this.partition.isDamaged || error instanceof TransactionIndexError;
+    return isBroken && !isTemporary ? errorCode.CORRUPT_MESSAGE : errorCode.KAFKA_STORAGE_ERROR;
   }
 
   /** Starts the repair after a failed read that the caller logs itself. */
   failed(error: Error, offset = -1): void {
-    if (!(error instanceof LogError) || error.reason === 'corrupt') this.suspect(offset);
+    if (error instanceof TransactionIndexError) this.suspect(-1);
+    else if (!(error instanceof LogError) || error.reason === 'corrupt') this.suspect(offset);
   }
 
   /**

@@ -86,8 +86,12 @@ async function repairSegment(
     const unreadable = found.corrupt.filter((range) => found.overlap === null || range.firstOffset < range.nextOffset);
     if (mayQuarantine) log.quarantine(segment, unreadable);
     if (isHealthy(found)) {
-      if (transactions !== null) await log.confirmAborts(segment);
-      return found.transactions;
+      if (transactions === null || found.aborted !== null) return found.transactions;
+      // Entries that are missing count only in a flushed segment, because others may not have been written yet.
+      if (described.isFlushed) await log.confirmAborts(segment);
+      if (described.isFlushed || !segment.indexState.mayLackAborts) return found.transactions;
+      await log.seal(segment);
+      continue;
     }
     const postpone = (detail: string): null => {
       const ranges = found.corrupt.length > 0 ? found.corrupt : [{ ...described, firstOffset: baseOffset }];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskError } from '#engine/base/disk.ts';
-import { LogError } from '#engine/log/common/log-error.ts';
+import { LogError, TransactionIndexError } from '#engine/log/common/log-error.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
 import { ReadFailures } from '#engine/replica/partition/read-failures.ts';
@@ -30,6 +30,7 @@ function failuresOf(changes: object = {}) {
 test('a corrupt batch or a disk error starts a repair, and a segment that is gone does not', () => {
   for (const [error, code, offsets] of [
     [new LogError('corrupt', 'a checksum is wrong'), errorCode.CORRUPT_MESSAGE, [7]],
+    [new TransactionIndexError('a.txnindex may be incomplete'), errorCode.KAFKA_STORAGE_ERROR, [-1]],
     [new DiskError('EIO', 'read', 'a.log'), errorCode.KAFKA_STORAGE_ERROR, [7]],
     [new LogError('gone', 'a.log is gone'), errorCode.KAFKA_STORAGE_ERROR, []],
   ] as const) {

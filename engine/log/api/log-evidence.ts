@@ -56,7 +56,7 @@ export class LogEvidence {
 
   /** The stray logs from a power failure that wait until this replica is in sync. */
   get recoveredStrays(): readonly { readonly id: string }[] {
-    return this.state.recoveredStrays.value;
+    return this.state.manifest.strays;
   }
 
   /** Whether stray logs from a power failure wait until this replica is in sync. */

@@ -81,9 +81,7 @@ export class ReplicaScrubs {
 
   /** The IDs of the stray logs that the replica deletes or gives up by itself. */
   listOwnStrays(request: ListOwnStraysRequest): Promise<string[] | null> {
-    return this.visit(request, async ({ log }) =>
-      [...log.copies.oldCopies, ...log.evidence.recoveredStrays].map(({ id }) => id),
-    );
+    return this.visit(request, async ({ log }) => log.evidence.strays.map(({ id }) => id));
   }
 
   repair({

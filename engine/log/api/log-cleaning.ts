@@ -21,7 +21,7 @@ export class LogCleaning {
 
   /** No offset of the log's `CompactionState` is higher. */
   get compactedOffset(): number {
-    return Math.max(this.state.compaction.value.state.compactedOffset, this.state.offsets.cleanedOffset);
+    return Math.max(this.state.compaction.value.compactedOffset, this.state.offsets.cleanedOffset);
   }
 
   /** False if the log was never compacted, and its topic's policy keeps it so. */

@@ -1,7 +1,7 @@
 import { isDurable } from '../../base/log-config.ts';
 import type { LogSummary } from '../../protocol/log-summary.ts';
 import type { Finished } from '../common/log-error.ts';
-import type { ExpectedEnd, UncleanEpochs } from '../manifest/manifest.ts';
+import type { ExpectedEnd, ListedStray, UncleanEpochs } from '../manifest/manifest.ts';
 import { findVanishedFiles } from '../scrub/vanished-files.ts';
 import { exclusively } from '../state/log-locks.ts';
 import type { LogState } from '../state/log-state.ts';
@@ -54,14 +54,14 @@ export class LogEvidence {
     return this.state.end.wasBroken;
   }
 
-  /** The stray logs from a power failure that wait until this replica is in sync. */
-  get recoveredStrays(): readonly { readonly id: string }[] {
+  /** The stray logs that wait until this replica is in sync. */
+  get strays(): readonly ListedStray[] {
     return this.state.manifest.strays;
   }
 
   /** Whether stray logs from a power failure wait until this replica is in sync. */
   get hasRecoveredStrays(): boolean {
-    return this.state.manifest.strays.length > 0;
+    return this.state.manifest.strays.some(({ oldCopy }) => oldCopy === undefined);
   }
 
   get uncleanEpochs(): UncleanEpochs {

@@ -8,12 +8,16 @@ import {
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
 import { deletedDirectoryName, randomDirectoryId, strayDirectoryName } from '../files/file-names.ts';
+import type { ListedStray } from '../manifest/manifest.ts';
 import { StrayLog } from '../recovery/stray-log.ts';
 import { truncateWholeLog } from '../recovery/truncation.ts';
-import type { CompactionCheckpoint, OldCopy } from '../state/compaction-checkpoint.ts';
 import { compactionOf, storeCompactionState } from '../state/compaction-history.ts';
 import { exclusivelyUnlessClosed } from '../state/log-locks.ts';
 import type { LogState } from '../state/log-state.ts';
+
+export type OldCopy = Pick<ListedStray, 'id'> & NonNullable<ListedStray['oldCopy']>;
+
+const none: readonly OldCopy[] = [];
 
 /** A log as one of several copies that are compacted separately. */
 export class CompactedCopy {
@@ -28,12 +32,14 @@ export class CompactedCopy {
   }
 
   get oldCopies(): readonly OldCopy[] {
-    return this.#state.compaction.value.oldCopies;
+    const { strays } = this.#state.manifest;
+    // Every fetch of a follower asks, and nearly no log has any.
+    return strays.length === 0 ? none : strays.flatMap(({ id, oldCopy }) => (oldCopy ? { id, ...oldCopy } : []));
   }
 
   /** See `setAside`. */
   get isSettingAside(): boolean {
-    return this.#state.compaction.value.isSettingAside;
+    return this.#state.manifest.isSettingAside;
   }
 
   /** The state for a replica that copies this log. A truncation concerns it only as a purge. */
@@ -64,33 +70,33 @@ export class CompactedCopy {
 
   /**
    * Moves all segments to a stray log. The empty log expects their offsets again, so that it does not lead without them.
-   * Call `endSettingAside` once no checkpoint has the old offsets. Until then, opening the log empties it again.
+   * If a crash interrupts that, call this again when the log has been opened.
    */
   setAside(done: Finished): void {
     const state = this.#state;
+    const { offsets, epochs, manifest, environment } = state;
     const begin = (next: Finished): void => {
-      const { offsets, epochs, compaction, environment, sizeBytes } = state;
       const endOffset = offsets.logEndOffset;
-      const id = randomDirectoryId(environment.random);
-      const old = { id, endOffset, lastEpoch: epochs.epochForOffset(endOffset - 1), sizeBytes };
-      const oldCopies = [...compaction.value.oldCopies, old];
-      this.#store({ state: afterEmptying(compaction.value.state), oldCopies, isSettingAside: true }, next);
+      const oldCopy = { endOffset, lastEpoch: epochs.epochForOffset(endOffset - 1), sizeBytes: state.sizeBytes };
+      manifest.addStrays([{ id: randomDirectoryId(environment.random), oldCopy }], true, next);
     };
-    const expect = (next: Finished) =>
-      state.manifest.expectEnd(state.offsets.logEndOffset, state.offsets.highWatermark, next);
-    const move = (next: Finished): void => {
-      const stray = new StrayLog(state, () => 'oldCopy', state.compaction.value.oldCopies.at(-1)!.id);
-      truncateWholeLog(state, state.offsets.logStartOffset, next, stray);
-    };
+    const expect = (next: Finished) => manifest.expectEnd(offsets.logEndOffset, offsets.highWatermark, next);
+    const move: ((next: Finished) => void)[] = [
+      (next) => storeCompactionState(state, afterEmptying(state.compaction.value), next),
+      (next) =>
+        truncateWholeLog(
+          state,
+          offsets.logStartOffset,
+          next,
+          new StrayLog(state, () => 'oldCopy', this.oldCopies.at(-1)!.id),
+        ),
+      (next) => manifest.endSettingAside(next),
+    ];
     exclusivelyUnlessClosed(
       state,
-      (finish) => inOrder(state.compaction.value.isSettingAside ? [move] : [expect, begin, move], finish),
+      (finish) => inOrder(manifest.isSettingAside ? move : [expect, begin, ...move], finish),
       done,
     );
-  }
-
-  endSettingAside(done: Finished): void {
-    this.#state.whileOpen((finish) => this.#store({ isSettingAside: false }, finish), done);
   }
 
   directoryOf({ id }: OldCopy): string {
@@ -110,11 +116,7 @@ export class CompactedCopy {
   /** Deletes `deleted`, and leaves `kept` to the operator. */
   forgetOldCopies(deleted: readonly OldCopy[], kept: readonly OldCopy[], done: Finished): void {
     const state = this.#state;
-    const forget = (next: Finished): void => {
-      const ids = [...deleted, ...kept].map(({ id }) => id);
-      const oldCopies = state.compaction.value.oldCopies.filter(({ id }) => !ids.includes(id));
-      this.#store({ oldCopies }, next);
-    };
+    const forget = (next: Finished) => state.manifest.forgetStrays([...deleted, ...kept], next);
     const deleteAll = (next: Finished) => eachInOrder(deleted, (old, each) => this.#delete(old, each), next);
     inOrder([(next) => next(state.violation()), deleteAll, (next) => this.#state.whileOpen(forget, next)], done);
   }
@@ -127,9 +129,5 @@ export class CompactedCopy {
       if (error === null) disk.removeDirectory(deleted, done);
       else done(error.code === 'ENOENT' ? null : error);
     });
-  }
-
-  #store(changes: Partial<CompactionCheckpoint>, done: Finished): void {
-    this.#state.compaction.store(changes, this.#state.environment.checksum, done);
   }
 }

@@ -12,6 +12,7 @@ import {
   type ExpectedEnd,
   formatManifest,
   type Layout,
+  type ListedStray,
   type Manifest,
   noUncleanEpochs,
   type RecordedSegment,
@@ -28,11 +29,9 @@ interface DescribedLog {
   readonly startsAtSnapshot: boolean;
 }
 
-export interface RecoveredStray {
-  /** The random part of the directory's name. */
-  readonly id: string;
+export interface OwnStray extends ListedStray {
   /** The last crash of this node has left it, and not an earlier one. */
-  readonly isOfLastCrash: boolean;
+  readonly isOfLastCrash?: boolean;
 }
 
 /**
@@ -45,7 +44,8 @@ export class ManifestFile {
   /** Null unless committed records may be missing from the end of the log. */
   expectedEnd: ExpectedEnd | null = null;
   uncleanEpochs = noUncleanEpochs;
-  strays: readonly RecoveredStray[] = [];
+  strays: readonly OwnStray[] = [];
+  isSettingAside = false;
   /** The log stays durable for as long as the file may say so, which is `uncertain` until a change is written. */
   durability: 'cached' | 'uncertain' | 'durable' = 'cached';
   isDurable = false;
@@ -73,9 +73,8 @@ export class ManifestFile {
 
   /** Takes over a manifest. `text` is what the file has after its first two lines, or null if those are unusable. */
   load(manifest: Manifest, text: Uint8Array | null): void {
-    const { layout, strays, ...fields } = manifest;
+    const { layout, ...fields } = manifest;
     Object.assign(this, fields);
-    this.strays = strays.map((id) => ({ id, isOfLastCrash: false }));
     this.durability = manifest.isDurable ? 'durable' : 'cached';
     this.recordedOffset = layout?.segments.at(-1)?.endOffset ?? 0;
     this.storedSum = text === null ? -1 : this.#log.environment.checksum.crc32c(text);
@@ -197,9 +196,25 @@ export class ManifestFile {
     Object.assign(this, { expectedEnd, uncleanEpochs, isTruncating: false });
   }
 
-  storeStrays(strays: readonly RecoveredStray[], done: Finished): void {
-    this.strays = strays;
+  addStrays(strays: readonly OwnStray[], isSettingAside: boolean, done: Finished): void {
+    this.strays = [...this.#straysBut(strays), ...strays];
+    this.isSettingAside ||= isSettingAside;
     this.store(done);
+  }
+
+  endSettingAside(done: Finished): void {
+    this.isSettingAside = false;
+    this.store(done);
+  }
+
+  /** These stray logs are deleted, or left to the operator. */
+  forgetStrays(strays: readonly { readonly id: string }[], done: Finished): void {
+    this.strays = this.#straysBut(strays);
+    this.store(done);
+  }
+
+  #straysBut(others: readonly { readonly id: string }[]): OwnStray[] {
+    return this.strays.filter(({ id }) => !others.some((other) => other.id === id));
   }
 
   /** Called before `storeDurability`, while no record is acknowledged from the page cache. */
@@ -248,12 +263,22 @@ export class ManifestFile {
   }
 
   #describe(): Manifest {
-    const { generation, createdMs, isTruncating, isDurable, uncleanEpochs } = this;
+    const { generation, createdMs, isTruncating, isDurable, uncleanEpochs, isSettingAside } = this;
     const layout = this.#unchecked === undefined ? this.#layout() : this.#unchecked;
     this.recordedOffset = Math.max(this.recordedOffset, layout?.segments.at(-1)?.endOffset ?? 0);
     const expectedEnd = this.expectedEnd?.loss === 'evident' ? this.expectedEnd : null;
-    const strays = this.strays.map(({ id }) => id);
-    return { generation, createdMs, layout, isTruncating, isDurable, expectedEnd, uncleanEpochs, strays };
+    const strays = this.strays.map(({ isOfLastCrash: _, ...stray }) => stray);
+    return {
+      generation,
+      createdMs,
+      layout,
+      isTruncating,
+      isDurable,
+      expectedEnd,
+      uncleanEpochs,
+      strays,
+      isSettingAside,
+    };
   }
 
   #layout(): Layout | null {

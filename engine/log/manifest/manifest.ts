@@ -54,6 +54,14 @@ export interface UncleanEpochs {
 export const noUncleanEpochs: UncleanEpochs = { unclean: -1, unverified: -1 };
 export const allUncleanEpochs: UncleanEpochs = { unclean: 2 ** 31 - 1, unverified: 2 ** 31 - 1 };
 
+/** A stray log that its replica deletes once it is in sync, unless the partition has given up some of its records. */
+export interface ListedStray {
+  /** The random part of the directory's name. */
+  readonly id: string;
+  /** The log as it was before it was replicated again. Without it, the stray log has what followed a hole after a crash. */
+  readonly oldCopy?: { readonly endOffset: number; readonly lastEpoch: number; readonly sizeBytes: number };
+}
+
 export interface Manifest {
   /** That of the log directory. Another one means that Apache Kafka may have changed the log since. */
   readonly generation: number;
@@ -67,8 +75,9 @@ export interface Manifest {
   readonly isDurable: boolean;
   readonly expectedEnd: ExpectedEnd | null;
   readonly uncleanEpochs: UncleanEpochs;
-  /** The IDs of the stray logs that a power failure has left. They are checked when the replica is in sync. */
-  readonly strays: readonly string[];
+  readonly strays: readonly ListedStray[];
+  /** The segments of the log belong to the last stray log, and are being moved there. */
+  readonly isSettingAside: boolean;
 }
 
 export const emptyManifest: Manifest = {
@@ -80,6 +89,7 @@ export const emptyManifest: Manifest = {
   expectedEnd: null,
   uncleanEpochs: noUncleanEpochs,
   strays: [],
+  isSettingAside: false,
 };
 
 /** A log may have thousands of segments, so each is stored as an array. */

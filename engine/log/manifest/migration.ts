@@ -17,7 +17,9 @@ const parsers: Readonly<Record<string, (lines: readonly string[]) => Partial<Man
   'unclean-epoch-checkpoint': ([, unclean, unverified]) => ({
     uncleanEpochs: { unclean: epochOf(unclean), unverified: epochOf(unverified) },
   }),
-  'recovered-strays': (lines) => ({ strays: lines.filter((line) => /^[0-9a-f]{32}$/.test(line)) }),
+  'recovered-strays': (lines) => ({
+    strays: lines.filter((line) => /^[0-9a-f]{32}$/.test(line)).map((id) => ({ id })),
+  }),
   durable: () => ({ isDurable: true }),
 };
 

@@ -36,7 +36,7 @@ export function loadManifest(
       environment.logger.warn({ path }, 'rewriting a corrupt partition.metadata');
     // Apache Kafka neither updates the manifest nor flushes what it acknowledges, but it does not resolve a doubt either.
     const isStale = generation !== 0 && stored?.generation !== generation;
-    const stale = isStale && { layout: null, isTruncating: false, isDurable: false };
+    const stale = isStale && { layout: null, isTruncating: false, isDurable: false, isSettingAside: false };
     const migrated = migratedNames(names);
     return readMigrated(files, migrated, (readError, doubts) => {
       const found = { ...emptyManifest, createdMs, ...stored, ...stale, ...doubts, generation };

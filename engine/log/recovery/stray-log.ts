@@ -111,11 +111,13 @@ export class StrayLog {
     this.directory = stray;
     const level = reason === 'mayBeCommitted' || reason === 'removed' ? 'warn' : 'info';
     environment.logger[level]({ directory: disk.root, log, stray }, strayMessages[reason]);
-    const waiting = [...this.state.manifest.strays, { id, isOfLastCrash: true }];
     const metadata = formatPartitionMetadata(files.topicId);
     return inOrder(
       [
-        (next) => (reason === 'powerFailure' ? this.state.manifest.storeStrays(waiting, next) : next(null)),
+        (next) =>
+          reason === 'powerFailure'
+            ? this.state.manifest.addStrays([{ id, isOfLastCrash: true }], false, next)
+            : next(null),
         (next) => disk.makeDirectory(stray, next),
         (next) => disk.replaceFile(`${stray}/${partitionMetadataFileName}`, metadata, next),
       ],

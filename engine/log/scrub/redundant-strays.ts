@@ -8,7 +8,7 @@ import { LogError } from '../common/log-error.ts';
 import { classifyFiles } from '../files/directory-files.ts';
 import { fileSuffix, offsetFileName, strayDirectoryName } from '../files/file-names.ts';
 import { scanFrom } from '../lookup/scan-from.ts';
-import type { RecoveredStray } from '../manifest/manifest-file.ts';
+import type { OwnStray } from '../manifest/manifest-file.ts';
 import { findIntactBatch } from '../recovery/broken-batches.ts';
 import { type SegmentSuffix, strayMessages } from '../recovery/stray-log.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
@@ -39,7 +39,8 @@ class BatchSum {
  */
 export async function settleStrays(state: LogState, isUncommitted: UncommittedTest): Promise<void> {
   const { disk, directory: log, environment } = state;
-  for (const stray of state.manifest.strays) {
+  const strays = state.manifest.strays.filter(({ oldCopy }) => oldCopy === undefined);
+  for (const stray of strays) {
     const name = strayDirectoryName(state.topic, state.partition, stray.id);
     const fields = { directory: disk.root, log, stray: name };
     const isRedundant = await holdsNothingElse(state, stray, name, isUncommitted).catch((error: unknown) => {
@@ -53,17 +54,18 @@ export async function settleStrays(state: LogState, isUncommitted: UncommittedTe
       environment.logger.info(fields, 'a stray log is deleted, because the replica has all committed records again');
     } else environment.logger.warn(fields, strayMessages.mayBeCommitted);
   }
-  await completed((done) => state.whileOpen((finish) => state.manifest.storeStrays([], finish), done));
+  await completed((done) => state.whileOpen((finish) => state.manifest.forgetStrays(strays, finish), done));
 }
 
-async function holdsNothingElse(state: LogState, stray: RecoveredStray, name: string, isUncommitted: UncommittedTest) {
+async function holdsNothingElse(state: LogState, stray: OwnStray, name: string, isUncommitted: UncommittedTest) {
   const { disk } = state;
   const entries = await nullIfMissing(promised<readonly DirectoryEntry[]>((done) => disk.list(name, done)));
   for (const baseOffset of classifyFiles(entries ?? []).segments) {
     const file = disk.file(`${name}/${offsetFileName(baseOffset, fileSuffix.log)}`);
     try {
       const segment = { file, baseOffset, sizeBytes: await promised<number>((done) => disk.size(file.path, done)) };
-      if (!(await isCovered(state, segment, (epoch) => stray.isOfLastCrash && isUncommitted(epoch)))) return false;
+      if (!(await isCovered(state, segment, (epoch) => stray.isOfLastCrash === true && isUncommitted(epoch))))
+        return false;
     } finally {
       await completed((done) => disk.close(file, done));
     }

@@ -12,35 +12,16 @@ import type { Finished } from '../common/log-error.ts';
 import { compactionFileName } from '../files/file-names.ts';
 import { StateFile } from '../files/state-file.ts';
 import { encodeText, parseInteger, splitAsciiLines } from '../files/text-lines.ts';
+import type { ListedStray, Manifest } from '../manifest/manifest.ts';
 
-/** A stray log with the records that a replica had before it was replicated again. */
-export interface OldCopy {
-  /** The 32 digits in the name of its directory. */
-  readonly id: string;
-  readonly endOffset: number;
-  readonly lastEpoch: number;
-  readonly sizeBytes: number;
-}
-
-export interface CompactionCheckpoint {
+/** Up to format version 4, the file also lists the log's old copies, which now belong to its manifest. */
+export interface CompactionCheckpoint extends Pick<Manifest, 'strays' | 'isSettingAside'> {
   readonly state: CompactionState;
-  readonly oldCopies: readonly OldCopy[];
-  /** The segments of the log belong to the last old copy, and are being moved there. */
-  readonly isSettingAside: boolean;
 }
 
-export const emptyCheckpoint: CompactionCheckpoint = { state: neverCompacted, oldCopies: [], isSettingAside: false };
-
-const maxFileBytes = 1 << 20;
-
-/** The lines are the version, the state, the old copies, and the CRC-32C of those lines. */
-export function formatCompactionCheckpoint(checkpoint: CompactionCheckpoint, checksum: Checksum): Uint8Array {
-  const { state, isSettingAside, oldCopies } = checkpoint;
-  const lines = [
-    '0',
-    [...compactionFields.map((field) => state[field]), Number(isSettingAside)].join(' '),
-    ...oldCopies.map(({ id, endOffset, lastEpoch, sizeBytes }) => `${id} ${endOffset} ${lastEpoch} ${sizeBytes}`),
-  ];
+/** The lines are the version, the state with an unused 0, and the CRC-32C of those lines. */
+export function formatCompactionCheckpoint(state: CompactionState, checksum: Checksum): Uint8Array {
+  const lines = ['0', [...compactionFields.map((field) => state[field]), 0].join(' ')];
   return encodeText(`${lines.join('\n')}\n${sumOf(lines, checksum)}\n`);
 }
 
@@ -51,16 +32,16 @@ export function parseCompactionCheckpoint(bytes: Uint8Array, checksum: Checksum)
   const numbers = integersOf((lines[1] ?? '').split(' '));
   if (numbers?.length !== compactionFields.length + 1) return null;
   const state = { ...neverCompacted, ...Object.fromEntries(compactionFields.map((field, at) => [field, numbers[at]])) };
-  const oldCopies: OldCopy[] = [];
+  const strays: ListedStray[] = [];
   for (const line of lines.slice(2)) {
     const [id, ...words] = line.split(' ');
     const end = integersOf(words);
     if (!/^[0-9a-f]{32}$/.test(id) || end?.length !== 3) return null;
-    oldCopies.push({ id, endOffset: end[0], lastEpoch: end[1], sizeBytes: end[2] });
+    strays.push({ id, oldCopy: { endOffset: end[0], lastEpoch: end[1], sizeBytes: end[2] } });
   }
   const isSettingAside = numbers.at(-1) === 1;
-  const isValid = isConsistentCompaction(state) && (!isSettingAside || oldCopies.length > 0);
-  return isValid ? { state, oldCopies, isSettingAside } : null;
+  const isValid = isConsistentCompaction(state) && (!isSettingAside || strays.length > 0);
+  return isValid ? { state, strays, isSettingAside } : null;
 }
 
 function integersOf(words: readonly string[]): number[] | null {
@@ -72,21 +53,11 @@ function sumOf(lines: readonly string[], checksum: Checksum): string {
   return String(checksum.crc32c(encodeText(lines.join('\n'))));
 }
 
-export class CompactionFile extends StateFile<CompactionCheckpoint> {
-  /** Calls either `done` or `ifCorrupt`. */
-  load(checksum: Checksum, done: Finished, ifCorrupt: () => void): void {
-    this.files.read(compactionFileName, maxFileBytes, done, (bytes) => {
-      const found = bytes && parseCompactionCheckpoint(bytes, checksum);
-      this.current = found ?? this.current;
-      return found === null ? ifCorrupt() : done(null);
-    });
-  }
-
+export class CompactionFile extends StateFile<CompactionState> {
   /** Runs with `flushes` held. */
-  store(changes: Partial<CompactionCheckpoint>, checksum: Checksum, done: Finished): void {
-    const checkpoint = { ...this.current, ...changes };
-    this.files.replace(compactionFileName, formatCompactionCheckpoint(checkpoint, checksum), (error) => {
-      if (error === null) this.current = checkpoint;
+  store(state: CompactionState, checksum: Checksum, done: Finished): void {
+    this.files.replace(compactionFileName, formatCompactionCheckpoint(state, checksum), (error) => {
+      if (error === null) this.current = state;
       done(error);
     });
   }

@@ -46,13 +46,12 @@ export function lastBatchOf(state: LogState): Pick<LogSummary, 'lastEpoch' | 'la
 
 function isSettled(state: LogState): boolean {
   const { offsets, producers, segments, maintenance, manifest } = state;
-  const { state: compaction, oldCopies, isSettingAside } = state.compaction.value;
   const isCommitted = state.lastStableOffset === offsets.stagedEndOffset && !producers.hasOpenTransaction;
   const lacksSegment = segments.some(({ lacksRecords }) => lacksRecords);
   const isDamaged = lacksSegment || producers.hasSkippedBatches || maintenance.corruption?.isEmpty === false;
   const isInDoubt = manifest.expectedEnd !== null || manifest.strays.length > 0 || manifest.isTruncating;
   // Only a log that ends beyond everything that compaction has relied on needs no check against its source.
-  const isCopying = oldCopies.length > 0 || isSettingAside || compaction.compactedOffset > offsets.logEndOffset;
+  const isCopying = state.compaction.value.compactedOffset > offsets.logEndOffset;
   const isPlain = !state.config.isTiered && !state.delayFile.value && state.failure === null && !state.end.isRestarting;
   // Only opening the log removes the files that a stopped process has left.
   const hasDeletedFiles = Number.isFinite(state.activity.removalDueMs);

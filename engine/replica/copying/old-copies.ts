@@ -4,7 +4,6 @@
  */
 import { inOrder } from '../../log/common/continuation.ts';
 import type { Finished } from '../../log/common/log-error.ts';
-import type { PartitionLog } from '../../log/partition-log.ts';
 import type { Partition } from '../partition/partition.ts';
 import { checkpointEnd } from '../partition/restart-log.ts';
 import { CopyReservation } from './copy-space.ts';
@@ -47,13 +46,7 @@ export function setLogAside(partition: Partition, reason: string, done: Finished
     partition.waiters.notify();
     checkpointEnd(log, host, () => next(null));
   };
-  inOrder([(next) => copy.setAside(next), checkpoint, (next) => copy.endSettingAside(next)], done);
-}
-
-/** Completes what a crash has interrupted. */
-export function finishSettingAside(log: PartitionLog, done: Finished): void {
-  const copy = log.copies;
-  inOrder([(next) => copy.setAside(next), (next) => copy.endSettingAside(next)], done);
+  inOrder([(next) => copy.setAside(next), checkpoint], done);
 }
 
 /** The replica is in sync. An old copy stays only if an unclean election has since given up some of its records. */

@@ -97,7 +97,7 @@ export class LogMove implements MovingLog {
     }
     // Closing or removing the partition ends the move, too. An old copy, like the stray log of a power failure, is
     // checked and deleted only from the directory of its log.
-    if (!partition.isOnline || partition.log.copies.oldCopies.length > 0 || partition.log.evidence.hasRecoveredStrays) {
+    if (!partition.isOnline || partition.log.evidence.strays.length > 0) {
       done('unreadable', 0);
       return;
     }

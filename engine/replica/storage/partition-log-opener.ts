@@ -11,7 +11,6 @@ import type { PartitionTable } from '../../metadata/columns/partition-table.ts';
 import type { ReplicaHost } from '../common/host.ts';
 import { generationOf, type LogDirectory } from '../common/log-directory.ts';
 import type { LogRetirement } from '../common/log-retirement.ts';
-import { finishSettingAside } from '../copying/old-copies.ts';
 import { loadDelayState } from '../delays/delay-file.ts';
 import type { Partition } from '../partition/partition.ts';
 import { checkpointEnd } from '../partition/restart-log.ts';
@@ -82,9 +81,7 @@ export class PartitionLogOpener {
         if (runtime.endDoubt(row) !== endDoubt.none) log.evidence.doubtEnd();
         // The checkpoints may still have the offsets of a log that was being set aside, which is no loss.
         const check = (next: Finished) =>
-          log.copies.isSettingAside
-            ? finishSettingAside(log, next)
-            : damaged.check(partition, log, directory, left, next);
+          log.copies.isSettingAside ? log.copies.setAside(next) : damaged.check(partition, log, directory, left, next);
         inOrder([check, (next) => log.lifecycle.storeStartOffset(next)], (failure) => {
           if (failure === null) done(null, log);
           else log.close(() => opened(failure, log));

@@ -109,10 +109,9 @@ const compactionCheckpoint: FileKind = {
   name: 'compaction-checkpoint',
   make: (random) => {
     const state = withoutHistoryFrom(neverCompacted, random.below(1000), random.below(9));
-    const old = { id: 'a'.repeat(32), endOffset: random.below(1000), lastEpoch: 0, sizeBytes: random.below(1000) };
-    return formatCompactionCheckpoint({ state, oldCopies: [old], isSettingAside: random.oneIn(2) }, checksum);
+    return formatCompactionCheckpoint(state, checksum);
   },
-  read: (bytes) => parseCompactionCheckpoint(bytes, checksum) ?? undefined,
+  read: (bytes) => parseCompactionCheckpoint(bytes, checksum)?.state,
   write: (checkpoint) => formatCompactionCheckpoint(checkpoint, checksum),
 };
 

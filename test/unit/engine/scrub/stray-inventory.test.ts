@@ -69,7 +69,7 @@ test('an old copy is kept until its replica has deleted it, and any stray log un
     return status!.strayLogRemovals!.map(({ outcome, keptBecause }) => keptBecause ?? outcome);
   };
   await cluster.finish(completed((done) => partition.disk!.makeDirectory(strayName(partition.name), done)));
-  const oldCopies = t.mock.getter(Object.getPrototypeOf(partition.log.copies), 'oldCopies', () => [
+  const oldCopies = t.mock.getter(Object.getPrototypeOf(partition.log.evidence), 'strays', () => [
     { id: 'a'.repeat(32) },
   ]);
   assert.deepEqual(await removeAll(), ['its replica will delete it or give it up']);

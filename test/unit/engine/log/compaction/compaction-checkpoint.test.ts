@@ -7,21 +7,9 @@ import { checksum } from '#native/checksum.ts';
 import { freshRuns } from '../../../../support/samples/seeds.ts';
 
 const offset = fc.maxSafeNat();
-const oldCopy = fc.record({
-  id: fc.stringMatching(/^[0-9a-f]{32}$/),
-  endOffset: offset,
-  lastEpoch: fc.integer({ min: -1 }),
-  sizeBytes: offset,
-});
 const checkpoints = fc
-  .tuple(
-    fc.nat(),
-    fc.tuple(offset, offset, offset, offset),
-    fc.integer({ min: truncatedEpoch }),
-    fc.array(oldCopy, { maxLength: 3 }),
-    fc.boolean(),
-  )
-  .map(([generation, offsets, compactedEpoch, oldCopies, isSettingAside]) => {
+  .tuple(fc.nat(), fc.tuple(offset, offset, offset, offset), fc.integer({ min: truncatedEpoch }))
+  .map(([generation, offsets, compactedEpoch]) => {
     const [purgedTombstoneOffset, cleanOffset, purgedMarkerOffset, compactedOffset] = offsets.toSorted((a, b) => a - b);
     return {
       state: {
@@ -33,8 +21,8 @@ const checkpoints = fc
         compactedEpoch,
         lossOffset: purgedTombstoneOffset,
       },
-      oldCopies: oldCopies.map((each) => ({ ...each })),
-      isSettingAside: isSettingAside && oldCopies.length > 0,
+      strays: [],
+      isSettingAside: false,
     };
   });
 
@@ -48,15 +36,14 @@ test('the file has the documented lines', () => {
     compactedEpoch: 6,
     lossOffset: 2,
   };
-  const oldCopies = [{ id: 'a'.repeat(32), endOffset: 7, lastEpoch: 8, sizeBytes: 9 }];
-  const text = Buffer.from(formatCompactionCheckpoint({ state, oldCopies, isSettingAside: true }, checksum)).toString();
-  const lines = `0\n1 2 3 4 5 6 2 1\n${'a'.repeat(32)} 7 8 9`;
+  const text = Buffer.from(formatCompactionCheckpoint(state, checksum)).toString();
+  const lines = '0\n1 2 3 4 5 6 2 0';
   assert.equal(text, `${lines}\n${checksum.crc32c(Buffer.from(lines))}\n`);
 });
 
 test('a checkpoint is read as it was written, also with CRLF, and never with a flipped bit', () => {
   const property = fc.property(checkpoints, fc.nat(), fc.nat(7), (checkpoint, position, bit) => {
-    const bytes = formatCompactionCheckpoint(checkpoint, checksum);
+    const bytes = formatCompactionCheckpoint(checkpoint.state, checksum);
     const withCrlf = Buffer.from(Buffer.from(bytes).toString().replaceAll('\n', '\r\n'));
     for (const each of [bytes, withCrlf]) assert.deepEqual(parseCompactionCheckpoint(each, checksum), checkpoint);
     const at = position % bytes.length;

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { allUncleanEpochs } from '#engine/log/manifest/manifest.ts';
+import { checksum } from '#native/checksum.ts';
 import { manifestIn, withManifest } from '../../../../support/samples/manifests.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
 import { logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
@@ -16,6 +17,8 @@ const doubts = {
   'recovered-strays': `0\n${strayId}\n`,
   durable: '',
 };
+const compactionLines = `0\n1 0 0 0 0 -1 0 1\n${'b'.repeat(32)} 7 8 9`;
+const compaction = `${compactionLines}\n${checksum.crc32c(Buffer.from(compactionLines))}\n`;
 const options = { replicaCount: 3, config: { flushMessages: 1 } };
 
 async function version4(texts: Record<string, string>): Promise<Files> {
@@ -26,12 +29,12 @@ async function version4(texts: Record<string, string>): Promise<Files> {
 }
 
 function doubtsIn(files: Files) {
-  const { expectedEnd, uncleanEpochs, strays, isDurable } = manifestIn(files)!;
-  return { expectedEnd, uncleanEpochs, strays, isDurable };
+  const { expectedEnd, uncleanEpochs, strays, isDurable, isSettingAside } = manifestIn(files)!;
+  return { expectedEnd, uncleanEpochs, strays, isDurable, isSettingAside };
 }
 
 test('the doubts of a log move into its manifest, and no power failure loses one', async () => {
-  const start = { files: await version4(doubts), directories: ['topic-0'] };
+  const start = { files: await version4({ ...doubts, 'compaction-checkpoint': compaction }), directories: ['topic-0'] };
   const recording = new RecordingDisk<never>(new SimulatedDisk(start));
   await openTestLog(recording, logFixture(), options);
   const states = [
@@ -43,7 +46,8 @@ test('the doubts of a log move into its manifest, and no power failure loses one
     assert.deepEqual(doubtsIn(disk.contents()), {
       expectedEnd: { offset: 14, flushedOffset: 12, loss: 'evident' },
       uncleanEpochs: { unclean: 3, unverified: 5 },
-      strays: [strayId],
+      strays: [{ id: strayId }, { id: 'b'.repeat(32), oldCopy: { endOffset: 7, lastEpoch: 8, sizeBytes: 9 } }],
+      isSettingAside: true,
       isDurable: true,
     });
     assert.deepEqual(

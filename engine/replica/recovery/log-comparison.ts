@@ -9,7 +9,7 @@ import type { ComparedLog } from '../comparing/lookup-queue.ts';
 import type { PeerEnd, PeerLogs, PeerRecords } from '../comparing/peer-logs.ts';
 import { FollowedPartition } from '../following/follower.ts';
 import type { Partition } from '../partition/partition.ts';
-import { ReplicaComparison } from './replica-comparison.ts';
+import { SourceComparison } from './source-comparison.ts';
 
 export interface ComparisonOptions {
   readonly partition: Partition;
@@ -168,7 +168,7 @@ export class LogComparison implements ComparedLog {
     }
   }
 
-  /** See `Source.hasLaterEpoch`. */
+  /** See `ComparedSource.hasLaterEpoch`. */
   private hasLaterEpoch(node: NodeId): boolean {
     return (this.ends.get(node)?.epoch ?? -1) > this.leaderEpoch;
   }
@@ -177,7 +177,7 @@ export class LogComparison implements ComparedLog {
   private async prepareToCopy(node: NodeId): Promise<boolean> {
     const source = { node, role: 'replica', hasLaterEpoch: this.hasLaterEpoch(node) } as const;
     const steps = ['epochs', 'forks', 'compaction'] as const;
-    const agreement = await new ReplicaComparison(this.options.peers, source, this.follower, steps).attempt();
+    const agreement = await new SourceComparison(this.options.peers, source, this.follower, steps).attempt();
     if (agreement === 'forked') this.forked.add(node);
     return agreement === 'agreed';
   }

@@ -13,8 +13,8 @@ import type { Assignment } from '../leading/leadership.ts';
 import type { Partition, PartitionRecovery } from '../partition/partition.ts';
 import { EpochRaises } from './epoch-raises.ts';
 import { LogComparison } from './log-comparison.ts';
-import type { ComparisonStep } from './replica-comparison.ts';
-import { ReplicaComparison } from './replica-comparison.ts';
+import type { ComparisonStep } from './source-comparison.ts';
+import { SourceComparison } from './source-comparison.ts';
 
 export interface UncleanRecoveryOptions {
   readonly calls: PeerCalls;
@@ -80,7 +80,7 @@ export class UncleanRecovery implements PartitionRecovery {
     const steps: ComparisonStep[] = ['epochs'];
     if (!isInIsr && follower.lastEpoch >= 0) steps.push('forks', 'compaction');
     if (!isInIsr) steps.push('start');
-    new ReplicaComparison(this.peers, { node: leader, role: 'leader' }, follower, steps)
+    new SourceComparison(this.peers, { node: leader, role: 'leader' }, follower, steps)
       .untilAgreed()
       .then((mayFetch) => mayFetch && agreed())
       .catch(this.options.fatal);

@@ -26,7 +26,7 @@ export type Agreement = 'agreed' | 'later' | 'forked';
  */
 export type ComparisonStep = 'epochs' | 'forks' | 'compaction' | 'start';
 
-export interface Source {
+export interface ComparedSource {
   readonly node: NodeId;
   readonly role: PeerRole;
   /** Its log was written before the controllers were restored. It may extend the local one, but never truncates it. */
@@ -36,16 +36,16 @@ export interface Source {
 const firstRetryMs = 50;
 const maxRetryMs = 1000;
 
-export class ReplicaComparison {
+export class SourceComparison {
   private readonly peers: PeerLogs;
-  private readonly source: Source;
+  private readonly source: ComparedSource;
   private readonly follower: FollowedPartition;
   private readonly remaining: ComparisonStep[];
   private readonly forkCheck: ForkCheck;
   private readonly knownUnclean: number;
   private failedAttempts = 0;
 
-  constructor(peers: PeerLogs, source: Source, follower: FollowedPartition, steps: readonly ComparisonStep[]) {
+  constructor(peers: PeerLogs, source: ComparedSource, follower: FollowedPartition, steps: readonly ComparisonStep[]) {
     this.peers = peers;
     this.source = source;
     this.follower = follower;

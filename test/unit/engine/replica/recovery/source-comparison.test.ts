@@ -5,10 +5,10 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import { ForkCheck, maxFailedAttempts } from '#engine/replica/comparing/fork-check.ts';
 import type { PeerLogs } from '#engine/replica/comparing/peer-logs.ts';
 import type { FollowedPartition } from '#engine/replica/following/follower.ts';
-import { type ComparisonStep, ReplicaComparison } from '#engine/replica/recovery/replica-comparison.ts';
+import { type ComparisonStep, SourceComparison } from '#engine/replica/recovery/source-comparison.ts';
 
-function comparison(peers: object, follower: object, step: ComparisonStep): ReplicaComparison {
-  return new ReplicaComparison(peers as PeerLogs, { node: 1, role: 'leader' }, follower as FollowedPartition, [step]);
+function comparison(peers: object, follower: object, step: ComparisonStep): SourceComparison {
+  return new SourceComparison(peers as PeerLogs, { node: 1, role: 'leader' }, follower as FollowedPartition, [step]);
 }
 
 test("a follower without a fork is truncated only to drop an empty epoch above its leader's", async (t) => {

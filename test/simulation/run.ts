@@ -30,7 +30,7 @@ Scenarios (default: only the quorum):
   --losses        disks lose pages and files, and all nodes stop or crash together; alone
   --restarts      nodes are killed or stopped, or one loses power, and none may warn about records; alone
   --summaries     sleeping logs are removed, truncated, restored and forked while their node is down; alone
-  --operators     an operator removes, formats and restores the files of stopped nodes; alone
+  --operators     an operator removes, formats and restores the files of nodes; alone
   --absences      brokers miss the tombstones and markers of a compacted topic, and copy it slowly; alone
   --handoffs      shards hand off partitions; with any scenario except --hosts
   --mirror        a topic is mirrored from a faulty source; alone or with --handoffs`;

@@ -7,6 +7,7 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
+  readFileSync,
   renameSync,
   rmSync,
   statSync,
@@ -15,7 +16,17 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { copyUnderWrites, filesBelow, type Moment, type NodeImages, overlayImage, restoreImage } from './images.ts';
+import { runningMarkerName } from '#engine/coordinator/running-marker.ts';
+import { mountIdentityOf } from '#engine/io/disk/mount-identity.ts';
+import {
+  copyUnderWrites,
+  filesBelow,
+  type Moment,
+  type NodeImages,
+  overlayImage,
+  restoreImage,
+  takeImage,
+} from './images.ts';
 import { type clusterIds, offsetsTopic } from './topologies.ts';
 
 export interface ActionTarget {
@@ -36,6 +47,8 @@ export interface Action {
   readonly losses: readonly Loss[];
   /** The action would change nothing, or be impossible, without this. */
   readonly needs?: 'broker' | 'clean stop' | 'dynamic quorum' | undefined;
+  /** It is done while the node runs, which is killed and started again after more writes. */
+  readonly isLive?: true;
   apply(target: ActionTarget): void | Promise<void>;
 }
 
@@ -321,3 +334,44 @@ export const actionGroups = {
   formats,
   restores,
 };
+
+function copyingInTwoPasses(name: string, first: Moment): Action {
+  return {
+    name,
+    losses: [],
+    apply({ directory, images }) {
+      const second = takeImage(directory);
+      restoreImage(images[first], directory);
+      overlayImage(second, directory);
+    },
+  };
+}
+
+const remounting: Action = {
+  name: 'mount the volume again without the last writes',
+  losses: ['records', 'offsets'],
+  apply({ directory, images }) {
+    const isLost = (path: string) =>
+      partitionFolders.test(path.split('/')[0]) || /^[a-z-]+-offset-checkpoint$/.test(path);
+    for (const name of readdirSync(directory).filter(isLost)) removePath(join(directory, name));
+    overlayImage(new Map([...images['copy ends']].filter(([path]) => isLost(path))), directory);
+    // The boot, the device and the inodes stay the same, so only the identity of the mount shows it.
+    const [marker, mount] = [join(directory, runningMarkerName), mountIdentityOf(directory)];
+    if (mount !== undefined && existsSync(marker))
+      writeFileSync(marker, readFileSync(marker, 'utf8').replace(mount, 'an-earlier-mount'));
+  },
+};
+
+const liveDeletions = ['the oldest segments', 'the newest .log file', 'the indexes'].map((kind): Action => {
+  const action = actionGroups.brokerFiles.find(({ name }) => name === `remove ${kind}`)!;
+  return { ...action, name: `${action.name} under the running node`, isLive: true };
+});
+
+/** These are not dealt at random, because that would change the histories that are recorded. */
+export const scriptedActions: readonly Action[] = [
+  remounting,
+  // `rsync` without `--delete` first copies the node early, and then once more when it has stopped.
+  copyingInTwoPasses('copy in two passes, first while running', 'copy begins'),
+  copyingInTwoPasses('copy in two passes, first while stopped', 'first stop'),
+  ...liveDeletions,
+];

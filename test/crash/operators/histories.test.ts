@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
 import { isInSlice, sliceTurn } from '../../support/samples/seeds.ts';
-import { actionGroups } from './actions.ts';
+import { actionGroups, scriptedActions } from './actions.ts';
 import { describeHistory, type History, histories, historiesNamed } from './histories.ts';
 import { Oracle } from './oracle.ts';
 import { type PreparedCluster, prepareCluster } from './preparation.ts';
@@ -67,7 +67,7 @@ function declareHistories(topology: Topology, chosen: readonly History[]): void 
 
 test('every action is in a history, and every history is recorded', () => {
   const used = new Set(histories.flatMap(({ steps }) => steps.map(({ action }) => action)));
-  const actions = Object.values(actionGroups).flat();
+  const actions = [...Object.values(actionGroups).flat(), ...scriptedActions];
   assert.deepEqual(
     actions.filter((action) => !used.has(action)),
     [],

@@ -1,7 +1,7 @@
 /** The histories: how a cluster stops, what is then done to which nodes, and in which order they start. */
 import assert from 'node:assert/strict';
 import { pick, pickWeighted, SeededRandom } from '../../support/samples/seeded-random.ts';
-import { type Action, actionGroups } from './actions.ts';
+import { type Action, actionGroups, scriptedActions } from './actions.ts';
 import { nodeIdsOf, type Topology, topologies } from './topologies.ts';
 
 type Ending = 'clean stop' | 'kill -9' | 'power failure';
@@ -60,13 +60,26 @@ const scripts: readonly Script[] = [
   ['dedicated', 'clean stop', '12345', { 'remove the metadata folder': '123' }],
 ];
 
+/** These follow the random histories of their topology, which therefore keep their names. */
+const laterScripts: readonly Script[] = [
+  ['single', 'kill -9', '1', { 'mount the volume again without the last writes': '1' }],
+  ['single', 'clean stop', '1', { 'copy in two passes, first while running': '1' }],
+  ['single', 'kill -9', '1', { 'copy in two passes, first while stopped': '1' }],
+  ['single', 'clean stop', '1', { 'remove the oldest segments under the running node': '1' }],
+  ['single', 'clean stop', '1', { 'remove the indexes under the running node': '1' }],
+  ['combined', 'kill -9', '123', { 'mount the volume again without the last writes': '1' }],
+  ['combined', 'clean stop', '123', { 'copy in two passes, first while running': '123' }],
+  ['combined', 'clean stop', '123', { 'remove the oldest segments under the running node': '123' }],
+  ['combined', 'clean stop', '123', { 'remove the newest .log file under the running node': '2' }],
+];
+
 function scriptedHistory([, ending, waves, steps]: Script): Omit<History, 'name' | 'topology'> {
   const idsOf = (digits: string): number[] => [...digits].map(Number);
   return {
     ending,
     waves: waves.split(' ').map(idsOf),
     steps: Object.entries(steps).map(([name, nodes]) => {
-      const action = allActions.find((each) => each.name === name);
+      const action = [...allActions, ...scriptedActions].find((each) => each.name === name);
       assert.ok(action, `there is an action "${name}"`);
       return { action, nodes: idsOf(nodes) };
     }),
@@ -103,7 +116,7 @@ function drawWaves(random: SeededRandom, topology: Topology): number[][] {
   return orders[order].map((wave) => wave.toSorted());
 }
 
-/** The number of histories of each topology, including the scripted ones. */
+/** The number of histories of each topology, including those of `scripts`. */
 const counts: Readonly<Record<string, number>> = {
   single: 34,
   standalone: 14,
@@ -130,12 +143,11 @@ function generateHistories(): History[] {
     return { ending, steps, waves: drawWaves(random, topology) };
   };
   return topologies.flatMap((topology) => {
-    const scripted = scripts.filter(([name]) => name === topology.name).map(scriptedHistory);
-    return Array.from({ length: counts[topology.name] }, (_, at) => ({
-      name: `${topology.name}-${at + 1}`,
-      topology,
-      ...(scripted[at] ?? draw(topology)),
-    }));
+    const [scripted, later] = [scripts, laterScripts].map((all) =>
+      all.filter(([name]) => name === topology.name).map(scriptedHistory),
+    );
+    const first = Array.from({ length: counts[topology.name] }, (_, at) => scripted[at] ?? draw(topology));
+    return [...first, ...later].map((history, at) => ({ name: `${topology.name}-${at + 1}`, topology, ...history }));
   });
 }
 

@@ -143,6 +143,7 @@ export class Oracle implements Patience {
       const removed = result.removed.get(id)!;
       if (removed.length > 0) found.push(`node ${id} has exited after removing ${summaryOf(removed)}`);
     }
+    for (const [name, reason] of result.unservedWhileRunning) found.push(`${name} needs a restart (${reason})`);
     if (result.destroyed.length > 0) found.push(`the last copies are destroyed of ${summaryOf(result.destroyed)}`);
     for (const [name, numbers] of result.served) {
       if (numbers.some((number, at) => at > 0 && number <= numbers[at - 1]))

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { markRunning, runningMarkerName } from '#engine/coordinator/running-marker.ts';
 import { openDirectory } from '#features/common/storage/log-directories.ts';
 import { makeTempDir, removeTempDir } from '../../support/nodes/temp-dir.ts';
-import { until } from '../../support/nodes/until.ts';
+import { until, waitTimeoutMs } from '../../support/nodes/until.ts';
 import type { History } from './histories.ts';
 import { filesBelow, restoreImage } from './images.ts';
 import { type Outcome, observe, type Patience } from './observation.ts';
@@ -21,6 +21,8 @@ export interface HistoryResult extends Outcome {
   readonly removed: ReadonlyMap<number, readonly string[]>;
   /** Those of them that no node has now. */
   readonly destroyed: readonly string[];
+  /** Why partitions were not served after files were deleted under the running nodes, and before those were restarted. */
+  readonly unservedWhileRunning: ReadonlyMap<string, string>;
 }
 
 function labelsIn(directory: string, files: RegExp): Set<string> {
@@ -41,10 +43,45 @@ async function applySteps(product: Product, cluster: PreparedCluster, history: H
   const images = cluster.images.get(id)!;
   restoreImage(images[history.ending === 'clean stop' ? 'last stop' : 'crash'], directory);
   if (history.ending === 'kill -9') await renewRunningMarker(directory);
+  await applyActions(product, cluster, history, node, false);
+}
+
+async function applyActions(
+  product: Product,
+  cluster: PreparedCluster,
+  history: History,
+  node: SiteNode,
+  areLive: boolean,
+): Promise<void> {
+  const { id, directory } = node;
+  const images = cluster.images.get(id)!;
   const format = (name: keyof typeof clusterIds, flags?: readonly string[]): Promise<void> =>
     product.format(node, clusterIds[name], flags ?? quorumFlagsOf(history.topology, cluster.places));
   for (const { action, nodes } of history.steps)
-    if (nodes.includes(id)) await action.apply({ directory, images, format });
+    if (nodes.includes(id) && (action.isLive === true) === areLive) await action.apply({ directory, images, format });
+}
+
+const untilAllAreServed: Patience = {
+  isSettled: (name, { served }) => served.has(name),
+  isOver: ({ unserved, exits }, quietMs) => unserved.size === 0 || exits.size > 0 || quietMs > waitTimeoutMs,
+};
+
+/** Starts the nodes, applies the live actions, writes to every partition and kills the nodes. */
+async function runLiveSteps(
+  product: Product,
+  cluster: PreparedCluster,
+  history: History,
+  nodes: readonly SiteNode[],
+): Promise<ReadonlyMap<string, string>> {
+  if (!history.steps.some(({ action }) => action.isLive)) return new Map();
+  const { topology } = history;
+  const brokers = nodes.filter(({ id }) => topology.brokers.includes(id));
+  await startWaves(product, history, nodes);
+  await observe(product, topology, brokers, untilAllAreServed);
+  for (const node of nodes) await applyActions(product, cluster, history, node, true);
+  const { unserved } = await observe(product, topology, brokers, untilAllAreServed);
+  await product.discard();
+  return unserved;
 }
 
 async function startWaves(product: Product, { waves }: History, nodes: readonly SiteNode[]): Promise<void> {
@@ -68,6 +105,7 @@ export async function runHistory(
     const nodes = configureNodes(topology, cluster.places, home, properties);
     for (const node of nodes) await applySteps(product, cluster, history, node);
     const started = nodes.filter(({ id }) => waves.flat().includes(id));
+    const unservedWhileRunning = await runLiveSteps(product, cluster, history, started);
     const before = started.map(({ directory }) => labelsIn(directory, /-\d+\/\d+\.log$/));
     await startWaves(product, history, started);
     const brokers = started.filter(({ id }) => topology.brokers.includes(id));
@@ -80,7 +118,7 @@ export async function runHistory(
     const destroyed = [...new Set([...removed.values()].flat())].filter(
       (label) => !after.some((has) => has.has(label)),
     );
-    return { ...outcome, outputs, removed, destroyed };
+    return { ...outcome, outputs, removed, destroyed, unservedWhileRunning };
   } catch (error) {
     await product.discard();
     throw error;

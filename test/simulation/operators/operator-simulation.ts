@@ -2,7 +2,8 @@
  * An operator stops the cluster, changes the directories of one, some or all nodes (./actions.ts), and starts the nodes
  * in any order. With all of them present, the cluster must come back with the best copy of each log, destroy nothing,
  * and ask for consent only where metadata was lost. Many histories have a second round: after more writes, the operator
- * corrects the mistake by putting the original directories back.
+ * corrects the mistake by putting the original directories back. A history that has kept all metadata ends with a mishap
+ * (./mishaps.ts).
  */
 
 import { producerIdFloor } from '#engine/base/producer-id-floor.ts';
@@ -24,6 +25,7 @@ import { dataTopic } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type ActionName, actionNames, actions, type Files, type Means } from './actions.ts';
 import { acceptGap, firstOffsetSetAside, hasRecordsBehindGap } from './gaps.ts';
+import { copyInTwoPasses, deleteWhileRunning, type Mishap, mishaps, remount } from './mishaps.ts';
 import { checkSameMetadata, checkSameRecords, lacksCommitted, lacksSnapshot } from './same-history.ts';
 
 const layouts = {
@@ -41,6 +43,7 @@ export const operatorPaths = [
   'a mistake is corrected within one history',
   'a correction begins a second history',
   'producer IDs are skipped',
+  ...mishaps,
 ];
 
 type Copies = Map<SimulatedNode, Files>;
@@ -108,6 +111,50 @@ export class OperatorSimulation {
     await this.#recover();
     if (names.some((name) => actions[name].metadata !== 'kept') || this.#random.oneIn(4))
       await this.#correct(originals);
+    if (!this.#mayLoseMetadata && !this.#mayConflict && this.#gaps.size === 0) await this.#suffer();
+  }
+
+  async #suffer(): Promise<void> {
+    const [cluster, workload, random] = [this.#cluster, this.#workload, this.#random];
+    const isReplicated = cluster.brokers.length > 1;
+    const mishap: Mishap = isReplicated ? pick(random, mishaps) : 'a directory is copied in two passes';
+    const node = pick(random, cluster.brokers);
+    this.#world.coverage.count(mishap);
+    this.#world.trace.note(`MISHAP: ${mishap}`);
+    const rescan = (each: SimulatedNode) => {
+      for (const model of this.#models) model.afterFault(each, each.disk.durableContents());
+    };
+    await workload.work(2 + random.below(8));
+    if (mishap === 'a volume is mounted again') {
+      if (random.oneIn(2)) await this.#end('kill -9');
+      remount(node);
+      this.#world.trace.note(`${node.id}: its volume is mounted again`);
+      for (const model of this.#models) model.lostPower(node);
+    } else if (mishap === 'a directory is copied in two passes') {
+      const firstPass = await this.#copyRunning();
+      await workload.work(5 + random.below(20));
+      await workload.pass(random.below(3_000));
+      await this.#end(pick(random, endings));
+      for (const each of cluster.nodes.filter((other) => other === node || random.oneIn(2))) {
+        this.#world.trace.note(`${each.id}: its directory is copied`);
+        copyInTwoPasses(each, firstPass.get(each)!);
+        rescan(each);
+      }
+    } else {
+      await workload.until('all replicas are in sync', () => workload.isInSync);
+      const paths = deleteWhileRunning(node, pick(random, this.#models).name, random);
+      this.#world.trace.note(`${node.id}: these files are deleted: ${paths}`);
+      rescan(node);
+      await workload.work(2 + random.below(8));
+      await workload.untilWritable('partitions stay writable');
+      await this.#end(pick(random, endings));
+      // The node has gone on writing to files that no longer had a name.
+      rescan(node);
+    }
+    await this.#start(cluster.nodes);
+    await workload.untilWritable('partitions become writable after a mishap');
+    await workload.readAll();
+    await this.#checkInSync();
   }
 
   /** The second round. The corrected nodes may serve for a while before the others return. */

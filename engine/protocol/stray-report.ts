@@ -11,7 +11,7 @@ export interface StrayLogName {
   readonly name: string;
 }
 
-export interface StrayLog extends StrayLogName {
+export interface DescribedStrayLog extends StrayLogName {
   readonly sizeBytes: number;
   /** For how long it has been a stray log, at least. Null if that is unknown. */
   readonly ageMs: number | null;
@@ -31,7 +31,7 @@ export interface StrayLogReport {
   /** All of the broker's stray logs, or all after the requested name. */
   readonly count: number;
   /** The first of them, by name. */
-  readonly logs: readonly StrayLog[];
+  readonly logs: readonly DescribedStrayLog[];
   /** The log directories that could not be read, and so may have more. */
   readonly unreadDirectories: readonly string[];
 }
@@ -59,7 +59,7 @@ export const strayLogQueryShape = shape.fields<StrayLogQuery>({
 export const strayLogReportShape = shape.fields<StrayLogReport>({
   count: shape.whole(0),
   logs: v.array(
-    shape.fields<StrayLog>({
+    shape.fields<DescribedStrayLog>({
       ...nameFields,
       sizeBytes: shape.whole(0),
       ageMs: v.nullable(shape.finite),

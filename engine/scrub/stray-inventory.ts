@@ -7,9 +7,9 @@ import { completed, promised } from '../base/promised.ts';
 import { Semaphore } from '../base/semaphore.ts';
 import { deletedDirectoryName, parseDirectoryName } from '../log/files/file-names.ts';
 import {
+  type DescribedStrayLog,
   isStrayLogName,
   maxStrayLogs,
-  type StrayLog,
   type StrayLogName,
   type StrayLogQuery,
   type StrayLogRemoval,
@@ -64,7 +64,7 @@ export class StrayInventory {
   describe({ page }: StrayLogQuery): Promise<StrayLogReport> {
     return this.reads.run(async () => {
       const unreadDirectories: string[] = [];
-      const logs: StrayLog[] = [];
+      const logs: DescribedStrayLog[] = [];
       let count = 0;
       for (const disk of this.options.disks) {
         try {
@@ -137,8 +137,8 @@ export class StrayInventory {
   }
 
   /** Leaves out the logs that are gone since the listing. */
-  private async describeAll(disk: Disk, { names, settled }: Listing): Promise<StrayLog[]> {
-    const logs: StrayLog[] = [];
+  private async describeAll(disk: Disk, { names, settled }: Listing): Promise<DescribedStrayLog[]> {
+    const logs: DescribedStrayLog[] = [];
     for (const name of names) {
       const known = settled.get(name);
       const isThere = known !== undefined && (await this.filesOf(disk, name)) !== null;

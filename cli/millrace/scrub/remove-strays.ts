@@ -6,7 +6,7 @@ import { askScrubber } from '#client/scrubber.ts';
 import { describeStrayLogs } from '#client/stray-logs.ts';
 import { parseDirectoryName, strayDirectoryName } from '#engine/log/files/file-names.ts';
 import type { Corruption } from '#engine/protocol/scrub-report.ts';
-import type { StrayLog, StrayLogRemoval } from '#engine/protocol/stray-report.ts';
+import type { DescribedStrayLog, StrayLogRemoval } from '#engine/protocol/stray-report.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { isConfirmed } from '#features/common/confirm.ts';
 import { inChunks } from '#features/common/in-chunks.ts';
@@ -29,7 +29,7 @@ export interface RemoveStraysOptions extends Pick<CommonOptions, 'format'> {
   readonly yes?: true;
 }
 
-interface Chosen extends StrayLog {
+interface Chosen extends DescribedStrayLog {
   readonly broker: number;
   readonly outcome?: StrayLogRemoval['outcome'] | 'unknown';
 }
@@ -108,7 +108,7 @@ async function collect(client: Client, broker: number, options: RemoveStraysOpti
   return unread === undefined ? null : `${unread} cannot be read.`;
 }
 
-function isSelected(log: StrayLog, { names, topic: topics, olderThan }: RemoveStraysOptions): boolean {
+function isSelected(log: DescribedStrayLog, { names, topic: topics, olderThan }: RemoveStraysOptions): boolean {
   const { partition } = parseDirectoryName(log.name);
   return (
     (names.length === 0 || names.includes(log.name)) &&
@@ -118,7 +118,7 @@ function isSelected(log: StrayLog, { names, topic: topics, olderThan }: RemoveSt
 }
 
 /** The name of a long topic is shortened in that of its stray log. */
-function isOf({ name }: StrayLog, { topic, partition }: Pick<Corruption, 'topic' | 'partition'>): boolean {
+function isOf({ name }: DescribedStrayLog, { topic, partition }: Pick<Corruption, 'topic' | 'partition'>): boolean {
   return name === strayDirectoryName(topic, partition, name.slice(name.lastIndexOf('.') + 1, -'-stray'.length));
 }
 

@@ -1,12 +1,15 @@
 /** Decides from the files of a metadata directory whether the node has lost records or its vote. */
 import type { Uuid } from '../base/brands.ts';
+import type { Checksum } from '../base/codec.ts';
 import { type Disk, DiskError } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
 import { promised } from '../base/promised.ts';
 import { isBadSector } from '../log/common/log-error.ts';
-import { parseEpochs } from '../log/epochs/epoch-checkpoint.ts';
 import { cleanShutdownFileName } from '../log/files/checkpoints.ts';
-import { fileSuffix, leaderEpochFileName, parseOffsetFileName } from '../log/files/file-names.ts';
+import { partitionMetadataFileName } from '../log/files/file-names.ts';
+import { parsePartitionMetadata } from '../log/files/partition-metadata.ts';
+import { parseManifest } from '../log/manifest/manifest.ts';
+import { verdictAtEnd } from '../log/manifest/verdict.ts';
 import {
   emptyDisk,
   isBehind,
@@ -38,13 +41,14 @@ export interface LossEvidence {
 
 interface Node {
   readonly disk: Disk;
+  readonly checksum: Checksum;
   readonly clusterId: Uuid;
   readonly isController: boolean;
 }
 
 /** Throws DiskError. */
 export async function findEvidence(
-  { disk, clusterId, isController }: Node,
+  { disk, checksum, clusterId, isController }: Node,
   survey: MetadataSurvey,
 ): Promise<LossEvidence> {
   const stored = await readElection(disk);
@@ -62,7 +66,7 @@ export async function findEvidence(
   if (isEmptied && flushed === null && (isClean || copy !== null)) return { ...found, traces: 'leftovers' };
   const election = own === undefined ? stored : laterElection(stored, own);
   const isElectionFromCopy = election !== stored;
-  const wasLonger = flushed === null && (await showsLongerLog(disk, survey, election, isClean));
+  const wasLonger = flushed === null && (await showsLongerLog({ disk, checksum }, survey, election, isClean));
   return { ...files, election, isElectionFromCopy, traces: wasLonger ? 'longer log' : 'none' };
 }
 
@@ -156,30 +160,23 @@ function durableExtent(evidence: LossEvidence): LogExtent {
   return traces !== 'none' && !isBehind(survey.end, proven) ? wholeLastEpoch(evidence) : proven;
 }
 
-/** Apache Kafka and older releases write no flush checkpoint. */
+/** Without the flush checkpoint, the manifest still records the end of the sealed segments and of a closed log. */
 async function showsLongerLog(
-  disk: Disk,
+  { disk, checksum }: Pick<Node, 'disk' | 'checksum'>,
   survey: MetadataSurvey,
   election: LossEvidence['election'],
   isClean: boolean,
 ) {
-  const { names, end, cut, lastBatch } = survey;
+  const { end, cut, lastBatch } = survey;
   if (isClean && cut !== null && !survey.isTailIntact) return true;
   const lastOffset = Math.max(end.offset, lastBatch.offset);
   // A node with an empty disk learns of a leader some seconds before it may fetch.
   if (lastOffset === 0 && typeof election !== 'string' && election.loss?.cause.kind === 'empty-disk') return false;
   if (lastOffset === 0 && (isClean || (typeof election !== 'string' && election.leaderId >= 0))) return true;
-  const bytes = await readSmallFile(disk, leaderEpochFileName);
-  const epochs = typeof bytes === 'string' ? [] : (parseEpochs(bytes) ?? []);
-  if (epochs.some(({ startOffset }) => startOffset > lastOffset)) return true;
-  for (const name of names) {
-    const parsed = parseOffsetFileName(name);
-    if (parsed?.suffix !== fileSuffix.snapshot && parsed?.suffix !== fileSuffix.offsetIndex) continue;
-    const segment = name.slice(0, -parsed.suffix.length) + fileSuffix.log;
-    const isOrphan = parsed.suffix === fileSuffix.offsetIndex && !names.includes(segment);
-    if (parsed.offset > lastOffset || (isOrphan && parsed.offset === lastOffset)) return true;
-  }
-  return false;
+  const bytes = await readSmallFile(disk, partitionMetadataFileName);
+  const metadata = typeof bytes === 'string' ? null : parsePartitionMetadata(bytes);
+  const endOffset = (metadata && parseManifest(metadata.rest, checksum))?.layout?.segments.at(-1)?.endOffset ?? 0;
+  return verdictAtEnd({ logStartOffset: 0, endOffset, isEndExact: false }, lastOffset).kind === 'lacks';
 }
 
 async function readElection(disk: Disk): Promise<LossEvidence['election']> {

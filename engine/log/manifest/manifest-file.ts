@@ -25,8 +25,6 @@ interface DescribedLog {
   readonly files: Readonly<PartitionFiles>;
   readonly segments: readonly Segment[];
   readonly offsets: { readonly logEndOffset: number; readonly highWatermark: number; readonly flushedOffset: number };
-  /** The metadata log has its own records, and so no manifest. */
-  readonly startsAtSnapshot: boolean;
 }
 
 export interface OwnStray extends ListedStray {
@@ -240,8 +238,8 @@ export class ManifestFile {
   }
 
   #write(kind: 'awaited' | 'background' | 'closing', done: Finished) {
-    const { files, environment, startsAtSnapshot } = this.#log;
-    const text = startsAtSnapshot ? '' : formatManifest(this.#describe(), environment.checksum);
+    const { files, environment } = this.#log;
+    const text = formatManifest(this.#describe(), environment.checksum);
     const sum = environment.checksum.crc32c(encodeText(text));
     if (sum === this.storedSum) return done(null);
     // A write that fails may still have replaced the file.

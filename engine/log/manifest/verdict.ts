@@ -50,7 +50,10 @@ export function verdictOf(required: Required, { endOffset, next }: Boundary): Ve
 }
 
 /** `endOffset` is null for a log without segments, which is empty at its start offset. */
-function verdictAtEnd(required: Required, endOffset: number | null): Verdict {
+export function verdictAtEnd(
+  required: Pick<Required, 'logStartOffset' | 'endOffset' | 'isEndExact'>,
+  endOffset: number | null,
+): Verdict {
   const baseOffset = Math.max(endOffset ?? 0, required.logStartOffset);
   if (baseOffset < required.endOffset)
     return { kind: 'lacks', segments: [{ baseOffset, endOffset: required.endOffset }] };

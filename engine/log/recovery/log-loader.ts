@@ -98,7 +98,8 @@ export class LogLoader {
     delayFile.adopt(names.has(delayFileName));
     journalId.adopt(names.has(journalIdFileName) ? 'stale' : 'absent');
     loadManifest(this.#state, names, this.#options.wasOpen === true, (error, layout) => {
-      this.#layout = layout;
+      // The quorum has already compared the metadata log with its records, and nothing repairs that log in place.
+      this.#layout = this.#state.startsAtSnapshot ? 'none' : layout;
       if (error !== null) return done(error);
       // A lost manifest may have had any doubt, and a returning replica would truncate the only copy of committed records.
       if (layout === 'lost' && segments.length > 0 && this.#hasOtherReplicas) {
@@ -154,7 +155,11 @@ export class LogLoader {
     const check = (next: Finished): void => {
       const required = this.#requirements();
       const isCompacted = state.config.cleanupCompact || required.cleanedOffset > 0 || names.has(compactionFileName);
-      const flushedOffset = Math.max(recoveryPoint, state.manifest.recordedOffset, required.startOffset ?? 0);
+      const flushedOffset = Math.max(
+        recoveryPoint,
+        required.segments.at(-1)?.endOffset ?? 0,
+        required.startOffset ?? 0,
+      );
       this.#required = required;
       this.#check = new SegmentCheck(state, required, {
         flushedOffset: cleanShutdown ? Number.POSITIVE_INFINITY : flushedOffset,

@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroUuid } from '#engine/base/brands.ts';
+import { completed } from '#engine/base/promised.ts';
 import { cleanShutdownFileName } from '#engine/log/files/checkpoints.ts';
 import { FlushCheckpoint } from '#engine/quorum/flush-checkpoint.ts';
 import { findEvidence, lossOf } from '#engine/quorum/loss-evidence.ts';
 import { MetadataSurvey } from '#engine/quorum/metadata-survey.ts';
+import { metadataLogConfig, openPartitionRaftLog } from '#engine/quorum/partition-raft-log.ts';
 import {
   encodeQuorumState,
   encodeQuorumStateCopy,
@@ -19,6 +21,7 @@ import { recoverMetadata } from '#engine/quorum/recover-metadata.ts';
 import { emptyDisk } from '#engine/raft/loss-states.ts';
 import type { ElectionState } from '#engine/raft/types.ts';
 import { checksum } from '#native/checksum.ts';
+import { logFixture } from '../../../support/worlds/log-fixture.ts';
 import { MemoryLogger } from '../../../support/worlds/memory-logger.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../support/worlds/simulated-disk.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
@@ -32,7 +35,7 @@ async function evidenceOf(stored: ElectionState, copy = stored) {
     [quorumStateCopyName]: encodeQuorumStateCopy(copy, clusterId),
   };
   const disk = new SimulatedDisk({ files });
-  return findEvidence({ disk, clusterId, isController: true }, await MetadataSurvey.of(disk, checksum, true));
+  return findEvidence({ disk, checksum, clusterId, isController: true }, await MetadataSurvey.of(disk, checksum, true));
 }
 
 test('an empty log beside a known leader was once longer, unless the node had not been allowed to fetch', async () => {
@@ -97,7 +100,7 @@ test('a broken last batch may have been acknowledged, unless the flush checkpoin
     if (hasCheckpoint)
       await FlushCheckpoint.open(disk, new SteppedClock(), new MemoryLogger(), { offset: 1, epoch: 1 });
     const survey = await MetadataSurvey.of(disk, checksum, true);
-    return lossOf(await findEvidence({ disk, clusterId, isController: true }, survey))?.cause.kind;
+    return lossOf(await findEvidence({ disk, checksum, clusterId, isController: true }, survey))?.cause.kind;
   };
   assert.deepEqual(
     [await causeOf(70, false), await causeOf(70, true), await causeOf(0, false)],
@@ -117,7 +120,7 @@ test('a controller that has lost its flush checkpoint in a crash doubts even a l
     };
     const disk = new SimulatedDisk({ files });
     const survey = await MetadataSurvey.of(disk, checksum, true);
-    return lossOf(await findEvidence({ disk, clusterId, isController: true }, survey))?.cause.kind;
+    return lossOf(await findEvidence({ disk, checksum, clusterId, isController: true }, survey))?.cause.kind;
   };
   const copy = { [quorumStateCopyName]: encodeQuorumStateCopy(undecided, clusterId) };
   assert.equal(await causeOf(copy), 'torn-write');
@@ -184,4 +187,24 @@ test('a replica that has lost its vote reports bad records as such, and any othe
   // Only an operator may give up bad records, so leftover files must not make them pass for an empty disk.
   assert.equal(lossWith(true, 'leftovers').cause.kind, 'bad-records');
   assert.deepEqual(lossWith(false, 'leftovers'), emptyDisk);
+});
+
+test('without the flush checkpoint, the manifest shows that a closed log has lost whole batches', async () => {
+  const batches = [0, 1].map((baseOffset) =>
+    controlBatch(checksum, { baseOffset, epoch: 1, timestampMs: 0 }, [{ kind: 'kraft-version', version: 1 }]),
+  );
+  const segment = `${metadataLogDirectory}/${'0'.repeat(20)}.log`;
+  const closed = new SimulatedDisk({ files: { [segment]: Buffer.concat(batches) } });
+  const log = await openPartitionRaftLog(closed, logFixture().environment, metadataLogConfig(1 << 20, 1 << 30), 0);
+  await completed((done) => log.close(done));
+  const { [`${metadataLogDirectory}/metadata-flush-checkpoint`]: checkpoint, ...files } = closed.contents();
+  assert.ok(checkpoint !== undefined);
+  for (const [left, traces] of [
+    [files[segment], 'none'],
+    [batches[0], 'longer log'],
+  ] as const) {
+    const disk = new SimulatedDisk({ files: { ...files, [segment]: left } });
+    const survey = await MetadataSurvey.of(disk, checksum, true);
+    assert.equal((await findEvidence({ disk, checksum, clusterId, isController: true }, survey)).traces, traces);
+  }
 });

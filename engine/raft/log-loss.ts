@@ -2,7 +2,7 @@
  * A replica that may have lost records that it acknowledged is not a candidate, and votes as if it had the longest log
  * that it can have had. It is an ordinary replica again once its log is that long ("Protocol-Aware Recovery for
  * Consensus-Based Storage", FAST 2018). A leader lowers that bound, and so do the log ends of all other voters.
- * This file decides when the events of loss-states.ts happen, and docs/internals/recovery.md explains why they are safe.
+ * This file decides when the events of loss-states.ts happen, and docs/internals/raft.md explains why they are safe.
  */
 import type { LeaderEpoch, NodeId, Offset } from '../base/brands.ts';
 import type { RaftCore } from './core.ts';

@@ -1,6 +1,6 @@
 /**
  * The states of a replica that may have lost records that it acknowledged, and their transitions. Each state is a bound
- * on those records, and events only lower it. docs/internals/recovery.md has the diagram.
+ * on those records, and events only lower it. docs/internals/raft.md has the diagram.
  */
 import { assert } from '../base/assert.ts';
 import type { LeaderEpoch, Offset } from '../base/brands.ts';

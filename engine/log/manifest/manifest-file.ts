@@ -11,11 +11,11 @@ import type { Segment } from '../segments/segment.ts';
 import {
   type ExpectedEnd,
   formatManifest,
-  type Layout,
   type ListedStray,
-  type Manifest,
+  type LogManifest,
   noUncleanEpochs,
   type RecordedSegment,
+  type SegmentLayout,
   type UncleanEpochs,
 } from './manifest.ts';
 
@@ -58,7 +58,7 @@ export class ManifestFile {
   readonly #writes = new TaskQueue();
   #isQueued = false;
   /** What the file says about the segments, until they have been compared with it. */
-  #unchecked: Layout | null | undefined;
+  #unchecked: SegmentLayout | null | undefined;
 
   constructor(log: DescribedLog, nowMs: number) {
     this.#log = log;
@@ -70,7 +70,7 @@ export class ManifestFile {
   }
 
   /** Takes over a manifest. `text` is what the file has after its first two lines, or null if those are unusable. */
-  load(manifest: Manifest, text: Uint8Array | null): void {
+  load(manifest: LogManifest, text: Uint8Array | null): void {
     const { layout, ...fields } = manifest;
     Object.assign(this, fields);
     this.durability = manifest.isDurable ? 'durable' : 'cached';
@@ -260,7 +260,7 @@ export class ManifestFile {
     );
   }
 
-  #describe(): Manifest {
+  #describe(): LogManifest {
     const { generation, createdMs, isTruncating, isDurable, uncleanEpochs, isSettingAside } = this;
     const layout = this.#unchecked === undefined ? this.#layout() : this.#unchecked;
     this.recordedOffset = Math.max(this.recordedOffset, layout?.segments.at(-1)?.endOffset ?? 0);
@@ -279,7 +279,7 @@ export class ManifestFile {
     };
   }
 
-  #layout(): Layout | null {
+  #layout(): SegmentLayout | null {
     const { segments, offsets } = this.#log;
     if (this.limitOffset < 0) return null;
     const startOffset = segments[0]?.baseOffset ?? offsets.logEndOffset;

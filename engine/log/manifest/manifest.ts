@@ -5,20 +5,20 @@
 import type { Checksum } from '../../base/codec.ts';
 import { encodeText, splitAsciiLines } from '../files/text-lines.ts';
 
-export interface SegmentRange {
+export interface SegmentOffsets {
   readonly baseOffset: number;
   /** The offset after its last batch. */
   readonly endOffset: number;
 }
 
-export interface RecordedSegment extends SegmentRange {
+export interface RecordedSegment extends SegmentOffsets {
   /** -1 if the file is known to lack some of these offsets. */
   readonly sizeBytes: number;
   /** The number of entries in its transaction index. */
   readonly abortCount: number;
 }
 
-export interface Layout {
+export interface SegmentLayout {
   /** The base offset of the first segment. Null if only other replicas can tell whether earlier ones were deleted. */
   readonly startOffset: number | null;
   /** The flushed segments, in order. */
@@ -62,13 +62,13 @@ export interface ListedStray {
   readonly oldCopy?: { readonly endOffset: number; readonly lastEpoch: number; readonly sizeBytes: number };
 }
 
-export interface Manifest {
+export interface LogManifest {
   /** That of the log directory. Another one means that Apache Kafka may have changed the log since. */
   readonly generation: number;
   /** The wall-clock time at which the log was created, or got its first manifest. */
   readonly createdMs: number;
   /** Null if nothing is recorded about the segments. */
-  readonly layout: Layout | null;
+  readonly layout: SegmentLayout | null;
   /** The checkpoints may still have offsets that a truncation removes. */
   readonly isTruncating: boolean;
   /** Every record that this replica has acknowledged is on disk (docs/decisions/0068). */
@@ -80,7 +80,7 @@ export interface Manifest {
   readonly isSettingAside: boolean;
 }
 
-export const emptyManifest: Manifest = {
+export const emptyManifest: LogManifest = {
   generation: 0,
   createdMs: 0,
   layout: null,
@@ -95,7 +95,7 @@ export const emptyManifest: Manifest = {
 /** A log may have thousands of segments, so each is stored as an array. */
 type Row = [baseOffset: number, endOffset: number, sizeBytes: number, abortCount: number];
 
-export function formatManifest({ layout, ...fields }: Manifest, checksum: Checksum): string {
+export function formatManifest({ layout, ...fields }: LogManifest, checksum: Checksum): string {
   const segments = layout?.segments.map(
     (each): Row => [each.baseOffset, each.endOffset, each.sizeBytes, each.abortCount],
   );
@@ -103,7 +103,7 @@ export function formatManifest({ layout, ...fields }: Manifest, checksum: Checks
 }
 
 /** Returns null unless the checksum is right. */
-export function parseManifest(bytes: Uint8Array, checksum: Checksum): Manifest | null {
+export function parseManifest(bytes: Uint8Array, checksum: Checksum): LogManifest | null {
   const [line = '', sum] = splitAsciiLines(bytes) ?? [];
   if (withSum(line, checksum) !== `${line}\n${sum}\n`) return null;
   const { layout, ...fields } = JSON.parse(line.slice('manifest: '.length));

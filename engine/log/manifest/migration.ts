@@ -3,14 +3,14 @@ import { eachInOrder } from '../common/continuation.ts';
 import type { LogDone } from '../common/log-error.ts';
 import type { PartitionFiles } from '../files/partition-files.ts';
 import { parseInteger, splitAsciiLines } from '../files/text-lines.ts';
-import { allUncleanEpochs, type Manifest } from './manifest.ts';
+import { allUncleanEpochs, type LogManifest } from './manifest.ts';
 
 const maxFileBytes = 512;
 const offsetOf = (line = '') => parseInteger(line, 0, Number.MAX_SAFE_INTEGER) ?? 0;
 const epochOf = (line = '') => parseInteger(line, -1, allUncleanEpochs.unclean) ?? allUncleanEpochs.unclean;
 
 /** A file that cannot be read has no lines. It still shows that records may be missing, and may have named any epoch. */
-const parsers: Readonly<Record<string, (lines: readonly string[]) => Partial<Manifest>>> = {
+const parsers: Readonly<Record<string, (lines: readonly string[]) => Partial<LogManifest>>> = {
   'expected-end-checkpoint': ([, end, flushed]) => ({
     expectedEnd: { offset: offsetOf(end), flushedOffset: Math.min(offsetOf(flushed), offsetOf(end)), loss: 'evident' },
   }),
@@ -31,7 +31,7 @@ export function migratedNames(names: ReadonlySet<string>): string[] {
 export function readMigrated(
   files: Readonly<PartitionFiles>,
   names: readonly string[],
-  done: LogDone<Partial<Manifest>>,
+  done: LogDone<Partial<LogManifest>>,
 ) {
   const fields = {};
   eachInOrder(

@@ -1,9 +1,9 @@
 /** The table that compares a log's files with what the log must have. No other code decides that records are missing. */
 import { segmentIndexFor } from '../segments/segment.ts';
-import type { Layout, SegmentRange } from './manifest.ts';
+import type { SegmentLayout, SegmentOffsets } from './manifest.ts';
 
 /** What a log must have, according to its manifest and the checkpoints of its log directory. */
-export interface Required extends Layout {
+export interface RequiredRecords extends SegmentLayout {
   /** Records below this offset were deleted. */
   readonly logStartOffset: number;
   /** Compaction explains the gaps below this offset. */
@@ -19,13 +19,13 @@ export interface Boundary {
   /** The offset after the last batch before this place; null at the start of the log. */
   readonly endOffset: number | null;
   /** The next file, which has at most the offsets before the one after it; null at the end of the log. */
-  readonly next: SegmentRange | null;
+  readonly next: SegmentOffsets | null;
 }
 
-export type Verdict =
+export type ManifestVerdict =
   | { readonly kind: 'whole' }
   /** `segments` had the missing records. The first of them may begin before this place. */
-  | { readonly kind: 'lacks'; readonly segments: readonly SegmentRange[] }
+  | { readonly kind: 'lacks'; readonly segments: readonly SegmentOffsets[] }
   /** Retention had removed the files before this place, or compaction the one after it, and they have come back. */
   | { readonly kind: 'removed'; readonly files: 'before' | 'next' }
   /** Only other replicas can tell whether records are missing. */
@@ -34,7 +34,7 @@ export type Verdict =
 const whole = { kind: 'whole' } as const;
 const unknown = { kind: 'unknown' } as const;
 
-export function verdictOf(required: Required, { endOffset, next }: Boundary): Verdict {
+export function verdictOf(required: RequiredRecords, { endOffset, next }: Boundary): ManifestVerdict {
   if (next === null) return verdictAtEnd(required, endOffset);
   const { baseOffset } = next;
   if (endOffset === baseOffset) return whole;
@@ -51,9 +51,9 @@ export function verdictOf(required: Required, { endOffset, next }: Boundary): Ve
 
 /** `endOffset` is null for a log without segments, which is empty at its start offset. */
 export function verdictAtEnd(
-  required: Pick<Required, 'logStartOffset' | 'endOffset' | 'isEndExact'>,
+  required: Pick<RequiredRecords, 'logStartOffset' | 'endOffset' | 'isEndExact'>,
   endOffset: number | null,
-): Verdict {
+): ManifestVerdict {
   const baseOffset = Math.max(endOffset ?? 0, required.logStartOffset);
   if (baseOffset < required.endOffset)
     return { kind: 'lacks', segments: [{ baseOffset, endOffset: required.endOffset }] };
@@ -63,7 +63,7 @@ export function verdictAtEnd(
 }
 
 /** The segments that must have records from `fromOffset` up to `toOffset`, where they are cut off. */
-function requiredBetween(required: Required, fromOffset: number, toOffset: number): SegmentRange[] {
+function requiredBetween(required: RequiredRecords, fromOffset: number, toOffset: number): SegmentOffsets[] {
   const firstOffset = Math.max(fromOffset, required.logStartOffset);
   const { segments, contiguousOffset } = required;
   const listed = segments.slice(

@@ -22,7 +22,7 @@ import { transactionIndexEntryBytes } from '../indexes/transaction-index.ts';
 import { missingRecords } from '../lookup/gaps.ts';
 import { loadCreationTime } from '../lookup/segment-age.ts';
 import { allUncleanEpochs } from '../manifest/manifest.ts';
-import { type Required, verdictOf } from '../manifest/verdict.ts';
+import { type RequiredRecords, verdictOf } from '../manifest/verdict.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import { loadCompactionCheckpoint } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
@@ -55,7 +55,7 @@ export class LogLoader {
   readonly #hasOtherReplicas: boolean;
   #files: DirectoryFiles = classifyFiles([]);
   #layout: FoundLayout = 'none';
-  #required!: Required;
+  #required!: RequiredRecords;
   #check!: SegmentCheck;
   #epochsAreLost = false;
   /** Everything from this offset on was verified batch by batch; producer snapshots beyond it are not used. */
@@ -125,7 +125,7 @@ export class LogLoader {
     inOrder([(next) => removeLeftovers(state.files, leftovers, next), ...resolve], done);
   }
 
-  #requirements(): Required {
+  #requirements(): RequiredRecords {
     const { config, manifest, offsets, segments } = this.#state;
     const { cleanShutdown, recoveryPoint, highWatermark, hasNoGaps } = this.#options;
     const layout = this.#layout;

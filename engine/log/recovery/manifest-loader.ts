@@ -3,7 +3,7 @@ import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { type Finished, isUnusableFile, type LogDone, LogError } from '../common/log-error.ts';
 import { partitionMetadataFileName } from '../files/file-names.ts';
 import { hasFlippedBit, parsePartitionMetadata, partitionMetadataMaxBytes } from '../files/partition-metadata.ts';
-import { emptyManifest, type Layout, parseManifest } from '../manifest/manifest.ts';
+import { emptyManifest, parseManifest, type SegmentLayout } from '../manifest/manifest.ts';
 import { migratedNames, readMigrated } from '../manifest/migration.ts';
 import type { LogState } from '../state/log-state.ts';
 
@@ -12,7 +12,7 @@ import type { LogState } from '../state/log-state.ts';
  * - none: another broker has written the log, or a crash has interrupted the removal of all its records.
  * - lost: the manifest is missing or corrupt.
  */
-export type FoundLayout = Layout | 'none' | 'lost';
+export type FoundLayout = SegmentLayout | 'none' | 'lost';
 
 /** `isKnown`: this process has had the log open, so a file that names another topic is corrupt. */
 export function loadManifest(
@@ -50,4 +50,4 @@ export function loadManifest(
 }
 
 /** A manifest that is written before the segments are checked must not hide that their start is unknown. */
-export const lostLayout: Layout = { startOffset: null, segments: [], contiguousOffset: Number.MAX_SAFE_INTEGER };
+export const lostLayout: SegmentLayout = { startOffset: null, segments: [], contiguousOffset: Number.MAX_SAFE_INTEGER };

@@ -14,7 +14,7 @@ import { type Finished, type LogDone, LogError } from '../common/log-error.ts';
 import { removeSegmentFiles } from '../files/directory-files.ts';
 import { fileSuffix } from '../files/file-names.ts';
 import { loadFirstTimestamp, loadIndexes } from '../lookup/index-loader.ts';
-import { type Required, verdictOf } from '../manifest/verdict.ts';
+import { type RequiredRecords, verdictOf } from '../manifest/verdict.ts';
 import { type BatchVisitor, type ScanOutcome, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import type { Segment } from '../segments/segment.ts';
 import { type FailedWrites, TolerantReader } from '../segments/tolerant-reader.ts';
@@ -50,7 +50,7 @@ interface Recovery {
 export function recoverSegments(
   state: LogState,
   first: number,
-  required: Required,
+  required: RequiredRecords,
   { replicaCount = 0, isAfterSystemCrash = false, recoveryPoint }: RecoveryOptions,
   done: Finished,
 ): void {
@@ -79,7 +79,7 @@ export function recoverSegments(
 }
 
 /** Whether the log goes on with segment `at`. A power failure may keep a segment, and lose the end of the one before. */
-function continuesWith(state: LogState, required: Required, at: number): boolean {
+function continuesWith(state: LogState, required: RequiredRecords, at: number): boolean {
   const later = state.segments[at];
   const endOffset = state.offsets.logEndOffset;
   if (later === undefined) return false;
@@ -259,7 +259,12 @@ function removeIndexFiles(state: LogState, segment: Segment, done: Finished): vo
  * Finds the log end after a clean shutdown, beginning at the last index entry of the last segment. Reports whether
  * everything is as a clean shutdown leaves it.
  */
-export function findEnd(state: LogState, required: Required, highWatermark: number, done: LogDone<boolean>): void {
+export function findEnd(
+  state: LogState,
+  required: RequiredRecords,
+  highWatermark: number,
+  done: LogDone<boolean>,
+): void {
   const segment = state.activeSegment!;
   loadIndexes(state, segment, (loadError) => {
     if (loadError !== null) return done(null, false);

@@ -2,15 +2,15 @@
 import { repeat } from '../../base/repeat.ts';
 import { newSegment } from '../append/roll.ts';
 import type { Finished, LogDone } from '../common/log-error.ts';
-import type { RecordedSegment, SegmentRange } from '../manifest/manifest.ts';
-import { type Required, type Verdict, verdictOf } from '../manifest/verdict.ts';
+import type { RecordedSegment, SegmentOffsets } from '../manifest/manifest.ts';
+import { type ManifestVerdict, type RequiredRecords, verdictOf } from '../manifest/verdict.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { removeDurably } from './recovery.ts';
 import { readEndOffset } from './segment-end.ts';
 import { StrayLog } from './stray-log.ts';
 
-export interface CheckOptions {
+export interface SegmentCheckOptions {
   /** The segments that end at or before this offset were flushed. Recovery reads the others anyway. */
   readonly flushedOffset: number;
   /** Compaction may have replaced a segment by one of the same size, so that every end must be read. */
@@ -24,11 +24,11 @@ export class SegmentCheck {
   /** The segments that have to be verified or repaired. */
   readonly suspects: Segment[] = [];
   readonly #state: LogState;
-  readonly #required: Required;
-  readonly #options: CheckOptions;
+  readonly #required: RequiredRecords;
+  readonly #options: SegmentCheckOptions;
   readonly #stray: StrayLog;
 
-  constructor(state: LogState, required: Required, options: CheckOptions) {
+  constructor(state: LogState, required: RequiredRecords, options: SegmentCheckOptions) {
     this.#state = state;
     this.#required = required;
     this.#options = options;
@@ -92,7 +92,7 @@ export class SegmentCheck {
     this.suspects.push(segment);
   }
 
-  #note(verdict: Verdict, previous: Segment | undefined, next: Segment): void {
+  #note(verdict: ManifestVerdict, previous: Segment | undefined, next: Segment): void {
     if (verdict.kind === 'whole') return;
     if (verdict.kind === 'lacks' || previous === undefined) {
       const unknownStart = { baseOffset: this.#required.logStartOffset, endOffset: next.baseOffset };
@@ -110,7 +110,7 @@ export class SegmentCheck {
    * A missing segment stays in the log as an empty one without a file until it is repaired. If it were left out, consumers
    * would skip its records without an error, as they skip a gap of compaction.
    */
-  #lack({ baseOffset, endOffset }: SegmentRange, previous: Segment | undefined, mayBeDeleted: boolean): void {
+  #lack({ baseOffset, endOffset }: SegmentOffsets, previous: Segment | undefined, mayBeDeleted: boolean): void {
     const state = this.#state;
     const isShort = previous !== undefined && baseOffset < Math.max(previous.endOffset, previous.baseOffset + 1);
     const segment = isShort ? previous : newSegment(state, baseOffset, state.environment.clock.wallMs());

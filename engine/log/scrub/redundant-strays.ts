@@ -1,4 +1,4 @@
-/** Decides what becomes of the stray logs that a power failure has left (`Manifest.strays`). */
+/** Decides what becomes of the stray logs that a power failure has left (`LogManifest.strays`). */
 
 import { type DirectoryEntry, DiskError } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';

@@ -12,10 +12,10 @@ import type { Finished } from '../common/log-error.ts';
 import { compactionFileName } from '../files/file-names.ts';
 import { StateFile } from '../files/state-file.ts';
 import { encodeText, parseInteger, splitAsciiLines } from '../files/text-lines.ts';
-import type { ListedStray, Manifest } from '../manifest/manifest.ts';
+import type { ListedStray, LogManifest } from '../manifest/manifest.ts';
 
 /** Up to format version 4, the file also lists the log's old copies, which now belong to its manifest. */
-export interface CompactionCheckpoint extends Pick<Manifest, 'strays' | 'isSettingAside'> {
+export interface CompactionCheckpoint extends Pick<LogManifest, 'strays' | 'isSettingAside'> {
   readonly state: CompactionState;
 }
 

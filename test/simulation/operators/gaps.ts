@@ -1,6 +1,6 @@
 /**
  * What becomes of the records behind a missing segment. Recovery ends a log at a gap above its recovery point, and sets
- * them aside (decision 29). A flushed gap that no replica can fill waits for the operator.
+ * them aside (docs/internals/recovery.md). A flushed gap that no replica can fill waits for the operator.
  */
 import type { Corruption } from '#engine/protocol/scrub-report.ts';
 import type { SimulatedNode } from '../cluster/node.ts';

@@ -2,13 +2,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatPartitionMetadata, parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
-import { formatManifest, type Manifest, parseManifest } from '#engine/log/manifest/manifest.ts';
+import { formatManifest, type LogManifest, parseManifest } from '#engine/log/manifest/manifest.ts';
 import { checksum } from '#native/checksum.ts';
 
 type Files = Readonly<Record<string, Uint8Array>>;
 
 /** Null unless these contents of `partition.metadata` have an intact manifest. */
-export function manifestOf(bytes: Uint8Array | undefined): Manifest | null {
+export function manifestOf(bytes: Uint8Array | undefined): LogManifest | null {
   const metadata = bytes && parsePartitionMetadata(bytes);
   return metadata ? parseManifest(metadata.rest, checksum) : null;
 }
@@ -18,7 +18,7 @@ export const manifestIn = (files: Files, log = 'topic-0') => manifestOf(files[`$
 /** With null, the file has only its first two lines, as Apache Kafka writes it. */
 export function withManifest(
   files: Files,
-  changes: Partial<Manifest> | null,
+  changes: Partial<LogManifest> | null,
   log = 'topic-0',
 ): Record<string, Uint8Array> {
   const path = `${log}/partition.metadata`;

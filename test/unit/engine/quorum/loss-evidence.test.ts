@@ -197,7 +197,7 @@ test('without the flush checkpoint, the manifest shows that a closed log has los
   const closed = new SimulatedDisk({ files: { [segment]: Buffer.concat(batches) } });
   const log = await openPartitionRaftLog(closed, logFixture().environment, metadataLogConfig(1 << 20, 1 << 30), 0);
   await completed((done) => log.close(done));
-  const { [`${metadataLogDirectory}/metadata-flush-checkpoint`]: checkpoint, ...files } = closed.contents();
+  const { 'metadata-flush-checkpoint': checkpoint, ...files } = closed.contents();
   assert.ok(checkpoint !== undefined);
   for (const [left, traces] of [
     [files[segment], 'none'],

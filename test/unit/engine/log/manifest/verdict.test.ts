@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RecordedSegment } from '#engine/log/manifest/manifest.ts';
-import { type Required, verdictOf } from '#engine/log/manifest/verdict.ts';
+import { type RequiredRecords, verdictOf } from '#engine/log/manifest/verdict.ts';
 
 const maxOffset = 5;
 const between = (from: number, to: number) => Array.from({ length: Math.max(0, to - from) }, (_, at) => from + at);
@@ -17,7 +17,7 @@ function* lists(baseOffset: number): Generator<{ segments: RecordedSegment[]; ne
         yield { ...rest, segments: [{ baseOffset, endOffset, sizeBytes: 1, abortCount: 0 }, ...rest.segments] };
 }
 
-function* requirements(): Generator<Required> {
+function* requirements(): Generator<RequiredRecords> {
   for (const start of offsets)
     for (const { segments, nextOffset } of lists(start))
       for (const startOffset of [start, null])
@@ -35,12 +35,12 @@ function* requirements(): Generator<Required> {
               };
 }
 
-const isRequired = ({ segments, contiguousOffset, logStartOffset }: Required, offset: number): boolean =>
+const isRequired = ({ segments, contiguousOffset, logStartOffset }: RequiredRecords, offset: number): boolean =>
   offset >= logStartOffset &&
   (offset >= contiguousOffset ||
     segments.some(({ baseOffset, endOffset }) => baseOffset <= offset && offset < endOffset));
 
-function modelOf(required: Required, endOffset: number | null, baseOffset: number, nextEnd: number): string {
+function modelOf(required: RequiredRecords, endOffset: number | null, baseOffset: number, nextEnd: number): string {
   const { startOffset, logStartOffset, cleanedOffset } = required;
   if (endOffset !== null && endOffset > baseOffset) return nextEnd <= endOffset ? 'removed next' : 'unknown';
   const absent = between(endOffset ?? 0, baseOffset);
@@ -52,7 +52,7 @@ function modelOf(required: Required, endOffset: number | null, baseOffset: numbe
   return endOffset === null || absent.every((offset) => offset < cleanedOffset) ? 'whole' : 'unknown';
 }
 
-function describe(required: Required, endOffset: number | null, baseOffset: number, nextEnd: number): string {
+function describe(required: RequiredRecords, endOffset: number | null, baseOffset: number, nextEnd: number): string {
   const verdict = verdictOf(required, { endOffset, next: { baseOffset, endOffset: nextEnd } });
   if (verdict.kind === 'removed') return `removed ${verdict.files}`;
   if (verdict.kind !== 'lacks') return verdict.kind;

@@ -139,7 +139,8 @@ const writingOperations: Record<string, (log: PartitionLog) => Promise<unknown>>
       log.copies.forgetOldCopies([{ id: '0'.repeat(32), endOffset: 1, lastEpoch: 0, sizeBytes: 1 }], [], done),
     ),
   'the removal of the delay checkpoint': (log) => completed((done) => log.delayFile.remove(done)),
-  'a checkpoint of compaction': (log) => completed((done) => log.copies.endSettingAside(done)),
+  'a checkpoint of compaction': (log) =>
+    completed((done) => log.copies.store({ ...log.copies.state, generation: 9 }, done)),
 };
 
 for (const [name, run] of Object.entries(writingOperations)) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { finishSettingAside, releaseOldCopies } from '#engine/replica/copying/old-copies.ts';
+import { releaseOldCopies } from '#engine/replica/copying/old-copies.ts';
 import { appendTo, logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
@@ -11,7 +11,7 @@ test('a power failure right after the old copy was deleted leaves the new one', 
   const log = await openTestLog(disk, fixture, { config });
   const hasOldCopy = () => Object.keys(disk.contents()).some((path) => path.includes('-stray/'));
   await appendTo(log, { count: 3 });
-  await completed((done) => finishSettingAside(log, done));
+  await completed((done) => log.copies.setAside(done));
   await appendTo(log, { count: 3 });
   assert.ok(hasOldCopy());
 

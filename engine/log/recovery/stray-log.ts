@@ -121,7 +121,10 @@ export class StrayLog {
         (next) => disk.makeDirectory(stray, next),
         (next) => disk.replaceFile(`${stray}/${partitionMetadataFileName}`, metadata, next),
       ],
-      done,
+      (error) => {
+        disk.health?.strayAdded();
+        done(error);
+      },
     );
   }
 }

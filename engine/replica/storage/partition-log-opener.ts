@@ -146,7 +146,10 @@ export class PartitionLogOpener {
     const stray = strayDirectoryName(topic, index, retirement.randomHex());
     const fields = { directory: disk.root, log: partition.name, stray };
     host.logger.warn(fields, 'a log belongs to an earlier topic of this name; it is marked as stray');
-    disk.rename(partition.name, stray, done);
+    disk.rename(partition.name, stray, (error) => {
+      disk.health?.strayAdded();
+      done(error);
+    });
   }
 }
 

@@ -41,7 +41,6 @@ export function setLogAside(partition: Partition, reason: string, done: Finished
       { partition: name, reason, endOffset, stray: copy.directoryOf(log.copies.oldCopies.at(-1)!) },
       'a replica of a compacted topic is being replicated again; it deletes the stray log once it is in sync',
     );
-    partition.disk?.health?.strayAdded();
     partition.logChanged('truncated');
     partition.waiters.notify();
     checkpointEnd(log, host, () => next(null));

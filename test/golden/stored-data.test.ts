@@ -18,8 +18,8 @@ const page = readFileSync(join(import.meta.dirname, '../../docs/reference/compat
 const versions = [...page.matchAll(/^\| \d+ \| `([0-9a-f]{7})[0-9a-f]*` \|/gm)].map(([, commit]) => commit!);
 const commits = [...versions, 'f2bcebd', '05d2930', 'a2cd035', '48777d5', '1c8325e', 'bef9a4c', '16b8613'];
 const withDelays = commits.slice(2);
-/** The examples of format version 4, whose last records are only in their journals. */
-const withJournal = [`${versions[3]}-killed`, '1c8325e-killed', 'bef9a4c-killed', '16b8613-killed'];
+/** The examples from format version 4 on, whose last records are only in their journals. */
+const withJournal = [...versions.slice(3), '1c8325e', 'bef9a4c', '16b8613'].map((commit) => `${commit}-killed`);
 
 test('every format version in the docs has its commit and its stored examples', () => {
   assert.ok(versions.length > 0);

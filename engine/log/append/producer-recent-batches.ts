@@ -12,7 +12,7 @@ import {
   batchLastOffset,
   batchProducerEpoch,
 } from '../../protocol/records/batch-view.ts';
-import { isBadSector, type LogDone, LogError } from '../common/log-error.ts';
+import { isBadSector, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
 import { retryIfSegmentGone } from '../lookup/retry-if-segment-gone.ts';
 import { scanFrom } from '../lookup/scan-from.ts';
 import { isSequenceAfter } from '../producers/producer-entry.ts';
@@ -59,6 +59,8 @@ class BatchSearch {
   /** The newest first. */
   readonly #found: KnownBatch[] = [];
   #scannedBytes = 0;
+  /** Why the search has had to skip batches, if it has. */
+  #damage: LogFailure | null = null;
 
   constructor(state: LogState, bytes: Uint8Array, at: number, gap: HistoryGap) {
     this.#state = state;
@@ -77,6 +79,9 @@ class BatchSearch {
     const restoredEnd = endsOfRestores(state).findLast((offset) => offset <= upTo) ?? 0;
     let length = firstRangeLength;
     const finish = (): void => {
+      // The original may be among the skipped batches, so the producer must retry instead of failing as out of order.
+      const isFound = this.#found.some((batch) => firstSequenceOf(batch) === this.#retriedSequence);
+      if (this.#damage !== null && !isFound) return void done(this.#damage, false);
       table.addEarlierBatches(this.#producerId, this.#gap, this.#found, !this.#hasReachedRetry);
       done(null, this.#isAtLimit);
     };
@@ -138,8 +143,10 @@ class BatchSearch {
       if (error === null) return done(null, batches);
       const isDamage = isBadSector(error) || (error instanceof LogError && error.reason === 'corrupt');
       // The search goes on without the damaged batches, or the producer could not write until they are repaired.
-      if (isDamage) state.reportDamage(segment.baseOffset, error);
-      return done(isDamage ? null : error, batches);
+      if (!isDamage) return done(error, batches);
+      this.#damage = error;
+      state.reportDamage(segment.baseOffset, error);
+      return done(null, batches);
     });
   }
 }

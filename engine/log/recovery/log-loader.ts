@@ -130,8 +130,10 @@ export class LogLoader {
     const { cleanShutdown, recoveryPoint, highWatermark, hasNoGaps } = this.#options;
     const layout = this.#layout;
     const { logStartOffset, cleanedOffset } = offsets;
-    // Without a manifest, the recovery point still records that no cleaner has passed it, unless the topic is compacted.
-    const isRecent = !cleanShutdown && recoveryPoint > 0 && !config.cleanupCompact;
+    // Without a manifest, the checkpoints still record what no cleaner has passed. Apache Kafka's followers leave gaps
+    // in compacted topics even there, so those count only if a power failure explains them and others can fill them.
+    const mayHaveOtherGaps = config.cleanupCompact && !(this.#options.isAfterSystemCrash && this.#hasOtherReplicas);
+    const isRecent = !cleanShutdown && recoveryPoint > 0 && !mayHaveOtherGaps;
     const contiguousOffset = isRecent ? Math.max(recoveryPoint, cleanedOffset) : lostLayout.contiguousOffset;
     const recorded =
       typeof layout === 'string' ? { ...lostLayout, contiguousOffset: hasNoGaps ? 0 : contiguousOffset } : layout;

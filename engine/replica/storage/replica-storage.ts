@@ -15,7 +15,6 @@ import { flushAndClose, logFailed } from './close-log.ts';
 import type { DamagedLogs } from './damaged-logs.ts';
 import { PartitionLogOpener } from './partition-log-opener.ts';
 import type { ReplicaTable, ReplicaTableOptions } from './replica-table.ts';
-import { endAtUnflushedGap } from './unflushed-gap.ts';
 
 export interface ReplicaStorageOptions extends ReplicaTableOptions {
   readonly moves: LogMoves;
@@ -133,27 +132,13 @@ export class ReplicaStorage {
         else this.options.moves.resume(partition, isClosedHere, release);
       });
     };
-    const mayHaveGap = directory.crash === 'system' && !wasClosedCleanly && isFirstOpen && !isNew;
-    const recovered: LogDone<PartitionLog> = (error, log) => {
-      if (error !== null || !mayHaveGap || !this.mayCloseGap(partition, log)) return opened(error, log);
-      return void endAtUnflushedGap(log, runtime.recoveryPoint(row)).then(
-        () => opened(null, log),
-        (failure) => log.close(() => opened(failure, log)),
-      );
-    };
     this.replicas.summaries.invalidate(row, (error) => {
       if (error !== null) this.onOpenFailed(directory, partition, isNew, error);
       // The row may belong to another topic by now.
       else if (partition.published.isForgotten) partition.opened(undefined, errorCode.UNKNOWN_TOPIC_OR_PARTITION);
-      else return this.opener.open(directory, partition, isNew, { wasClosedCleanly, isFirstOpen, summary }, recovered);
+      else return this.opener.open(directory, partition, isNew, { wasClosedCleanly, isFirstOpen, summary }, opened);
       return release();
     });
-  }
-
-  /** Recovery has already ended any other log at its gap, and a sole replica has no one to copy from. */
-  private mayCloseGap({ identity, published }: Partition, log: PartitionLog): boolean {
-    const { partitions } = this.options.metadata;
-    return log.cleaner.mayBeCompacted && !published.isForgotten && partitions.replicaCount(identity.row) > 1;
   }
 
   private onOpenFailed(directory: LogDirectory, partition: Partition, isNew: boolean, error: Error): void {

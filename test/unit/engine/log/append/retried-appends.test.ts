@@ -87,6 +87,16 @@ test('the search for a retried batch passes a corrupt segment, and reports it', 
   assert.match(JSON.stringify(fixture.logger.lines), /a part of a log cannot be read/);
 });
 
+test('a retry whose original is corrupt fails without a verdict, and finds it after the repair', async () => {
+  const { log, disk } = await reopenedAfter([batchOf(0), { ...batchOf(1), valueBytes: 400 }, batchOf(2)]);
+  const file = disk.file(`topic-0/${offsetFileName(1, '.log')}`);
+  const intact = disk.contents()[file.path].slice(0, 40);
+  await completed((done) => disk.write(file, 0, [new Uint8Array(40)], done));
+  await assert.rejects(retry(log, batchOf(1)), { reason: 'corrupt' });
+  await completed((done) => disk.write(file, 0, [intact], done));
+  assert.equal(await retry(log, batchOf(1)), 1);
+});
+
 test('a search adds nothing to the state of a log that was truncated meanwhile', async (t) => {
   const { log, disk } = await reopenedAfter([batchOf(0), batchOf(1), batchOf(2)], {});
   const read = disk.read.bind(disk);

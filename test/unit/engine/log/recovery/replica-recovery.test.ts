@@ -49,10 +49,17 @@ test('a log goes on after a flushed segment that lacks records, even beyond the 
   }
 });
 
-test("another broker's log ends at a gap only beyond its recovery point, and if it is not compacted", async () => {
+test("another broker's log ends at a gap only beyond its recovery point, and if compaction does not explain it", async () => {
   const files = withManifest(shortened(await storedLog(), 4, 2), null);
   assert.deepEqual(await endsOf(files, crashed), { end: 6, expected: 8 });
-  for (const options of [compacted, { ...crashed, recoveryPoint: 0 }, { ...crashed, cleanedOffset: 8 }])
+  const afterPowerFailure = { ...compacted, isAfterSystemCrash: true };
+  assert.deepEqual(await endsOf(files, afterPowerFailure), { end: 6, expected: 8 });
+  for (const options of [
+    compacted,
+    { ...afterPowerFailure, replicaCount: 1 },
+    { ...crashed, recoveryPoint: 0 },
+    { ...crashed, cleanedOffset: 8 },
+  ])
     assert.deepEqual(await endsOf(files, options), { end: 10, expected: undefined });
   const emptied = { ...files, [pathOf(8)]: new Uint8Array(0) };
   assert.equal((await endsOf(emptied, compacted)).end, 6, 'an empty segment after a gap is removed');
@@ -120,7 +127,10 @@ test('a bad sector among the last batches starts a repair when a retry needs the
     };
   const { log, suspected } = await openStored(files, {}, { fault: failing('EIO') });
   const retried = testBatch({ producerId: 1n, producerEpoch: 0, baseSequence: 8 });
-  await promised((done) => log.recallBatches(retried, 0, done));
+  await assert.rejects(
+    promised((done) => log.recallBatches(retried, 0, done)),
+    { code: 'EIO' },
+  );
   assert.deepEqual([log.logEndOffset, log.producers.size, suspected], [10, 1, [8]]);
   hasReadSnapshot = false;
   const other = await openStored(files, {}, { fault: failing('EMFILE') });

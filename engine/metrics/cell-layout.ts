@@ -140,7 +140,7 @@ export const scalarCell = Object.fromEntries(scalars.map((name, index) => [name,
 >;
 
 /** How many APIs (by key), versions and error codes are counted individually; higher numbers are not counted. */
-export const countedApis = 116;
+export const countedApis = 117;
 /**
  * Fetch is also counted separately for consumers and followers, as in Apache Kafka. These counters use unassigned API
  * keys.

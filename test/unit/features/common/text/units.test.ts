@@ -49,7 +49,7 @@ test('every duration flag accepts every unit, and a bare number has the unit of 
       assert.equal(parse(text), parse('90s'), `${flags} ${text}`);
     }
     const unit = /<(ms|time)>/.test(flags) ? 'ms' : flags.includes('<minutes>') ? 'm' : 's';
-    if (long === '--keep-within' || long === '--retention')
+    if (long === '--keep-within' || long === '--retention' || flags === '--older-than <duration>')
       assert.throws(() => parse('7'), /needs a unit, as in 7h or 7d/);
     else assert.equal(parse('300'), parse(`300${unit}`), flags);
   }

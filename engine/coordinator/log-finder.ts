@@ -111,7 +111,11 @@ export class LogFinder {
     // Any new number outdates the manifests of the directory's logs, which Apache Kafka does not keep up to date.
     const drawn = generation ?? Number.parseInt(this.options.randomHex().slice(-7), 16) + 1;
     new Int32Array(directory.logsWord)[directoryWord.generation] = drawn;
-    this.hasStaleLines ||= generation === null;
+    if (generation === null) {
+      this.hasStaleLines = true;
+      const message = 'another program has written an offset checkpoint, so the segments of each log are recorded anew';
+      this.options.logger.info({ directory: directory.path }, message);
+    }
     const logs = new Set<string>();
     const strays: string[] = [];
     // A replica may be assigned back meanwhile, and its new log must not be expected to have the records of a stray one.

@@ -6,7 +6,7 @@ import { isDurable } from '../../base/log-config.ts';
 import { writeActiveIndexes } from '../append/active-indexes.ts';
 import { newSegment } from '../append/roll.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
-import { type Finished, isBadSector } from '../common/log-error.ts';
+import { type Finished, isBadSector, LogError } from '../common/log-error.ts';
 import { LeaderEpochs } from '../epochs/leader-epochs.ts';
 import { classifyFiles, type DirectoryFiles, removeLeftovers } from '../files/directory-files.ts';
 import {
@@ -21,12 +21,12 @@ import {
 import { transactionIndexEntryBytes } from '../indexes/transaction-index.ts';
 import { missingRecords } from '../lookup/gaps.ts';
 import { loadCreationTime } from '../lookup/segment-age.ts';
-import { allUncleanEpochs } from '../manifest/manifest.ts';
+import { allUncleanEpochs, type SegmentLayout } from '../manifest/manifest.ts';
 import { type RequiredRecords, verdictOf } from '../manifest/verdict.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import { loadCompactionCheckpoint } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
-import { type FoundLayout, loadManifest, lostLayout } from './manifest-loader.ts';
+import { type FoundLayout, loadManifest, lostLayout, noLayout } from './manifest-loader.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
 import { findEnd, type RecoveryOptions, rebuildEpochs, recoverSegments, removeDurably } from './recovery.ts';
 import { SegmentCheck } from './segment-check.ts';
@@ -54,7 +54,7 @@ export class LogLoader {
   readonly #options: LoadOptions;
   readonly #hasOtherReplicas: boolean;
   #files: DirectoryFiles = classifyFiles([]);
-  #layout: FoundLayout = 'none';
+  #layout: FoundLayout = noLayout;
   #required!: RequiredRecords;
   #check!: SegmentCheck;
   #epochsAreLost = false;
@@ -97,9 +97,9 @@ export class LogLoader {
     const { names, segments } = this.#files;
     delayFile.adopt(names.has(delayFileName));
     journalId.adopt(names.has(journalIdFileName) ? 'stale' : 'absent');
-    loadManifest(this.#state, names, this.#options.wasOpen === true, (error, layout) => {
+    loadManifest(this.#state, this.#files, this.#options.wasOpen === true, (error, layout) => {
       // The quorum has already compared the metadata log with its records, and nothing repairs that log in place.
-      this.#layout = this.#state.startsAtSnapshot ? 'none' : layout;
+      this.#layout = this.#state.startsAtSnapshot ? noLayout : layout;
       if (error !== null) return done(error);
       // A lost manifest may have had any doubt, and a returning replica would truncate the only copy of committed records.
       if (layout === 'lost' && segments.length > 0 && this.#hasOtherReplicas) {
@@ -127,26 +127,41 @@ export class LogLoader {
 
   #requirements(): RequiredRecords {
     const { config, manifest, offsets, segments } = this.#state;
-    const { cleanShutdown, recoveryPoint, highWatermark, hasNoGaps } = this.#options;
-    const layout = this.#layout;
-    const { logStartOffset, cleanedOffset } = offsets;
-    // Without a manifest, the checkpoints still record what no cleaner has passed. Apache Kafka's followers leave gaps
-    // in compacted topics even there, so those count only if a power failure explains them and others can fill them.
-    const mayHaveOtherGaps = config.cleanupCompact && !(this.#options.isAfterSystemCrash && this.#hasOtherReplicas);
-    const isRecent = !cleanShutdown && recoveryPoint > 0 && !mayHaveOtherGaps;
-    const contiguousOffset = isRecent ? Math.max(recoveryPoint, cleanedOffset) : lostLayout.contiguousOffset;
-    const recorded =
-      typeof layout === 'string' ? { ...lostLayout, contiguousOffset: hasNoGaps ? 0 : contiguousOffset } : layout;
+    const found = this.#layout;
+    const isRecorded = found !== 'lost' && 'segments' in found;
+    const layout = isRecorded ? found : this.#layoutFrom(found === 'lost' ? noLayout : found);
     // Nobody else knows where a sole replica starts, and a tiered log deletes local segments without raising its start.
-    const mayAsk = layout !== 'none' && this.#hasOtherReplicas && !config.isTiered && !config.deletesTierOnDisable;
+    const mayAsk = this.#hasOtherReplicas && !config.isTiered && !config.deletesTierOnDisable;
+    const isStartUnknown = mayAsk && (isRecorded || found === 'lost');
     return {
-      ...recorded,
-      startOffset: recorded.startOffset ?? (mayAsk ? null : (segments[0]?.baseOffset ?? 0)),
-      logStartOffset,
-      cleanedOffset,
-      endOffset: Math.max(manifest.recordedOffset, manifest.isTruncating ? 0 : highWatermark),
-      isEndExact: cleanShutdown && typeof layout !== 'string' && !manifest.isTruncating,
+      ...layout,
+      startOffset: layout.startOffset ?? (isStartUnknown ? null : (segments[0]?.baseOffset ?? 0)),
+      logStartOffset: offsets.logStartOffset,
+      cleanedOffset: offsets.cleanedOffset,
+      endOffset: Math.max(manifest.recordedOffset, manifest.isTruncating ? 0 : this.#options.highWatermark),
+      isEndExact: this.#options.cleanShutdown && isRecorded && !manifest.isTruncating,
     };
+  }
+
+  /** Without a layout, the checkpoints still record what no cleaner has passed. */
+  #layoutFrom({ losses, wasNeverCompacted }: typeof noLayout): SegmentLayout {
+    const { config, offsets, segments } = this.#state;
+    const { cleanShutdown, recoveryPoint, hasNoGaps, isAfterSystemCrash } = this.#options;
+    // Apache Kafka's followers leave gaps in compacted topics, so those count only if a power failure explains them and
+    // other replicas can fill them.
+    const mayHaveOtherGaps = config.cleanupCompact && !(isAfterSystemCrash && this.#hasOtherReplicas);
+    const firstOffset = segments[0]?.baseOffset ?? 0;
+    let { contiguousOffset } = lostLayout;
+    if (hasNoGaps) contiguousOffset = 0;
+    else if (wasNeverCompacted && !config.cleanupCompact)
+      contiguousOffset = Math.max(firstOffset, offsets.cleanedOffset);
+    else if (!cleanShutdown && recoveryPoint > 0 && !mayHaveOtherGaps)
+      contiguousOffset = Math.max(recoveryPoint, offsets.cleanedOffset);
+    const flushedOffset = cleanShutdown ? contiguousOffset : Math.min(contiguousOffset, recoveryPoint);
+    const listed = losses.filter(
+      ({ baseOffset, endOffset }) => baseOffset >= firstOffset && endOffset <= flushedOffset,
+    );
+    return { startOffset: null, segments: listed, contiguousOffset };
   }
 
   #loadSegments(done: Finished): void {
@@ -167,8 +182,13 @@ export class LogLoader {
         flushedOffset: cleanShutdown ? Number.POSITIVE_INFINITY : flushedOffset,
         mayBeReplaced: isCompacted && wasOpen !== true,
         hasOtherReplicas: this.#hasOtherReplicas,
+        wasClosed: cleanShutdown,
       });
-      this.#check.run(next);
+      this.#check.run((error) => {
+        // Nothing repairs a future log, and it would replace the intact one.
+        const isUnusable = this.#options.hasNoGaps === true && this.#check.lackedOffset > 0;
+        next(error ?? (isUnusable ? new LogError('corrupt', `${state.directory} lacks records`) : null));
+      });
     };
     const removeOrphans = (next: Finished): void => {
       const isOfNoSegment = (name: string): boolean => {

@@ -1,26 +1,27 @@
 /** Reads `partition.metadata` when a log opens. */
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { type Finished, isUnusableFile, type LogDone, LogError } from '../common/log-error.ts';
+import type { DirectoryFiles } from '../files/directory-files.ts';
 import { partitionMetadataFileName } from '../files/file-names.ts';
 import { hasFlippedBit, parsePartitionMetadata, partitionMetadataMaxBytes } from '../files/partition-metadata.ts';
-import { emptyManifest, parseManifest, type SegmentLayout } from '../manifest/manifest.ts';
-import { migratedNames, readMigrated } from '../manifest/migration.ts';
+import { emptyManifest, parseManifest, type RecordedSegment, type SegmentLayout } from '../manifest/manifest.ts';
+import { isMarkedContiguous, migratedLosses, migratedNames, readMigrated } from '../manifest/migration.ts';
 import type { LogState } from '../state/log-state.ts';
 
-/**
- * What is recorded about a log's segments.
- * - none: another broker has written the log, or a crash has interrupted the removal of all its records.
- * - lost: the manifest is missing or corrupt.
- */
-export type FoundLayout = SegmentLayout | 'none' | 'lost';
+/** What is known without a layout: another broker has written the log, or a crash has interrupted its emptying. */
+interface NoLayout {
+  /** The segments that were known to lack records before. */
+  readonly losses: readonly RecordedSegment[];
+  readonly wasNeverCompacted: boolean;
+}
+
+export const noLayout: NoLayout = { losses: [], wasNeverCompacted: false };
+
+/** What is recorded about a log's segments. It is `lost` if the manifest is missing or corrupt. */
+export type FoundLayout = SegmentLayout | NoLayout | 'lost';
 
 /** `isKnown`: this process has had the log open, so a file that names another topic is corrupt. */
-export function loadManifest(
-  state: LogState,
-  names: ReadonlySet<string>,
-  isKnown: boolean,
-  done: LogDone<FoundLayout>,
-) {
+export function loadManifest(state: LogState, found: DirectoryFiles, isKnown: boolean, done: LogDone<FoundLayout>) {
   const { files, manifest, environment } = state;
   const { generation, createdMs } = manifest;
   const path = files.path(partitionMetadataFileName);
@@ -37,11 +38,15 @@ export function loadManifest(
     // Apache Kafka neither updates the manifest nor flushes what it acknowledges, but it does not resolve a doubt either.
     const isStale = generation !== 0 && stored?.generation !== generation;
     const stale = isStale && { layout: null, isTruncating: false, isDurable: false, isSettingAside: false };
-    const migrated = migratedNames(names);
+    const isVersion4 = generation === 0 && text?.length === 0;
+    const inherited = isVersion4
+      ? { losses: migratedLosses(found), wasNeverCompacted: isMarkedContiguous(bytes) }
+      : { ...noLayout, losses: stored?.layout?.segments.filter(({ sizeBytes }) => sizeBytes < 0) ?? [] };
+    const migrated = migratedNames(found.names);
     return readMigrated(files, migrated, (readError, doubts) => {
-      const found = { ...emptyManifest, createdMs, ...stored, ...stale, ...doubts, generation };
-      manifest.load(isLost ? { ...found, layout: lostLayout } : found, text);
-      const layout = isLost ? 'lost' : (found.layout ?? 'none');
+      const loaded = { ...emptyManifest, createdMs, ...stored, ...stale, ...doubts, generation };
+      manifest.load(isLost ? { ...loaded, layout: lostLayout } : loaded, text);
+      const layout = isLost ? 'lost' : (loaded.layout ?? inherited);
       if (readError !== null || migrated.length === 0) return done(readError, layout);
       const remove = (next: Finished) => eachInOrder(migrated, (name, each) => files.removeDurably(name, each), next);
       return inOrder([(next) => manifest.store(next), remove], (failure) => done(failure, layout));

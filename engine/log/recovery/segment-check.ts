@@ -16,6 +16,8 @@ export interface SegmentCheckOptions {
   /** Compaction may have replaced a segment by one of the same size, so that every end must be read. */
   readonly mayBeReplaced: boolean;
   readonly hasOtherReplicas: boolean;
+  /** The log was closed cleanly, so no deletion was interrupted. */
+  readonly wasClosed: boolean;
 }
 
 export class SegmentCheck {
@@ -130,7 +132,8 @@ export class SegmentCheck {
    */
   #remove(files: 'before' | 'next', at: number, done: Finished): void {
     const state = this.#state;
-    const isRetention = files === 'before' && state.segments[at].baseOffset <= this.#required.startOffset!;
+    const isRetention =
+      files === 'before' && !this.#options.wasClosed && state.segments[at].baseOffset <= this.#required.startOffset!;
     const removed = files === 'before' ? state.replaceSegments(0, at) : state.replaceSegments(at, 1);
     removeDurably(state, removed, done, isRetention ? null : this.#stray);
   }

@@ -108,14 +108,14 @@ function deleteFirst(state: LogState, nowMs: number, done: LogDone<number>) {
   for (const segment of deletable) segment.markGone();
   if (!isUploadEnabled(state.config)) advanceLogStart(state, state.segments[0].baseOffset);
   if (state.violation() !== null) return done(state.failure, 0);
-  // The new start is recorded first, or the segments would seem lost after a crash. If that fails, the disk may be full,
-  // so they are deleted all the same.
-  return state.manifest.store((storeError) =>
+  const remove = (isRecorded: boolean): void =>
     deleteSegments(state, deletable, (error) => {
-      if (storeError !== null) state.manifest.storeLater();
+      if (!isRecorded) state.manifest.storeLater();
       done(error, count);
-    }),
-  );
+    });
+  // The new start is recorded first, or the segments would seem lost after a crash. On a full disk, that write could wait
+  // for the space that only their deletion frees.
+  return state.disk.health?.isFull === true ? remove(false) : state.manifest.store((error) => remove(error === null));
 }
 
 /** Why a deletable segment is deleted. */

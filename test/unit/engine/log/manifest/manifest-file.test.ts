@@ -167,18 +167,19 @@ test('a replica whose log directory has lost the record of its end compares itse
   assert.equal(log.evidence.expectedEnd?.loss, 'suspected');
 });
 
-test('segments that retention had deleted are deleted again, unless the log lacks those after them', async () => {
+test('segments that retention had deleted are set aside, unless a crash explains them', async () => {
   const files = await storedLog(14);
   const offsets = { highWatermark: 14, recoveryPoint: 13 };
   const { log, disk } = await openStored(files, { ...offsets, config: { retentionBytes: 6 * batchBytes } });
   assert.equal(await promised((done) => log.retention.apply(0, done)), 2);
   const copied = { ...withoutSegment(files, 4), [path]: disk.contents()[path] };
-  const straysOf = async (left: Files) => {
-    const opened = await openStored(left, offsets);
+  const straysOf = async (left: Files, cleanShutdown = false) => {
+    const opened = await openStored(left, { ...offsets, cleanShutdown });
     const names = Object.keys(opened.disk.contents()).filter((name) => /-stray\/.*\.log$/.test(name));
     return [opened.log.logStartOffset, names.length, pathOf(0) in opened.disk.contents()];
   };
   assert.deepEqual(await straysOf(copied), [8, 0, false]);
+  assert.deepEqual(await straysOf(copied, true), [8, 1, false]);
   assert.deepEqual(await straysOf(withoutSegment(copied, 8)), [8, 1, false]);
 });
 
@@ -190,6 +191,33 @@ test('retention frees a disk that has no room for the manifest, which is written
   disk = opened.disk;
   assert.equal(await promised((done) => opened.log.retention.apply(0, done)), 1);
   assert.equal(manifestIn(disk.contents())!.layout!.startOffset, 4);
+});
+
+test('on a full disk, retention does not wait for the manifest', async () => {
+  let isHolding = false;
+  const defer: SimulatedDiskOptions['defer'] = (operation, run) => (isHolding && operation.path === path) || run();
+  const health = { isFull: true } as never;
+  const { log, disk } = await openStored(
+    await storedLog(),
+    { config: { retentionBytes: 6 * batchBytes } },
+    { defer, health },
+  );
+  isHolding = true;
+  assert.equal(await promised((done) => log.retention.apply(0, done)), 1);
+  assert.equal(pathOf(0) in disk.contents(), false);
+});
+
+test('a known loss outlasts the generation of its manifest', async () => {
+  const { disk } = await openStored(withoutSegment(await storedLog(), 4));
+  const { log } = await openStored(disk.contents(), { generation: 7 });
+  await assert.rejects(readFrom(log, 4), { reason: 'corrupt' });
+});
+
+test('a future log that lacks a flushed segment does not open, so that it is copied again', async () => {
+  for (const cleanShutdown of [true, false])
+    await assert.rejects(openStored(withoutSegment(await storedLog(), 4), { hasNoGaps: true, cleanShutdown }), {
+      reason: 'corrupt',
+    });
 });
 
 test('the checkpoints count again once a truncation is confirmed', async () => {
@@ -236,7 +264,7 @@ test('a transaction index that has lost entries is noticed when the log opens, a
   // The active segment is recovered instead.
   for (const [baseOffset, expected] of [
     [0, [1, 'corrupt']],
-    [4, [1, 4]],
+    [4, [0, 4]],
   ] as const) {
     const index = pathOf(baseOffset, '.txnindex');
     for (const left of [without(files, index), { ...files, [index]: files[index].subarray(0, 34) }])

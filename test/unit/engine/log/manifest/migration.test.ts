@@ -5,10 +5,10 @@ import { allUncleanEpochs } from '#engine/log/manifest/manifest.ts';
 import { checksum } from '#native/checksum.ts';
 import { manifestIn, withManifest } from '../../../../support/samples/manifests.ts';
 import { SeededRandom } from '../../../../support/samples/seeded-random.ts';
-import { logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
+import { logFixture, openTestLog, type TestLogOptions } from '../../../../support/worlds/log-fixture.ts';
 import { crashStates, RecordingDisk } from '../../../../support/worlds/recording-disk.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
-import { type Files, openStored, storedLog } from '../stored-log.ts';
+import { type Files, openStored, pathOf, storedLog, without } from '../stored-log.ts';
 
 const strayId = 'a'.repeat(32);
 const doubts = {
@@ -54,6 +54,26 @@ test('the doubts of a log move into its manifest, and no power failure loses one
       Object.keys(doubts).filter((name) => `topic-0/${name}` in disk.contents()),
       [],
     );
+  }
+});
+
+test('a segment that version 4 has found missing, or would find, stays missing', async () => {
+  const marked = without(await version4({}), pathOf(4));
+  const unindexed = (files: Files) => without(files, pathOf(4, '.index'), pathOf(4, '.timeindex'));
+  const unmarked = withManifest(marked, null);
+  const compacted = { config: { cleanupCompact: true } };
+  const cases: [Files, TestLogOptions, number[]][] = [
+    [unindexed(marked), {}, [4]],
+    [unmarked, compacted, [4]],
+    [unindexed(unmarked), {}, []],
+    [unindexed(marked), compacted, []],
+    [{ ...unmarked, [pathOf(4, '.log.deleted')]: new Uint8Array(0) }, compacted, []],
+    [marked, { generation: 7 }, []],
+  ];
+  for (const [at, [files, choices, expected]] of cases.entries()) {
+    const first = await openStored(files, choices);
+    const second = await openStored(first.disk.contents(), choices);
+    assert.deepEqual([first.suspected, second.suspected], [expected, expected], `case ${at}`);
   }
 });
 

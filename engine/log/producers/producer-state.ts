@@ -76,7 +76,7 @@ export class ProducerState {
   readonly #unreplicated: EndedTransaction[] = [];
   /** The state covers everything below this offset. */
   mapEndOffset = 0;
-  /** The end of the last segment whose batches the replay could not all read; 0 if it has read every batch. */
+  /** The offset after the last batch that the replay could not read; 0 if it has read every batch. */
   skippedEndOffset = 0;
   /** Set by `check` when it returns `duplicate`: the response that the original batch got. */
   duplicateBaseOffset = noOffset;

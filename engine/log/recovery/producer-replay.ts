@@ -99,16 +99,19 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
   const ended = warnIfBroken(state, segment, 'producers', (error) =>
     error === null ? recordAborted(state, segment, found, done) : done(error),
   );
-  let isSuspect = false;
+  // The offsets of a batch that fails its CRC may be wrong, so only the next batch tells where it ends.
+  let skippedEndOffset = 0;
+  let isLastCorrupt = false;
   let nextOffset = Math.max(from, segment.baseOffset);
   scanBatches(
     state.disk,
     { ...request, wantsRecords: true },
     (bytes, at, length, _position, isWhole) => {
       if (batchLastOffset(bytes, at) < from) return true;
+      if (isLastCorrupt) skippedEndOffset = batchBaseOffset(bytes, at);
       // A corrupt header can name a producer that never wrote here. Larger batches are not verified, because a
       // truncation would then have to read their whole segment.
-      isSuspect ||= isWhole && !isIntactBatch(bytes, at, at + length, state.environment.checksum);
+      isLastCorrupt = isWhole && !isIntactBatch(bytes, at, at + length, state.environment.checksum);
       nextOffset = batchLastOffset(bytes, at) + 1;
       if (restoreEnds.includes(batchBaseOffset(bytes, at))) forgetRestored(state);
       const aborted = state.producers.apply(bytes, at);
@@ -117,9 +120,10 @@ function replaySegment(state: LogState, segment: Segment, from: number, done: Fi
       return true;
     },
     (error, endBytes, outcome) => {
-      if (isSuspect) state.suspect(segment.baseOffset);
-      if (isSuspect || outcome !== 'end' || missingRecords(state, segment, nextOffset) !== null)
-        state.producers.skipUntil(endOffsetOf(state, segment));
+      if (isLastCorrupt || skippedEndOffset > 0) state.suspect(segment.baseOffset);
+      if (isLastCorrupt || outcome !== 'end' || missingRecords(state, segment, nextOffset) !== null)
+        skippedEndOffset = endOffsetOf(state, segment);
+      if (skippedEndOffset > 0) state.producers.skipUntil(skippedEndOffset);
       ended(error, endBytes, outcome);
     },
   );

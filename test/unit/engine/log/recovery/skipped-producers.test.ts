@@ -111,3 +111,18 @@ test('a log keeps its producers if restoring them fails', async () => {
   await assert.rejects(log.repair.restoreProducers(), { code: 'EMFILE' });
   assert.deepEqual([log.producers.hasSkippedBatches, log.producers.size], [true, 7]);
 });
+
+test('only the batches up to the last one that fails its CRC count as skipped', async () => {
+  const intact = await intactFiles();
+  const skippedEndWith = async (...offsets: number[]) => {
+    const bytes = Uint8Array.from(intact[pathOf(4)]);
+    for (const offset of offsets) bytes[(offset - 3) * batchBytes - 1] ^= 1;
+    return (await openStored({ ...intact, [pathOf(4)]: bytes })).log.producers.skippedEndOffset;
+  };
+  assert.deepEqual([await skippedEndWith(5), await skippedEndWith(4, 6), await skippedEndWith(4, 7)], [6, 7, 8]);
+
+  // The length of batch 5 now includes batch 6, which its offsets do not show.
+  const merged = Buffer.from(intact[pathOf(4)]);
+  merged.writeInt32BE(merged.readInt32BE(batchBytes + 8) + batchBytes, batchBytes + 8);
+  assert.equal((await openStored({ ...intact, [pathOf(4)]: merged })).log.producers.skippedEndOffset, 7);
+});

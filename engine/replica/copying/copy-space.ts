@@ -78,7 +78,7 @@ export class CopyReservation {
     return writtenBytes === null ? null : Math.max(1, this.sizeBytes - writtenBytes);
   }
 
-  /** Replaces what was reserved before. Nothing fits while the free space cannot be measured. */
+  /** Replaces what was reserved before. Nothing fits while measuring the free space fails. */
   reserve(sizeBytes: number, done: (verdict: SpaceVerdict) => void): void {
     const { host, disk } = this;
     const { volumeSpace } = host;
@@ -91,7 +91,8 @@ export class CopyReservation {
     const owedBytes = this.track(() => 0) + (disk.health?.owedBytesExcept(host.shard) ?? 0);
     const neededBytes = owedBytes * (1 + spareShare) + (disk.health?.reserveBytes ?? 0);
     const decide: Parameters<typeof volumeSpace>[1] = (space) => {
-      if (space !== undefined && space.usableBytes >= neededBytes) return done('reserved');
+      // Some FUSE file systems always report a size of 0, so a copy would wait there for ever.
+      if (space !== undefined && (space.totalBytes === 0 || space.usableBytes >= neededBytes)) return done('reserved');
       // A copy that waits writes nothing. If it counted, two that must start over could wait for each other.
       this.release();
       return done(owedBytes > Math.max(1, sizeBytes) ? 'busy' : 'lacking');

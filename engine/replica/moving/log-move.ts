@@ -98,7 +98,7 @@ export class LogMove implements MovingLog {
     // Closing or removing the partition ends the move, too. An old copy, like the stray log of a power failure, is
     // checked and deleted only from the directory of its log.
     if (!partition.isOnline || partition.log.evidence.strays.length > 0) {
-      done('unreadable', 0);
+      this.stall(done);
       return;
     }
     if (future.failure !== null || !this.disk.isOnline()) {
@@ -233,7 +233,15 @@ export class LogMove implements MovingLog {
   private readFailed(error: Error, done: StepDone): void {
     const isGone = error instanceof LogError && error.reason === 'gone';
     if (!isGone && !this.isEnded) this.partition.readFailed(error);
-    done(isGone ? 'more' : 'unreadable', 0);
+    if (isGone) done('more', 0);
+    else this.stall(done);
+  }
+
+  /** The current log may stay unreadable for ever, and the move's reservation would then block other copies. */
+  private stall(done: StepDone): void {
+    this.reservation.release();
+    this.isReserved = false;
+    done('unreadable', 0);
   }
 
   private append(records: Uint8Array, nearBytes: number, done: StepDone): void {

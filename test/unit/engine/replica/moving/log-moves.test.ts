@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { moveLimits } from '#engine/base/partition-limits.ts';
 import { completed } from '#engine/base/promised.ts';
+import { LogError } from '#engine/log/common/log-error.ts';
 import {
   fileSuffix,
   futureDirectoryName,
@@ -261,4 +262,32 @@ test('a running move keeps other copies from the space that it has yet to write'
   assert.equal(await reserve(), 'busy');
   await moved();
   assert.equal(await reserve(), 'reserved');
+});
+
+test('a move whose source is unreadable leaves its space to other copies, and reserves it again later', async (t) => {
+  const { cluster, partition, target, send, begin, moved } = await start(slowly);
+  await send(20);
+  const { sizeBytes, reader } = partition().log;
+  cluster.usableBytes = 1.5 * sizeBytes;
+  const { disk } = cluster.nodes.get(1)!.shards[0].replicas.directories[target];
+  const other = new CopyReservation(partition().host, disk);
+  const fail = (...all: unknown[]) => (all.at(-1) as (error: Error) => void)(new LogError('corrupt', 'a bad batch'));
+  const locate = t.mock.method(reader, 'locate', fail);
+  await begin();
+  await cluster.until(() => locate.mock.callCount() > 0, 'the move fails to read');
+  assert.equal(await new Promise((done) => other.reserve(sizeBytes, done)), 'reserved');
+  locate.mock.restore();
+  await cluster.run(3 * moveLimits.retryMs, 50);
+  assert.notEqual(partition().logDirectory, target);
+  other.release();
+  await moved();
+});
+
+test('a log moves to a volume that reports no size', async () => {
+  const { partition, send, begin, moved } = await start();
+  await send(1);
+  const volumeSpace = (_: string, done: (space: object) => void) => done({ totalBytes: 0, usableBytes: 0 });
+  Object.assign(partition().host, { volumeSpace });
+  await begin();
+  await moved();
 });

@@ -16,6 +16,7 @@ import type { Init } from '../protocol/types.ts';
 import { isWritable } from '../protocol/utf8.ts';
 import type { OffsetCommitCall } from './batched-group.ts';
 import type { ClassicGroup } from './classic-group.ts';
+import type { GroupTopics } from './consumer/group-topics.ts';
 import type { GroupRecord, RecordedOffset } from './group-records.ts';
 import { hasRoomForGroup } from './join.ts';
 import { PartitionMap, type StoredOffset } from './offset-store.ts';
@@ -207,9 +208,16 @@ function offsetsOf(
     });
   }
   const known = isThere ? [...offsets.ofGroup(groupId)] : [];
-  return known.map(([name, partitions]) => {
-    return { name, partitions: [...partitions.keys()].map((partition) => tell(name, zeroUuid, partition)) };
+  return known.flatMap(([name, stored]) => {
+    const current = [...stored].filter(([, offset]) => !isOfEarlierTopic(offset, name, context.topics));
+    const partitions = current.map(([partition]) => tell(name, zeroUuid, partition));
+    return partitions.length === 0 ? [] : { name, partitions };
   });
+}
+
+/** Whether the topic of an offset is gone, and another one has its name. */
+export function isOfEarlierTopic({ topicId }: StoredOffset, name: string, topics: GroupTopics): boolean {
+  return topicId !== zeroUuid && topics.nameOf(topicId) === null && topics.find(name) !== null;
 }
 
 /** A deleted topic of the same name has left its offsets here if the coordinator has not seen the deletion. */

@@ -1,3 +1,4 @@
+import { isOfEarlierTopic } from '../../groups/offset-calls.ts';
 import type { TopicDirectory } from '../../metadata/columns/topic-directory.ts';
 import type { GroupMachines } from '../groups/group-machines.ts';
 import type { ShardShareState } from '../share/state/shard-share-state.ts';
@@ -14,14 +15,16 @@ export function* monitoredGroups(
 
 /** The groups that a shard coordinates, with their committed offsets. Share groups have none. */
 function* coordinatedGroups(machines: GroupMachines): Iterable<MonitoredGroup> {
-  for (const { groups, batched, offsets } of machines.loaded()) {
+  for (const { groups, batched, offsets, topics: current } of machines.loaded()) {
     const monitored = (group: string, members: number): MonitoredGroup => {
       const topics = [...offsets.ofGroup(group)];
       const count = topics.reduce((sum, [, partitions]) => sum + partitions.size, 0);
       const positions = () =>
         topics.flatMap(([topic, partitions]) =>
-          [...partitions].flatMap(([partition, { offset }]) =>
-            offset < 0 ? [] : [{ topic, partition, offset: Number(offset) }],
+          [...partitions].flatMap(([partition, stored]) =>
+            stored.offset < 0 || isOfEarlierTopic(stored, topic, current)
+              ? []
+              : [{ topic, partition, offset: Number(stored.offset) }],
           ),
         );
       return { group, isShare: false, members, count, positions };

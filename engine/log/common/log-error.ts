@@ -18,8 +18,12 @@ export class LogError extends ReasonedError<LogErrorReason> {
 
 /** A transaction index cannot be used. A verification of the whole log rebuilds it, so readers should try again. */
 export class TransactionIndexError extends LogError {
-  constructor(message: string) {
+  /** The offset of the segment to verify, or -1 for the whole log. */
+  readonly suspectOffset: number;
+
+  constructor(message: string, suspectOffset = -1) {
     super('corrupt', message);
+    this.suspectOffset = suspectOffset;
   }
 }
 

@@ -83,7 +83,7 @@ export interface CompactedSegment extends CleanedSegment {
 export type ReplaceVerdict = 'replaced' | 'gone' | 'stop';
 
 export interface CleaningReport {
-  /** `unreadable` means a bad sector, and `failed` another disk or thread error. For the rest, see CleaningError. */
+  /** `unreadable`: a bad sector or transaction index. `failed`: another disk or thread error. Also see CleaningError. */
   readonly status: 'cleaned' | 'stopped' | 'corrupt' | 'too-large' | 'unreadable' | 'failed';
   /** What went wrong. */
   readonly detail: string;

@@ -1,5 +1,5 @@
 import { type CleaningEffect, purgeLimit } from '../../protocol/compaction-state.ts';
-import { isBadSector, type LogDone, LogError, type LogFailure } from '../common/log-error.ts';
+import { isBadSector, type LogDone, LogError, type LogFailure, TransactionIndexError } from '../common/log-error.ts';
 import { collectAborted } from '../lookup/aborted-transactions.ts';
 import { requiredEndOffset } from '../lookup/gaps.ts';
 import type { AbortedTransaction } from '../producers/aborted-transaction.ts';
@@ -38,6 +38,8 @@ export function runCleaning(
 
 function statusOf(error: LogFailure): CleaningReport['status'] {
   if (!(error instanceof LogError)) return isBadSector(error) ? 'unreadable' : 'failed';
+  // A verification may confirm the index without a repair, and the log would then stay uncleanable.
+  if (error instanceof TransactionIndexError) return 'unreadable';
   return error.reason === 'corrupt' ? 'corrupt' : 'stopped';
 }
 

@@ -14,7 +14,10 @@ export function mayHaveAborts({ segments }: LogState): boolean {
 /** Null unless the segment's transaction index may lack entries. Its users would take aborted records for committed. */
 export function incompleteIndexError(segment: Segment): LogError | null {
   if (!segment.indexState.mayLackAborts) return null;
-  return new TransactionIndexError(`${segment.path(fileSuffix.transactionIndex)} may be incomplete`);
+  return new TransactionIndexError(
+    `${segment.path(fileSuffix.transactionIndex)} may be incomplete`,
+    segment.baseOffset,
+  );
 }
 
 /**

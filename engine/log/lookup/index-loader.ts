@@ -74,13 +74,14 @@ function loadTransactions(state: LogState, segment: Segment, loaded: SegmentInde
     const isSane = error === null && bytes.length % entryBytes === 0 && transactions.isSane(segment.baseOffset);
     // Apache Kafka and earlier releases leave an empty file after a truncation, so only the markers can tell.
     if (isSane && count >= Math.max(segment.indexState.abortCount, Number(segment.isFlushed))) return next(null);
-    // Only a verification of the whole log can rebuild the index.
-    if (!segment.indexState.mayLackAborts) state.suspect(-1);
     // Other readers can do without it. The active segment cannot, because new entries would follow the gap.
     if (segment !== state.activeSegment && (isSane || error?.code === 'ENOENT')) {
+      if (!segment.indexState.mayLackAborts) state.suspect(segment.baseOffset);
       segment.markAbortsIncomplete();
       return next(null);
     }
+    // Only a verification of the whole log can rebuild the index.
+    if (!segment.indexState.mayLackAborts) state.suspect(-1);
     const path = segment.path(fileSuffix.transactionIndex);
     return next(new TransactionIndexError(error?.message ?? `${path} is corrupt or incomplete`));
   });

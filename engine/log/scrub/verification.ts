@@ -67,6 +67,7 @@ export interface SegmentFindings {
   /** The correct entries of the transaction index, if its file is wrong. */
   readonly aborted: readonly AbortedTransaction[] | null;
   readonly hasTransactions: boolean;
+  readonly hasAbortMarkers: boolean;
   /** For the next segment. */
   readonly transactions: TransactionHistory | null;
 }

@@ -19,6 +19,7 @@ import {
 } from '../../protocol/records/old-batches.ts';
 import { isBadSector } from '../common/log-error.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
+import { readEndTransactionMarker } from '../producers/control-record.ts';
 import type { CorruptRange } from '../segments/corrupt-ranges.ts';
 import {
   blockBytes,
@@ -122,6 +123,7 @@ class SegmentScan {
   private wrongEpochCount = 0;
   private hasLegacyBatches = false;
   private hasTransactions = false;
+  private hasAbortMarkers = false;
 
   constructor(
     segment: ScrubbedSegment,
@@ -176,6 +178,7 @@ class SegmentScan {
       hasCorruptIndex: isWhole && !this.hasLegacyBatches && (this.indexes.isCorrupt || aborted !== null),
       aborted,
       hasTransactions: this.hasTransactions,
+      hasAbortMarkers: this.hasAbortMarkers,
       transactions: (isWhole && this.transactions?.history) || null,
     };
   }
@@ -301,6 +304,7 @@ class SegmentScan {
     if (this.wrongEpochCount === 1) this.addDispute(this.dispute('leaderEpoch', baseOffset, expected));
     if (!view.batchIsTransactional(bytes, at) || lastOffset < logStartOffset) return;
     this.hasTransactions = true;
+    this.hasAbortMarkers ||= view.batchIsControl(bytes, at) && readEndTransactionMarker(bytes, at)?.isAbort !== false;
     this.transactions?.add(bytes, at);
   }
 

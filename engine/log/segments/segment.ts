@@ -89,7 +89,7 @@ class LogSegment {
 
   /**
    * The transaction index is known or suspected to lack entries. Whatever needs them fails until it has been verified or
-   * rebuilt, which `state.suspect(-1)` starts, and so does the first reader that fails.
+   * rebuilt, which `state.suspect` starts, and so does the first reader that fails.
    */
   markAbortsIncomplete(): void {
     this.indexState.doubtAborts();

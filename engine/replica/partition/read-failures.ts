@@ -82,7 +82,7 @@ export class ReadFailures {
 
   /** Starts the repair after a failed read that the caller logs itself. */
   failed(error: Error, offset = -1): void {
-    if (error instanceof TransactionIndexError) this.suspect(-1);
+    if (error instanceof TransactionIndexError) this.suspect(error.suspectOffset);
     else if (!(error instanceof LogError) || error.reason === 'corrupt') this.suspect(offset);
   }
 

@@ -23,7 +23,9 @@ export interface LogRepairOptions extends RepairContext {
 /** Verifies and repairs the segments with these offsets, or all segments. Throws LogError and DiskError. */
 export function repairLog(options: LogRepairOptions, offsets: readonly number[] | null): Promise<RepairOutcome[]> {
   return options.log.hold(async () => {
-    const first = await repairSegments(options, offsets);
+    await confirmWithoutHistory(options);
+    const isDoubted = (offset: number) => options.log.segmentsFrom(offset, 1)[0]?.indexState.mayLackAborts;
+    const first = await repairSegments(options, offsets?.some(isDoubted) ? null : offsets);
     const hasNewProducers = await restoreProducers(options, first.outcomes);
     if (!first.hasNewTransactions && !hasNewProducers) return resignIfUncertain(options, first.outcomes);
     // Transaction indexes can be verified only from the start of the log. That also finds again what is unresolved.
@@ -32,6 +34,20 @@ export function repairLog(options: LogRepairOptions, offsets: readonly number[] 
     const resolved = first.outcomes.filter(({ state }) => state !== 'pending' && state !== 'lost');
     return resignIfUncertain(options, [...resolved, ...outcomes]);
   });
+}
+
+/**
+ * The transaction index of a segment without abort markers lacks nothing, whatever came before it. Its readers must not
+ * wait for the history of the earlier segments, which takes hours in a large log, and which a lost range interrupts.
+ */
+async function confirmWithoutHistory(options: LogRepairOptions): Promise<void> {
+  const { log, partition } = options;
+  for (const segment of log.segmentsFrom(0, Number.POSITIVE_INFINITY)) {
+    const isCurrent = () => log.isCurrent(segment) && partition.isOnline;
+    if (!segment.indexState.mayLackAborts || !segment.isFlushed || !isCurrent()) continue;
+    const found = await examine(options, log.describe(segment), null);
+    if (isHealthy(found) && !found.hasAbortMarkers && isCurrent()) await log.confirmAborts(segment);
+  }
 }
 
 interface RepairResult {

@@ -4,6 +4,8 @@ import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
 import type { AbortedTransaction } from '#engine/log/producers/aborted-transaction.ts';
+import type { LogRepair } from '#engine/log/scrub/log-repair.ts';
+import { cleanTestLog, jobsOver } from '../../../../support/worlds/cleaning-jobs.ts';
 import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../../../support/worlds/log-fixture.ts';
 import { ScrubbedCluster } from '../../../../support/worlds/scrubbed-cluster.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
@@ -63,7 +65,7 @@ test('a transaction index that is empty, or shorter than when it was last loaded
   segmentAt(log, 0).indexState.unload();
   await completed((done) => disk.replaceFile(path, shortened, done));
   await assert.rejects(abortsOf(log), isIncomplete);
-  assert.deepEqual([emptied.suspected, suspected], [[-1], [-1]]);
+  assert.deepEqual([emptied.suspected, suspected], [[-1], [0]]);
 
   await completed((done) => disk.replaceFile(path, files[path], done));
   await log.repair.confirmAborts(segmentAt(log, 0));
@@ -123,4 +125,41 @@ test('the manifest keeps the length of a transaction index that was loaded incom
   await completed((done) => log.flush(done));
   await completed((done) => log.close(done));
   await assert.rejects(abortsOf((await openStored({ ...disk.contents() })).log), isIncomplete);
+});
+
+for (const hasLostRange of [false, true]) {
+  const where = hasLostRange ? 'after a lost range' : 'without reading earlier segments';
+  test(`an empty transaction index of a segment without abort markers is confirmed ${where}`, async (t) => {
+    const world = await ScrubbedCluster.start({ nodes: 1 });
+    for (let count = 0; count < 20; count++) {
+      await world.write(['committed'], 1);
+      await world.end(1, 'commit');
+    }
+    await world.replicated();
+    const lost = world.batches(1)[1];
+    const { path: doubted, offset } = world.batches(1).find((batch) => batch.path === world.files(1)[2][0])!;
+    await world.restartWith(1, (stored) => {
+      stored[doubted.replace(/log$/, 'txnindex')] = new Uint8Array(0);
+      if (hasLostRange) stored[lost.path] = Uint8Array.from(stored[lost.path]).fill(0, lost.at, lost.at + lost.length);
+    });
+    const partition = await world.replica(1);
+    const described = t.mock.method(Object.getPrototypeOf(partition.log.repair) as LogRepair, 'describe');
+    const failure = await world.cluster.finish(abortsOf(partition.log, offset)).catch((error: Error) => error);
+    assert.ok(failure instanceof Error && isIncomplete.test(failure.message));
+    partition.readFailed(failure, offset);
+    if (hasLostRange) partition.host.suspectLog(partition.identity, -1);
+    await world.cluster.until(() => !segmentAt(partition.log, offset).indexState.mayLackAborts, 'it is confirmed');
+    assert.deepEqual(await world.cluster.finish(abortsOf(partition.log, offset)), []);
+    const verified = described.mock.calls.map(({ result }) => result!.baseOffset);
+    assert.deepEqual(new Set(hasLostRange ? verified.slice(0, 1) : verified), new Set([offset]));
+  });
+}
+
+test('a doubted transaction index postpones compaction, and does not make the log uncleanable', async () => {
+  const { log, disk } = await openStored(
+    { ...files, [pathOf(4, '.txnindex')]: new Uint8Array(0) },
+    { config: { cleanupCompact: true } },
+  );
+  const { status, detail } = await cleanTestLog(log, jobsOver(disk), 1e12);
+  assert.match(`${status} ${detail}`, /^unreadable .*may be incomplete/);
 });

@@ -149,7 +149,11 @@ export interface VolumeSpace {
   readonly usableBytes: number;
   /** Absent if the file system has no such limit. */
   readonly inodes?: { readonly total: number; readonly free: number };
+  /** Why the blocks that the file system has only preallocated are missing from `usableBytes`. */
+  readonly searchError?: unknown;
 }
+
+export const searchFailedMessage = 'preallocated blocks count as used, because the search for them has failed';
 
 export interface DirectoryEntry {
   readonly name: string;

@@ -1,7 +1,7 @@
 import { backoffDelayMs } from '../base/backoff.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import { type DirectoryHealth, directoryCondition, type InodeBudget, isUnwritable } from '../base/directory-health.ts';
-import type { VolumeSpace } from '../base/disk.ts';
+import { searchFailedMessage, type VolumeSpace } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
 import { watchCell } from '../base/operation-watch.ts';
 
@@ -69,6 +69,7 @@ export class DirectoryMonitor {
   /** Infinite while a measurement is in progress. */
   private measuresAtMs = Number.NEGATIVE_INFINITY;
   private hasWarnedOfSpace = false;
+  private hasSearchFailed = false;
   private isFull = false;
   /** The longest wait of an operation in flight, as a fraction of its timeout. */
   private overdueRatio = 0;
@@ -142,7 +143,9 @@ export class DirectoryMonitor {
         if (!this.isFull) measured(0, 0, false);
         return;
       }
-      const { totalBytes, usableBytes } = space;
+      const { totalBytes, usableBytes, searchError: err } = space;
+      if (err !== undefined && !this.hasSearchFailed) logger.warn({ err, directory }, searchFailedMessage);
+      this.hasSearchFailed = err !== undefined;
       const reserveBytes = configured < 0 ? defaultReserveBytes(totalBytes) : configured;
       const inodes = this.inodeBudget(space);
       const factor = health.isFull ? resumeFactor : 1;

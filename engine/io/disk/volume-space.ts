@@ -30,8 +30,12 @@ async function measure(path: string, wantedBytes: number): Promise<VolumeSpace> 
   const found = await statfs(path);
   const before = spaceIn(found);
   if (found.type !== xfsMagic || before.usableBytes >= wantedBytes) return before;
-  const preallocated = await preallocatedBytes(path);
+  // Without any measurement, the directory would lose its reserve just when it is nearly full.
+  const { bytes, ...failure } = await preallocatedBytes(path).then(
+    (bytes) => ({ bytes }),
+    (searchError: unknown) => ({ bytes: 0, searchError }),
+  );
   // Blocks that are preallocated or freed during the search would otherwise count twice.
   const after = spaceIn(await statfs(path));
-  return { ...after, usableBytes: Math.min(before.usableBytes, after.usableBytes) + preallocated };
+  return { ...after, ...failure, usableBytes: Math.min(before.usableBytes, after.usableBytes) + bytes };
 }

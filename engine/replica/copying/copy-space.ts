@@ -3,7 +3,7 @@
  * a move between log directories, and a repair. If each fitted by itself and all began at once, they could fill the disk
  * before any of them frees space, so they reserve their size and take turns, also across shards.
  */
-import type { Disk } from '../../base/disk.ts';
+import { type Disk, searchFailedMessage } from '../../base/disk.ts';
 import type { ReplicaHost } from '../common/host.ts';
 
 /** `busy`: it may fit once the running copies have ended. */
@@ -91,6 +91,8 @@ export class CopyReservation {
     const owedBytes = this.track(() => 0) + (disk.health?.owedBytesExcept(host.shard) ?? 0);
     const neededBytes = owedBytes * (1 + spareShare) + (disk.health?.reserveBytes ?? 0);
     const decide: Parameters<typeof volumeSpace>[1] = (space) => {
+      const err = space?.searchError;
+      if (err !== undefined) host.logger.warn({ err, directory: disk.root }, searchFailedMessage);
       // Some FUSE file systems always report a size of 0, so a copy would wait there for ever.
       if (space !== undefined && (space.totalBytes === 0 || space.usableBytes >= neededBytes)) return done('reserved');
       // A copy that waits writes nothing. If it counted, two that must start over could wait for each other.

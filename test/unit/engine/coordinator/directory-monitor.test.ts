@@ -155,3 +155,16 @@ test('slow measurements of the free space are followed by a pause', () => {
   clock.advance(10_500);
   assert.deepEqual(beganMs, [0, 3000, 6000, 9000]);
 });
+
+test('a failed search for preallocated blocks is logged once, and the reserve stays in force', () => {
+  const [clock, logger] = [new SteppedClock(), new MemoryLogger()];
+  const health = new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(1)));
+  const space = { totalBytes: tib, usableBytes: mib, searchError: new Error('EMFILE') };
+  const options = { path: '/d', health, clock, logger, reserveBytes: -1, timeoutMs: 5000 };
+  new DirectoryMonitor({ ...options, measure: (done) => done(space), changed() {} }).start();
+  clock.advance(5000);
+  assert.deepEqual(
+    [logger.lines.filter(({ message }) => /preallocated/.test(message)).length, health.isFull],
+    [1, true],
+  );
+});

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { xfsMagic } from '#engine/io/disk/preallocated-bytes.ts';
 import { spaceIn, volumeSpace } from '#engine/io/disk/volume-space.ts';
 
 type Space = Parameters<Parameters<typeof volumeSpace>[1]>[0];
@@ -25,4 +28,33 @@ test('blocks are counted in the fragment size, and inodes only if the file syste
 
 test('a missing path has no volume size', async () => {
   assert.equal(await spaceOf(join(tmpdir(), 'millrace-no-such-directory')), undefined);
+});
+
+/** An XFS volume with 100 free bytes and one segment, for which 512 more are preallocated. */
+function xfsVolume(t: TestContext) {
+  const volume = { path: `/${t.name}`, freeBytes: 100, blocks: 1, searchCount: 0, onSearch() {} };
+  t.mock.method(fs, 'statfs', async () => ({ type: xfsMagic, bsize: 1, blocks: 9999, bavail: volume.freeBytes }));
+  t.mock.method(fs, 'stat', async () => ({ blocks: volume.blocks, size: 0, blksize: 0 }));
+  t.mock.method(fs, 'readdir', async (path: string) => {
+    if (path !== volume.path) return ['0.log'];
+    volume.searchCount++;
+    volume.onSearch();
+    return [{ name: 't-0', isDirectory: () => true }];
+  });
+  syncBuiltinESMExports();
+  t.after(() => {
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+  });
+  return volume;
+}
+
+test('a failed search for preallocated blocks leaves the reported free space, and its error', async (t) => {
+  const volume = xfsVolume(t);
+  const error = Object.assign(new Error('too many open files'), { code: 'EMFILE' });
+  volume.onSearch = () => {
+    throw error;
+  };
+  const space = await new Promise((resolve) => volumeSpace(volume.path, resolve, 1000));
+  assert.deepEqual(space, { totalBytes: 9999, usableBytes: 100, searchError: error });
 });

@@ -4,6 +4,7 @@ import { DirectoryHealth } from '#engine/base/directory-health.ts';
 import type { VolumeSpace } from '#engine/base/disk.ts';
 import { reservationOf, trackNewCopy } from '#engine/replica/copying/old-copies.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
+import { MemoryLogger } from '../../../../support/worlds/memory-logger.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
 
 const page = 4096;
@@ -16,13 +17,14 @@ function logsWith(usablePages: number, shards = [0, 0, 0]) {
   const space = { usableBytes: usablePages * page } as VolumeSpace;
   const clock = new SteppedClock();
   const volumeSpace = (_: string, done: (space: VolumeSpace) => void) => done(space);
-  const hosts = [0, 1].map((shard) => ({ shard, clock, volumeSpace }));
+  const logger = new MemoryLogger();
+  const hosts = [0, 1].map((shard) => ({ shard, clock, logger, volumeSpace }));
   const disk = { root: '/data', health: new DirectoryHealth(new Int32Array(DirectoryHealth.wordsFor(2))) };
   const logs = shards.map(() => ({ sizeBytes: 100 * page, copies: { oldCopies: [] as { sizeBytes: number }[] } }));
   const partitions = logs.map(
     (log, at) => ({ host: hosts[shards[at]], disk, log, isOnline: true }) as unknown as Partition,
   );
-  return { logs, partitions, clock };
+  return { logs, partitions, clock, logger, space };
 }
 
 test('copies that do not fit together take turns, and one that has progressed needs less', async () => {
@@ -78,4 +80,11 @@ test('a copy needs room for its source, however large its own log is', async () 
   trackNewCopy(partitions[0]);
   assert.equal(await reserveCopy(partitions[1], 10 * page), 'reserved');
   assert.equal(await reserveCopy(partitions[2], 10 * page), 'busy');
+});
+
+test('a copy logs a failed search for preallocated blocks', async () => {
+  const { partitions, logger, space } = logsWith(100);
+  Object.assign(space, { searchError: new Error('EMFILE') });
+  assert.equal(await reserve(partitions[0]), 'lacking');
+  assert.match(logger.lines[0].message, /preallocated/);
 });

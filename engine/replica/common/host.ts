@@ -172,7 +172,12 @@ export interface ReplicaHost {
   mayVerify(bytes: number): boolean;
   /** Absent if free space cannot be measured. */
   readonly volumeSpace?:
-    | ((root: string, done: (space: VolumeSpace | undefined) => void, wantedBytes: number) => void)
+    | ((
+        root: string,
+        done: (space: VolumeSpace | undefined) => void,
+        wantedBytes: number,
+        isAllOrNothing: boolean,
+      ) => void)
     | undefined;
   /** Whether a log directory takes no new logs (cordoned.log.dirs). */
   isCordoned(root: string): boolean;

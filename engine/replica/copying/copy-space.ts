@@ -99,7 +99,7 @@ export class CopyReservation {
       this.release();
       return done(owedBytes > Math.max(1, sizeBytes) ? 'busy' : 'lacking');
     };
-    volumeSpace(disk.root, decide, neededBytes);
+    volumeSpace(disk.root, decide, neededBytes, true);
   }
 
   /** Logs why the copy waits, unless the last attempt had the same verdict. `lacking` tells the operator what to do. */

@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { systemClock } from '#engine/io/clock.ts';
 import { xfsMagic } from '#engine/io/disk/preallocated-bytes.ts';
 import { spaceIn, volumeSpace } from '#engine/io/disk/volume-space.ts';
 
@@ -11,6 +12,12 @@ type Space = Parameters<Parameters<typeof volumeSpace>[1]>[0];
 
 function spaceOf(path: string): Promise<Space> {
   return new Promise((resolve) => volumeSpace(path, resolve));
+}
+
+function usableFor(path: string, wantedBytes: number, isAllOrNothing: boolean): Promise<number | undefined> {
+  return new Promise((resolve) =>
+    volumeSpace(path, (space) => resolve(space?.usableBytes), wantedBytes, isAllOrNothing),
+  );
 }
 
 test("a volume's usable space does not exceed its size", async () => {
@@ -57,4 +64,28 @@ test('a failed search for preallocated blocks leaves the reported free space, an
   };
   const space = await new Promise((resolve) => volumeSpace(volume.path, resolve, 1000));
   assert.deepEqual(space, { totalBytes: 9999, usableBytes: 100, searchError: error });
+});
+
+test('copies that do not fit share one search, and the next waits in proportion to its duration', async (t) => {
+  const volume = xfsVolume(t);
+  let nowMs = 0;
+  t.mock.method(systemClock, 'monotonicMs', () => nowMs);
+  volume.onSearch = () => void (nowMs += 15_000);
+  const usable = () => usableFor(volume.path, 1000, true);
+  assert.deepEqual([await Promise.all([usable(), usable()]), volume.searchCount], [[612, 612], 1]);
+  nowMs += 299_000;
+  assert.deepEqual([await usable(), volume.searchCount], [100, 1]);
+  nowMs += 1000;
+  assert.deepEqual([await usable(), volume.searchCount], [612, 2]);
+  assert.equal(await usableFor(volume.path, 1000, false), 612, 'the monitor needs the amount, however small');
+});
+
+test('blocks that an earlier search has found are never counted as free', async (t) => {
+  const volume = xfsVolume(t);
+  let nowMs = 0;
+  t.mock.method(systemClock, 'monotonicMs', () => nowMs++);
+  assert.equal(await usableFor(volume.path, 1000, true), 612);
+  // XFS takes the blocks back.
+  Object.assign(volume, { freeBytes: 612, blocks: 0 });
+  assert.deepEqual([await usableFor(volume.path, 1000, true), volume.searchCount], [612, 2]);
 });

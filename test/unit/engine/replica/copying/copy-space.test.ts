@@ -88,3 +88,11 @@ test('a copy logs a failed search for preallocated blocks', async () => {
   assert.equal(await reserve(partitions[0]), 'lacking');
   assert.match(logger.lines[0].message, /preallocated/);
 });
+
+test('a copy asks only whether it fits, which spares a search for preallocated blocks', (t) => {
+  const [partition] = logsWith(100).partitions;
+  const volumeSpace = t.mock.fn();
+  Object.assign(partition.host, { volumeSpace });
+  reservationOf(partition).reserve(page, () => {});
+  assert.equal(volumeSpace.mock.calls[0].arguments[3], true);
+});

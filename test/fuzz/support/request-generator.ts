@@ -133,6 +133,7 @@ export class RequestGenerator {
     if (json.type === 'PromotionRequest') {
       return { mirror: this.#text('mirror'), fencesProducers: random.oneIn(2), quietMs: count(), topics };
     }
+    if (json.type === 'StrayLogQuery') return random.oneIn(2) ? {} : { page: { after: this.#text('topic') } };
     if (json.type !== 'AlterScrubRequest') throw new Error(`there is no generator for ${json.type}`);
     if (random.oneIn(2)) return { start: { topics: random.oneIn(2) ? null : topics, bytesPerSecond: count() } };
     return {

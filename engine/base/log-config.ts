@@ -1,5 +1,13 @@
-/** With `flush.messages=1`, no record is acknowledged or committed before it is on disk. */
-export function isDurable({ flushMessages }: LogConfig): boolean {
+/** The default of `millrace.write.caching`, for brokers and therefore for topics. */
+export const defaultWriteCaching = true;
+
+/** Whether records are on disk before they are committed. `flush.messages=1` implies that even with write caching. */
+export function isDurable(config: LogConfig): boolean {
+  return !config.writeCaching || flushesEveryAppend(config);
+}
+
+/** With `flush.messages=1`, every replica flushes each append before it acknowledges it, whatever the producer's acks. */
+export function flushesEveryAppend({ flushMessages }: LogConfig): boolean {
   return flushMessages <= 1;
 }
 
@@ -24,6 +32,8 @@ export interface LogConfig {
   readonly retentionBytes: number;
   /** file.delete.delay.ms */
   readonly fileDeleteDelayMs: number;
+  /** millrace.write.caching */
+  readonly writeCaching: boolean;
   /** flush.messages */
   readonly flushMessages: number;
   /** flush.ms */

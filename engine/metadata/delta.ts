@@ -82,7 +82,7 @@ export interface BrokerConfigs {
   readonly cluster: readonly ConfigPair[];
   /** Configs of this broker. */
   readonly broker: readonly ConfigPair[];
-  /** Some topic of the cluster sets `flush.messages=1`, which changes the default of the internal topics. */
+  /** Some topic of the cluster makes itself durable, which changes the default of the internal topics. */
   readonly hasDurableTopics?: boolean;
 }
 

@@ -31,6 +31,7 @@ const configRisks: readonly ConfigRisk[] = [
     isWeaker: leaves('false'),
     effect: 'an election can lose acknowledged records',
   },
+  { keys: ['millrace.write.caching'], isWeaker: leaves('false'), effect: unsynced },
   { keys: ['flush.messages', 'log.flush.interval.messages'], isWeaker: rises, effect: unsynced },
   { keys: ['flush.ms', 'log.flush.interval.ms'], isWeaker: rises, effect: unsynced },
   { keys: ['ssl.client.auth'], isWeaker: leaves('required'), effect: 'clients need no certificate' },

@@ -3,7 +3,7 @@ import type { TimestampMs } from '../../base/brands.ts';
 import { ByteRanges } from '../../base/byte-ranges.ts';
 import type { DiskError } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
-import { isDurable } from '../../base/log-config.ts';
+import { flushesEveryAppend, isDurable } from '../../base/log-config.ts';
 import {
   batchBaseOffset,
   batchCrc,
@@ -130,10 +130,8 @@ export class Appender {
 
   /** Whether `flush.messages` requires a flush before the callbacks are called. */
   #isFlushDue(): boolean {
-    const state = this.#state;
-    return (
-      state.offsets.logEndOffset - state.offsets.flushedOffset >= state.config.flushMessages && !isDurable(state.config)
-    );
+    const { offsets, config } = this.#state;
+    return offsets.logEndOffset - offsets.flushedOffset >= config.flushMessages && !flushesEveryAppend(config);
   }
 
   /**

@@ -10,6 +10,7 @@ export const defaultLogConfig: LogConfig = {
   retentionMs: 604800000,
   retentionBytes: -1,
   fileDeleteDelayMs: 60000,
+  writeCaching: true,
   flushMessages: Number.POSITIVE_INFINITY,
   flushMs: Number.POSITIVE_INFINITY,
   cleanupDelete: true,

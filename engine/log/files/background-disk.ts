@@ -1,5 +1,5 @@
 import type { Disk, DiskFile, Done } from '../../base/disk.ts';
-import type { LogConfig } from '../../base/log-config.ts';
+import { isDurable, type LogConfig } from '../../base/log-config.ts';
 import { DiskView } from './disk-view.ts';
 
 class BackgroundDisk extends DiskView {
@@ -29,9 +29,9 @@ class BackgroundDisk extends DiskView {
 }
 
 /**
- * The disk for a log's flushes and deletions that no request waits for. With `flush.messages` there are none, because the
- * flush of the next append would have to wait for them.
+ * The disk for a log's flushes and deletions that no request waits for. A log that is durable or has `flush.messages`
+ * has none, because the flush of the next append would have to wait for them.
  */
 export function backgroundDiskOf({ disk, config }: { readonly disk: Disk; readonly config: LogConfig }): Disk {
-  return config.flushMessages >= Number.MAX_SAFE_INTEGER ? new BackgroundDisk(disk) : disk;
+  return !isDurable(config) && config.flushMessages >= Number.MAX_SAFE_INTEGER ? new BackgroundDisk(disk) : disk;
 }

@@ -1,6 +1,6 @@
 /** DescribeConfigs: each key with its value, where the value comes from, and its synonyms (KIP-226). */
 import { brokerKeys, clientMetricsKeys, dynamicOnlyBrokerKeys, groupKeys, nodeKeys, topicKeys } from './definitions.ts';
-import { type EffectiveBrokerConfig, valueError } from './resolve.ts';
+import { type EffectiveBrokerConfig, isSetOnBroker, valueError } from './resolve.ts';
 import { brokerSynonyms, groupSynonym, topicSynonyms } from './synonyms.ts';
 import { topicValues } from './topic-config.ts';
 import { type ConfigKey, configTypeCode, isSensitive, valueToString } from './types.ts';
@@ -124,7 +124,8 @@ export function describeTopic(
   options: DescribeOptions,
 ): DescribedConfig[] {
   const values = topicValues(overrides, state.values);
-  const names = [...topicKeys.values()].filter((key) => !key.internal || overrides.has(key.name));
+  const isSet = (name: string) => overrides.has(name) || (topicSynonyms.has(name) && isSetOnBroker(state, name));
+  const names = [...topicKeys.values()].filter((key) => !key.internal || isSet(key.name));
   return select(new Set(names.map((key) => key.name)), options).map((name) => {
     const key = topicKeys.get(name) as ConfigKey;
     const value = valueToString(values.get(name), key.type);

@@ -28,6 +28,7 @@ const table: Readonly<Record<string, readonly (string | readonly [string, number
   'message.timestamp.after.max.ms': ['log.message.timestamp.after.max.ms'],
   'message.timestamp.before.max.ms': ['log.message.timestamp.before.max.ms'],
   'message.timestamp.type': ['log.message.timestamp.type'],
+  'millrace.write.caching': ['millrace.write.caching'],
   'min.cleanable.dirty.ratio': ['log.cleaner.min.cleanable.ratio'],
   'min.compaction.lag.ms': ['log.cleaner.min.compaction.lag.ms'],
   'min.insync.replicas': ['min.insync.replicas'],

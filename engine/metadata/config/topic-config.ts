@@ -93,6 +93,7 @@ export function topicConfig(overrides: ReadonlyMap<string, string>, broker: Conf
     retentionMs: number('retention.ms') === Number.POSITIVE_INFINITY ? -1 : number('retention.ms'),
     retentionBytes: number('retention.bytes') === Number.POSITIVE_INFINITY ? -1 : number('retention.bytes'),
     fileDeleteDelayMs: number('file.delete.delay.ms'),
+    writeCaching: values.boolean('millrace.write.caching'),
     flushMessages: number('flush.messages'),
     flushMs: number('flush.ms'),
     cleanupDelete: cleanup.includes('delete'),

@@ -322,6 +322,7 @@ function configWhileMoving(config: LogConfig): LogConfig {
     ...config,
     retentionMs: -1,
     retentionBytes: -1,
+    writeCaching: true,
     flushMessages: Number.POSITIVE_INFINITY,
     flushMs: Number.POSITIVE_INFINITY,
   };

@@ -1,3 +1,5 @@
+import { defaultWriteCaching } from '../../../base/log-config.ts';
+
 /** Keys that Apache Kafka does not have. Two are named as Confluent Server names them. */
 export const schemaCheckTable = `
 confluent.key.schema.validation | BOOLEAN | false | | medium | cluster-wide | Whether non-null keys must reference a schema of the subject TOPIC-key.
@@ -14,6 +16,7 @@ millrace.remote.compacted | BOOLEAN | false | | medium | cluster-wide | Whether 
 millrace.restore.source | STRING | | | low | cluster-wide | Set by millrace backup restore while it restores the topic. Producers and consumers get retriable errors until it is removed.
 millrace.retry.pauses.ms | LIST | | pauses | medium | cluster-wide | Makes this a retry topic, with a comma-separated list of backoffs: the nth retry of a record is delayed by the nth value.
 millrace.schema.payload.validation | BOOLEAN | false | | medium | cluster-wide | Whether schema validation also checks that keys and values conform to the schema that they reference.
+millrace.write.caching | BOOLEAN | ${defaultWriteCaching} | | high | cluster-wide | Whether records are committed while they are only in the page cache, as in Apache Kafka. If false, a record that was acknowledged with acks=all survives a power failure of all nodes.
 `;
 
 /** Keys of topics. The columns are explained in ../definition-table.ts. */
@@ -26,7 +29,7 @@ compression.zstd.level | INT | 3 | [-131072,...,22] | medium | cluster-wide | Th
 delete.retention.ms | LONG | 86400000 | [0,...] | medium | cluster-wide | How long tombstones are retained after their first compaction, so that consumers reading from the beginning still see them.
 errors.deadletterqueue.group.enable | BOOLEAN | false | | medium | cluster-wide | Whether share groups may use the topic as their dead-letter topic.
 file.delete.delay.ms | LONG | 60000 | [0,...] | medium | cluster-wide | The delay before a deleted segment is removed from disk.
-flush.messages | LONG | 9223372036854775807 | [1,...] | medium | cluster-wide | The number of records after which the partition is fsynced; 1 fsyncs every batch. Replication is usually the better safeguard.
+flush.messages | LONG | 9223372036854775807 | [1,...] | medium | cluster-wide | The number of records after which the partition is fsynced; 1 fsyncs every batch on every replica. It only adds to the fsyncs that millrace.write.caching=false requires.
 flush.ms | LONG | 9223372036854775807 | [0,...] | medium | cluster-wide | The maximum time before a record is fsynced.
 follower.replication.throttled.replicas | LIST | | throttled replicas | medium | cluster-wide | The replicas that are throttled on the follower side, as comma-separated partition:broker pairs, or * for all.
 index.interval.bytes | INT | 4096 | [0,...] | medium | cluster-wide | The approximate number of log bytes between offset index entries. Smaller values give faster lookups and larger indexes.

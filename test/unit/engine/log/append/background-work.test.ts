@@ -28,6 +28,7 @@ test('a flush has a low priority only if neither a request nor flush.messages wa
   assert.deepEqual(await prioritiesOf(false), [false]);
   assert.deepEqual(await prioritiesOf(true), [true]);
   assert.deepEqual(await prioritiesOf(true, { flushMessages: 100 }), [false]);
+  assert.ok(!(await prioritiesOf(true, { writeCaching: false })).includes(true));
 });
 
 test('retention names the limit that made it delete', async () => {

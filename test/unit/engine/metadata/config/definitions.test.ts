@@ -6,6 +6,7 @@ import {
   clientMetricsKeys,
   groupKeys,
   millraceGroupKeys,
+  nodeKeys,
   schemaCheckKeys,
   topicKeys,
 } from '#engine/metadata/config/definitions.ts';
@@ -72,6 +73,6 @@ test("the number of described broker keys matches Apache Kafka's", () => {
 test('every synonym of a topic key is a broker key', () => {
   for (const [topic, synonyms] of topicSynonyms) {
     assert.ok(topicKeys.has(topic), topic);
-    for (const one of synonyms) assert.ok(brokerKeys.has(one.name), one.name);
+    for (const one of synonyms) assert.ok(nodeKeys.has(one.name), one.name);
   }
 });

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { LogConfig } from '#engine/base/log-config.ts';
+import { flushesEveryAppend, isDurable, type LogConfig } from '#engine/base/log-config.ts';
 import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { configSource, describeTopic } from '#engine/metadata/config/describe.ts';
 import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve.ts';
 import { type TopicConfig, topicConfig } from '#engine/metadata/config/topic-config.ts';
 import { minProperties } from '../../../../support/samples/minimal-properties.ts';
@@ -29,6 +30,35 @@ test('ms settings override minutes and hours, and topic configs override broker 
   assert.equal(of({ 'log.roll.jitter.hours': '2' }).segmentJitterMs, 7_200_000);
   assert.equal(of({ 'log.flush.scheduler.interval.ms': '9' }).flushMs, 9);
   assert.equal(of({ 'log.flush.scheduler.interval.ms': '9', 'log.flush.interval.ms': '8' }).flushMs, 8);
+});
+
+const caching = (value: boolean) => ({ 'millrace.write.caching': String(value) });
+
+test("a topic's write caching overrides the cluster's, which overrides the file's", () => {
+  for (const value of [true, false]) {
+    assert.equal(of(caching(value)).writeCaching, value);
+    assert.equal(of(caching(!value), caching(value)).writeCaching, value);
+    assert.equal(topicConfig(new Map(), broker(caching(!value), caching(value)).values).writeCaching, value);
+  }
+});
+
+test('flush.messages and flush.ms only add flushes', () => {
+  const modeOf = (own: Record<string, string>) => [isDurable(of({}, own)), flushesEveryAppend(of({}, own))];
+  assert.deepEqual(modeOf({ ...caching(false), 'flush.messages': '10000', 'flush.ms': '1000' }), [true, false]);
+  assert.deepEqual(modeOf({ ...caching(true), 'flush.messages': '10000' }), [false, false]);
+  assert.deepEqual(modeOf({ ...caching(true), 'flush.messages': '1' }), [true, true]);
+});
+
+test("a topic's write caching is described only if the topic or the broker sets it", () => {
+  const options = { keys: ['millrace.write.caching'], includeSynonyms: false, includeDocumentation: false };
+  const described = (properties: Record<string, string>, own = {}) =>
+    describeTopic(broker(properties), new Map(Object.entries(own)), options).map(({ value, source }) => [
+      value,
+      source,
+    ]);
+  assert.deepEqual(described({}), []);
+  assert.deepEqual(described(caching(false)), [['false', configSource.staticBrokerConfig]]);
+  assert.deepEqual(described(caching(false), caching(true)), [['true', configSource.dynamicTopicConfig]]);
 });
 
 test('a dynamic value in milliseconds overrides the hours in the file', () => {

@@ -22,12 +22,12 @@ export function openLog(options: OpenLogOptions, done: LogDone<PartitionLog>): v
   state.manifest.belongTo(options.generation ?? 0);
   listDirectory(state, (error, entries) => {
     if (error !== null && error.code !== 'ENOENT') return done(error, new PartitionLog(state));
-    if (error !== null) {
+    if (error !== null && options.setAside !== true) {
       new LogLoader(state, options).beginEmpty();
       state.enter('open');
       return done(state.failure, new PartitionLog(state));
     }
-    return new LogLoader(state, options).run(entries, (openError) => {
+    return new LogLoader(state, options).run(error === null ? entries : null, (openError) => {
       state.files.useDisk(options.disk);
       if (openError === null) state.enter('open');
       if ((openError ?? state.failure) === null) return done(null, new PartitionLog(state));

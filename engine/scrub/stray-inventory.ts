@@ -3,9 +3,9 @@
 import type { Clock } from '../base/clock.ts';
 import { type DirectoryEntry, type Disk, DiskError } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
-import { completed, promised } from '../base/promised.ts';
+import { promised } from '../base/promised.ts';
 import { Semaphore } from '../base/semaphore.ts';
-import { deletedDirectoryName, parseDirectoryName } from '../log/files/file-names.ts';
+import { deleteStrayLog } from '../log/scrub/redundant-strays.ts';
 import {
   type DescribedStrayLog,
   isStrayLogName,
@@ -105,16 +105,11 @@ export class StrayInventory {
     const found = await this.measure(disk, name);
     if (found === null) return { outcome: 'absent', keptBecause: null };
     if (found.keptBecause !== null) return kept(found.keptBecause);
-    const { topic, partition } = parseDirectoryName(name);
-    // The new name makes the next start finish an interrupted deletion.
-    const deleted = deletedDirectoryName(topic, partition, name.slice(name.lastIndexOf('.') + 1, -'-stray'.length));
-    await completed((done) => disk.rename(name, deleted, done));
-    this.listings.delete(disk);
+    await deleteStrayLog(disk, name).finally(() => this.listings.delete(disk));
     this.options.logger.warn(
       { directory, stray: name, sizeBytes: found.sizeBytes },
       'an operator has removed a stray log',
     );
-    await completed((done) => disk.removeDirectory(deleted, done));
     return { outcome: 'removed', keptBecause: null };
   }
 

@@ -10,7 +10,13 @@ import { logLimits } from '../base/limits.ts';
 import { completed, promised } from '../base/promised.ts';
 import { isUnusableFile } from '../log/common/log-error.ts';
 import { classifyFiles } from '../log/files/directory-files.ts';
-import { fileSuffix, offsetFileName, partitionMetadataFileName, strayDirectoryName } from '../log/files/file-names.ts';
+import {
+  fileSuffix,
+  offsetFileName,
+  partitionMetadataFileName,
+  strayDirectoryName,
+  strayIdOf,
+} from '../log/files/file-names.ts';
 import { hasFlippedBit, parsePartitionMetadata, partitionMetadataMaxBytes } from '../log/files/partition-metadata.ts';
 import type { ScrubbedSegment, VerifySegment } from '../log/scrub/verification.ts';
 import { segmentPath } from '../log/scrub/verify-segment.ts';
@@ -120,9 +126,7 @@ export class StrayLogs {
 async function strayDirectories(disk: Disk, { topic, partition, topicId }: FetchStrayRequest): Promise<string[]> {
   const directories: string[] = [];
   for (const { name, isDirectory } of await list(disk, '')) {
-    if (!isDirectory || !name.endsWith('-stray')) continue;
-    if (name !== strayDirectoryName(topic, partition, name.slice(name.lastIndexOf('.') + 1, -'-stray'.length)))
-      continue;
+    if (!isDirectory || name !== strayDirectoryName(topic, partition, strayIdOf(name))) continue;
     const bytes = await partitionMetadataOf(disk, name);
     if (parsePartitionMetadata(bytes)?.topicId === topicId || hasFlippedBit(bytes, topicId)) directories.push(name);
   }

@@ -4,7 +4,7 @@ import type { Client } from '#client/client.ts';
 import { registeredBrokers } from '#client/registered-brokers.ts';
 import { askScrubber } from '#client/scrubber.ts';
 import { describeStrayLogs } from '#client/stray-logs.ts';
-import { parseDirectoryName, strayDirectoryName } from '#engine/log/files/file-names.ts';
+import { parseDirectoryName, strayDirectoryName, strayIdOf } from '#engine/log/files/file-names.ts';
 import type { Corruption } from '#engine/protocol/scrub-report.ts';
 import type { DescribedStrayLog, StrayLogRemoval } from '#engine/protocol/stray-report.ts';
 import { CommandError } from '#features/common/command-error.ts';
@@ -119,7 +119,7 @@ function isSelected(log: DescribedStrayLog, { names, topic: topics, olderThan }:
 
 /** The name of a long topic is shortened in that of its stray log. */
 function isOf({ name }: DescribedStrayLog, { topic, partition }: Pick<Corruption, 'topic' | 'partition'>): boolean {
-  return name === strayDirectoryName(topic, partition, name.slice(name.lastIndexOf('.') + 1, -'-stray'.length));
+  return name === strayDirectoryName(topic, partition, strayIdOf(name));
 }
 
 async function removeAll(client: Client, logs: readonly Chosen[], problems: string[]): Promise<Chosen[]> {

@@ -59,11 +59,6 @@ export class LogEvidence {
     return this.state.manifest.strays;
   }
 
-  /** Whether stray logs from a power failure wait until this replica is in sync. */
-  get hasRecoveredStrays(): boolean {
-    return this.state.manifest.strays.some(({ oldCopy }) => oldCopy === undefined);
-  }
-
   get uncleanEpochs(): UncleanEpochs {
     return this.state.manifest.uncleanEpochs;
   }

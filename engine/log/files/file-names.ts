@@ -82,6 +82,10 @@ export function strayDirectoryName(topic: string, partition: number, uuidHex: st
   return `${topic.slice(0, maxDirectoryNameLength - suffix.length)}${suffix}`;
 }
 
+export function strayIdOf(name: string): string {
+  return name.slice(name.lastIndexOf('.') + 1, -'-stray'.length);
+}
+
 /**
  * `topic-N.<uuid>-future`, in which a replica is copied to another log directory. The uuid is the topic's id, so the
  * name can be derived from the partition.

@@ -200,8 +200,16 @@ export class ManifestFile {
     this.store(done);
   }
 
+  beginSettingAside(stray: Required<ListedStray>, committedOffset: number, done: Finished): void {
+    this.strays = [...this.strays, stray];
+    this.isSettingAside = true;
+    this.expectEnd(stray.oldCopy.endOffset, committedOffset, done);
+  }
+
+  /** The checkpoints still have the offsets of the old copy, which would make the empty log look damaged. */
   endSettingAside(done: Finished): void {
     this.isSettingAside = false;
+    this.isTruncating = true;
     this.store(done);
   }
 

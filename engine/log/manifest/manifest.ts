@@ -54,12 +54,21 @@ export interface UncleanEpochs {
 export const noUncleanEpochs: UncleanEpochs = { unclean: -1, unverified: -1 };
 export const allUncleanEpochs: UncleanEpochs = { unclean: 2 ** 31 - 1, unverified: 2 ** 31 - 1 };
 
+/** A log as it was before it was replicated again. */
+export interface OldCopy {
+  readonly endOffset: number;
+  readonly lastEpoch: number;
+  readonly sizeBytes: number;
+  /** Its records were not read, so nothing can show that the new copy has them, and it is left to the operator. */
+  readonly isDamaged?: true;
+}
+
 /** A stray log that its replica deletes once it is in sync, unless the partition has given up some of its records. */
 export interface ListedStray {
   /** The random part of the directory's name. */
   readonly id: string;
-  /** The log as it was before it was replicated again. Without it, the stray log has what followed a hole after a crash. */
-  readonly oldCopy?: { readonly endOffset: number; readonly lastEpoch: number; readonly sizeBytes: number };
+  /** Without it, the stray log has what followed a hole after a crash. */
+  readonly oldCopy?: OldCopy;
 }
 
 export interface LogManifest {

@@ -30,6 +30,7 @@ import { type FoundLayout, loadManifest, lostLayout, noLayout } from './manifest
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
 import { findEnd, type RecoveryOptions, rebuildEpochs, recoverSegments, removeDurably } from './recovery.ts';
 import { SegmentCheck } from './segment-check.ts';
+import { finishSettingAside, setAside } from './set-aside.ts';
 import { resolveSwaps } from './swaps.ts';
 
 export interface LoadOptions extends RecoveryOptions {
@@ -47,6 +48,8 @@ export interface LoadOptions extends RecoveryOptions {
   readonly wasOpen?: boolean;
   /** That of the log directory; 0 if Apache Kafka is not known to have used it. */
   readonly generation?: number;
+  /** The log is damaged, so its segments are moved to a stray log without being read, and it opens empty. */
+  readonly setAside?: boolean;
 }
 
 export class LogLoader {
@@ -76,20 +79,59 @@ export class LogLoader {
     this.#judgeEnd();
   }
 
-  run(entries: readonly DirectoryEntry[], done: Finished): void {
-    this.#files = classifyFiles(entries);
-    this.#state.files.found();
+  /** `entries` is null if a log that is set aside has lost its directory. */
+  run(entries: readonly DirectoryEntry[] | null, done: Finished): void {
+    const { files, manifest } = this.#state;
+    this.#files = classifyFiles(entries ?? []);
+    if (entries !== null) files.found();
+    // Version 4 shows only in `loadState` that it was setting the log aside.
+    const mustSetAside = () => this.#options.setAside === true || manifest.isSettingAside;
+    const load = [this.#loadSegments, this.#loadEnd, this.#loadState].map((step) => step.bind(this));
     inOrder(
       [
         (next) => this.#loadManifest(next),
         (next) => this.#finishInterrupted(next),
-        (next) => this.#loadSegments(next),
-        (next) => this.#loadEnd(next),
-        (next) => this.#loadState(next),
-        (next) => this.#conclude(next),
+        (next) => (mustSetAside() ? this.#listSegments(next) : inOrder(load, next)),
+        (next) => (mustSetAside() ? this.#setAside(next) : this.#conclude(next)),
       ],
       done,
     );
+  }
+
+  /** Reads no record and no index, because any of them may be what keeps the log from opening. */
+  #listSegments(done: Finished): void {
+    const state = this.#state;
+    const { names, segments, snapshots, orphans } = this.#files;
+    state.snapshots.add(snapshots);
+    const add = (baseOffset: number, next: Finished): void =>
+      this.#addSegment(baseOffset, (error) => {
+        // An empty segment is deleted, so one whose size is unreadable must not pass for one.
+        if (error !== null) state.activeSegment!.size.found(Math.max(1, state.activeSegment!.sizeBytes));
+        next(null);
+      });
+    inOrder(
+      [
+        (next) => eachInOrder(segments, add, next),
+        (next) =>
+          removeLeftovers(
+            state.files,
+            [...orphans, leaderEpochFileName].filter((name) => names.has(name)),
+            next,
+          ),
+        (next) => (state.delayFile.value ? state.delayFile.remove(next) : next(null)),
+        (next) => (names.has(compactionFileName) ? loadCompactionCheckpoint(state, next) : next(null)),
+      ],
+      done,
+    );
+  }
+
+  #setAside(done: Finished): void {
+    const state = this.#state;
+    const { highWatermark } = this.#options;
+    const oldCopy = { endOffset: highWatermark, lastEpoch: -1, sizeBytes: state.sizeBytes, isDamaged: true } as const;
+    state.manifest.describeSegments(0);
+    if (state.manifest.isSettingAside) finishSettingAside(state, done);
+    else setAside(state, oldCopy, highWatermark, done);
   }
 
   #loadManifest(done: Finished): void {

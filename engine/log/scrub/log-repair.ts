@@ -37,12 +37,9 @@ export class LogRepair {
     });
   }
 
-  /** Deletes the stray logs of a power failure, or warns about them. The replica must be in sync. */
+  /** See `settleStrays`. */
   settleStrays(isUncommitted: UncommittedTest): Promise<void> {
-    return this.hold(async () => {
-      await completed((done) => this.flusher.flush(done));
-      await settleStrays(this.state, isUncommitted);
-    });
+    return this.hold(() => settleStrays(this.state, this.flusher, isUncommitted));
   }
 
   /** See `restoreProducersAgain`. The caller keeps appends away. */

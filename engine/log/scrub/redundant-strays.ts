@@ -1,13 +1,23 @@
-/** Decides what becomes of the stray logs that a power failure has left (`LogManifest.strays`). */
+/** Decides what becomes of the stray logs that a replica has listed in its manifest. */
 
+import type { Disk } from '../../base/disk.ts';
 import { type DirectoryEntry, DiskError } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { completed, promised } from '../../base/promised.ts';
 import * as view from '../../protocol/records/batch-view.ts';
+import type { Flusher } from '../append/flusher.ts';
 import { LogError } from '../common/log-error.ts';
 import { classifyFiles } from '../files/directory-files.ts';
-import { fileSuffix, offsetFileName, strayDirectoryName } from '../files/file-names.ts';
+import {
+  deletedDirectoryName,
+  fileSuffix,
+  offsetFileName,
+  parseDirectoryName,
+  strayDirectoryName,
+  strayIdOf,
+} from '../files/file-names.ts';
 import { scanFrom } from '../lookup/scan-from.ts';
+import type { OldCopy } from '../manifest/manifest.ts';
 import type { OwnStray } from '../manifest/manifest-file.ts';
 import { findIntactBatch } from '../recovery/broken-batches.ts';
 import { type SegmentSuffix, strayMessages } from '../recovery/stray-log.ts';
@@ -15,6 +25,7 @@ import { type BatchVisitor, scanBatches, scanRequest } from '../segments/batch-s
 import { segmentIndexFor } from '../segments/segment.ts';
 import { nullIfMissing } from '../segments/segment-window.ts';
 import { TolerantReader } from '../segments/tolerant-reader.ts';
+import { compactionOf } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
 
 /** Whether the records of this epoch that the log lacks were certainly never committed. */
@@ -33,28 +44,60 @@ class BatchSum {
   }
 }
 
+const messages = {
+  crash: {
+    deleted: 'a stray log is deleted, because the replica has all committed records again',
+    kept: strayMessages.mayBeCommitted,
+  },
+  oldCopy: {
+    deleted: 'the old copy of a replica was deleted',
+    kept: 'the partition has gone on without records of the old copy of this replica; the stray log may be their only copy, so keep it until the owners of the topic have what they need',
+  },
+};
+
 /**
- * Deletes each stray log whose batches the log has again, or which were never committed, and warns about the others. The
- * log must be in sync and flushed, and must not be compacted meanwhile.
+ * Deletes each stray log whose records the log has again, or which were never committed, and leaves the others to the
+ * operator. The log must be in sync, and must not be compacted meanwhile.
  */
-export async function settleStrays(state: LogState, isUncommitted: UncommittedTest): Promise<void> {
+export async function settleStrays(state: LogState, flusher: Flusher, isUncommitted: UncommittedTest): Promise<void> {
   const { disk, directory: log, environment } = state;
-  const strays = state.manifest.strays.filter(({ oldCopy }) => oldCopy === undefined);
-  for (const stray of strays) {
+  const { strays } = state.manifest;
+  const superseded = strays.filter(({ oldCopy }) => oldCopy !== undefined && supersedes(state, oldCopy));
+  // A power failure must not take the log's records once their other copy is gone.
+  await completed((done) => flusher.flush(done));
+  for (const stray of strays.filter(({ oldCopy }) => !oldCopy?.isDamaged)) {
     const name = strayDirectoryName(state.topic, state.partition, stray.id);
     const fields = { directory: disk.root, log, stray: name };
-    const isRedundant = await holdsNothingElse(state, stray, name, isUncommitted).catch((error: unknown) => {
-      if (state.isClosed || !(error instanceof LogError || error instanceof DiskError)) throw error;
-      environment.logger.warn({ ...fields, err: error }, 'a stray log could not be compared with its log');
-      return false;
-    });
-    if (isRedundant) {
-      await nullIfMissing(completed((done) => disk.removeDirectory(name, done)));
-      await completed((done) => disk.syncDirectory('', done));
-      environment.logger.info(fields, 'a stray log is deleted, because the replica has all committed records again');
-    } else environment.logger.warn(fields, strayMessages.mayBeCommitted);
+    const isRedundant = stray.oldCopy
+      ? superseded.includes(stray)
+      : await holdsNothingElse(state, stray, name, isUncommitted).catch((error: unknown) => {
+          if (state.isClosed || !(error instanceof LogError || error instanceof DiskError)) throw error;
+          environment.logger.warn({ ...fields, err: error }, 'a stray log could not be compared with its log');
+          return false;
+        });
+    if (isRedundant) await nullIfMissing(deleteStrayLog(disk, name));
+    const { deleted, kept } = messages[stray.oldCopy ? 'oldCopy' : 'crash'];
+    environment.logger[isRedundant ? 'info' : 'warn'](fields, isRedundant ? deleted : kept);
   }
   await completed((done) => state.whileOpen((finish) => state.manifest.forgetStrays(strays, finish), done));
+}
+
+export async function deleteStrayLog(disk: Disk, name: string): Promise<void> {
+  // The new name makes the next start finish an interrupted deletion.
+  const { topic, partition } = parseDirectoryName(name);
+  const deleted = deletedDirectoryName(topic, partition, strayIdOf(name));
+  await completed((done) => disk.rename(name, deleted, done));
+  await completed((done) => disk.removeDirectory(deleted, done));
+}
+
+/** Whether the log continues the history of the old copy, which then has no record that a consumer needs. */
+function supersedes(state: LogState, { endOffset, lastEpoch }: OldCopy): boolean {
+  const { logStartOffset, logEndOffset } = state.offsets;
+  const end = state.epochs.endOffsetFor(lastEpoch, logEndOffset);
+  const { compactedOffset, lossOffset } = compactionOf(state);
+  // Without the records that replaced them, the old copy's values are the latest that remain.
+  const isComplete = logEndOffset >= compactedOffset && lossOffset <= endOffset;
+  return endOffset <= logStartOffset || (isComplete && end.epoch === lastEpoch && end.endOffset >= endOffset);
 }
 
 async function holdsNothingElse(state: LogState, stray: OwnStray, name: string, isUncommitted: UncommittedTest) {

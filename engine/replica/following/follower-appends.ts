@@ -124,11 +124,11 @@ export class FollowerAppends {
       const { logEndOffset, evidence, copies } = partition.log;
       const { expectedEnd } = evidence;
       const isBack = expectedEnd !== null && (isAtEnd || logEndOffset >= expectedEnd.offset);
-      // Outside the ISR the new copy may still lack committed records, so confirming it would delete the old one too early.
+      // Outside the ISR a new copy may still lack committed records, although it has reached the end of the old one.
       if (copies.oldCopies.length > 0 ? this.leader.mustHaveCommitted : isBack) confirmEnd(partition);
       // The admission to the ISR may precede the leader's first response, or a restart of this shard.
       if (
-        !this.hasCaughtUp &&
+        (!this.hasCaughtUp || copies.oldCopies.length > 0) &&
         this.leader.mustHaveCommitted &&
         (expectedEnd === null || isBack) &&
         this.follower.isCurrent

@@ -11,6 +11,7 @@ import { LogRetirement } from '../common/log-retirement.ts';
 import { identityOf } from '../common/partition-identity.ts';
 import { RowQueue } from '../common/row-queue.ts';
 import { DamagedReplicas } from '../copying/damaged-replicas.ts';
+import { trackNewCopy } from '../copying/old-copies.ts';
 import { LogMoves } from '../moving/log-moves.ts';
 import { Partition } from '../partition/partition.ts';
 import { usedByReplicasMs } from '../partition/partition-usage.ts';
@@ -67,7 +68,6 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
       metadata,
       host,
       directories,
-      retirement,
       foundBytes,
       isCurrent: (partition) => !table.isClosing && table.peek(partition.identity.row) === partition,
     });
@@ -207,11 +207,9 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
     void this.damaged.prepare(partition, (reservation) => {
       this.table.partitions.delete(row);
       this.options.followers?.remove(row);
-      this.closer.close(
-        partition,
-        () => {},
-        (release) => this.damaged.markAsStray(partition, reservation, release),
-      );
+      this.closer.close(partition, () => {});
+      const emptied = this.createPartition(row, true);
+      emptied.whenOpen(() => trackNewCopy(emptied, reservation));
       this.wake(row);
     });
   }
@@ -338,7 +336,7 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
     yield* this.closer.closeAll(done);
   }
 
-  private createPartition(row: PartitionRow): Partition {
+  private createPartition(row: PartitionRow, setAside = false): Partition {
     const { metadata, host } = this.options;
     const partition = new Partition(
       identityOf(metadata, row),
@@ -353,7 +351,7 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
     const term = metadata.partitions.leaderAndIsrOf(row);
     if (term.leader === this.options.nodeId) partition.lead(term);
     else partition.follow(term.leaderEpoch);
-    this.table.names.run(partition.name, (release) => this.storage.open(partition, release));
+    this.table.names.run(partition.name, (release) => this.storage.open(partition, setAside, release));
     return partition;
   }
 }

@@ -86,10 +86,10 @@ export class UncleanRecovery implements PartitionRecovery {
       .catch(this.options.fatal);
   }
 
-  /** Only now is it known whether the stray logs of a power failure have records that the partition lacks. */
+  /** Only now is it known whether the replica's stray logs have records that the partition lacks. */
   caughtUp(partition: Partition, leader?: NodeId): void {
     const { log, host, identity, leaderEpoch, name } = partition;
-    if (!log.evidence.hasRecoveredStrays || !partition.isOnline || this.settling.has(partition)) return;
+    if (log.evidence.strays.length === 0 || !partition.isOnline || this.settling.has(partition)) return;
     const brokerEpoch = leader === undefined ? undefined : host.replication.brokers.activeEpoch(leader);
     const isIntact =
       this.restart.hasKeptRunning(brokerEpoch) && host.settingsOf(identity.topicRow).allowsUncleanElection !== true;

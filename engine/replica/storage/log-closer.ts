@@ -48,8 +48,7 @@ export class LogCloser {
     closed();
   }
 
-  /** `afterwards` runs before the log can be opened again. */
-  close(partition: Partition, done: () => void, afterwards = (release: () => void) => release()): void {
+  close(partition: Partition, done: () => void): void {
     partition.published.unlist();
     this.closing.add(partition);
     this.table.names.run(partition.name, (release) => {
@@ -59,12 +58,10 @@ export class LogCloser {
         const directory = this.table.directories[partition.logDirectory];
         const isOwn = !partition.published.isForgotten;
         if (!failed && isOwn && partition.hasLog && directory?.isClean === false) this.table.closedHere.add(row);
-        afterwards(() => {
-          release();
-          this.closing.delete(partition);
-          if (this.closing.size === 0) for (const waiting of this.closeWaiters.splice(0)) waiting();
-          done();
-        });
+        release();
+        this.closing.delete(partition);
+        if (this.closing.size === 0) for (const waiting of this.closeWaiters.splice(0)) waiting();
+        done();
       });
     });
   }

@@ -38,7 +38,7 @@ export class PartitionLogOpener {
     directory: LogDirectory,
     partition: Partition,
     isFirst: boolean,
-    left: LeftLog,
+    left: LeftLog & { readonly setAside: boolean },
     opened: LogDone<PartitionLog>,
   ): void {
     const { partitions, runtime, environment, host, damaged } = this.options;
@@ -68,9 +68,11 @@ export class PartitionLogOpener {
           isAfterSystemCrash: directory.crash === 'system' && !wasClosedCleanly,
           wasOpen: !isNew && !isFirstOpen && wasClosedCleanly && runtime.sizeBytes(row) > 0,
           recoveryPoint: isNew ? 0 : runtime.recoveryPoint(row),
-          logStartOffset: isNew ? 0 : runtime.logStartOffset(row),
+          // A damaged replica may be from another history, so its new copy takes even its start from the leader.
+          logStartOffset: isNew || left.setAside ? 0 : runtime.logStartOffset(row),
           highWatermark: isNew ? 0 : runtime.highWatermark(row),
           cleanedOffset: isNew ? 0 : runtime.cleanedOffset(row),
+          setAside: !isNew && left.setAside,
         },
         then,
       );
@@ -79,9 +81,7 @@ export class PartitionLogOpener {
         // A log that a crash of the broker may have shortened stays in doubt until its comparison, also if it is closed
         // or its shard dies before that.
         if (runtime.endDoubt(row) !== endDoubt.none) log.evidence.doubtEnd();
-        // The checkpoints may still have the offsets of a log that was being set aside, which is no loss.
-        const check = (next: Finished) =>
-          log.copies.isSettingAside ? log.copies.setAside(next) : damaged.check(partition, log, directory, left, next);
+        const check = (next: Finished) => damaged.check(partition, log, directory, left, next);
         inOrder([check, (next) => log.lifecycle.storeStartOffset(next)], (failure) => {
           if (failure === null) done(null, log);
           else log.close(() => opened(failure, log));
@@ -109,6 +109,7 @@ export class PartitionLogOpener {
       const { logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes } = log;
       const logDirectory = runtime.logDirectory(row);
       runtime.setEndDoubt(row, doubtOf(log));
+      runtime.setCleanedOffset(row, log.cleanedOffset);
       runtime.open(row, { logDirectory, logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes });
     }
     // Checkpoint the lower recovery point, or records that replace the lost ones would not be verified after a crash.

@@ -79,10 +79,9 @@ export class ReplicaStorage {
     });
   }
 
-  /** The old copies of a replica go with it, because nothing else would delete them. */
+  /** The old copies that a replica would have deleted go with it, because nothing else would delete them. */
   private retireOpen(log: PartitionLog, disk: Disk, removed: RemovedPartition, retired: LogDone<string | null>): void {
-    for (const old of log.copies.oldCopies) {
-      const name = log.copies.directoryOf(old);
+    for (const { stray: name } of log.copies.oldCopies.filter(({ isDamaged }) => !isDamaged)) {
       this.retirement.retireClosed(disk, name, removed, (error, renamed) =>
         this.retirement.retired(name, disk, error, renamed),
       );
@@ -90,8 +89,8 @@ export class ReplicaStorage {
     log.lifecycle.retire(this.retirement.randomHex(), retired);
   }
 
-  /** Opens the log of a new `Partition`, in the directory that has it or in a chosen one. */
-  open(partition: Partition, release: () => void): void {
+  /** Opens the log of a new `Partition`, in the directory that has it or in a chosen one. See `LoadOptions.setAside`. */
+  open(partition: Partition, setAside: boolean, release: () => void): void {
     const { row } = partition.identity;
     // The topic was deleted before the log could be opened.
     if (this.replicas.peek(row) !== partition) {
@@ -136,7 +135,14 @@ export class ReplicaStorage {
       if (error !== null) this.onOpenFailed(directory, partition, isNew, error);
       // The row may belong to another topic by now.
       else if (partition.published.isForgotten) partition.opened(undefined, errorCode.UNKNOWN_TOPIC_OR_PARTITION);
-      else return this.opener.open(directory, partition, isNew, { wasClosedCleanly, isFirstOpen, summary }, opened);
+      else
+        return this.opener.open(
+          directory,
+          partition,
+          isNew,
+          { wasClosedCleanly, isFirstOpen, summary, setAside },
+          opened,
+        );
       return release();
     });
   }

@@ -12,7 +12,7 @@ import { cleanTestLog, jobsOver } from '../../../../support/worlds/cleaning-jobs
 import { logFixture, openTestLog, readFrom } from '../../../../support/worlds/log-fixture.ts';
 import { crashStates, RecordingDisk } from '../../../../support/worlds/recording-disk.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
-import { openStored } from '../stored-log.ts';
+import { type Files, openStored, storedLog } from '../stored-log.ts';
 
 const recordCount = 10;
 const batchAt = (baseOffset: number) =>
@@ -94,5 +94,34 @@ for (const [name, { config: changes, checkpoints, run }] of Object.entries(opera
       for (let offset = log.logStartOffset; offset < log.logEndOffset; offset++) await readFrom(log, offset);
     }
     assert.ok(manifests.size > 1, 'the operation has written the manifest');
+  });
+}
+
+const segmentsIn = (files: Files, directory: RegExp) =>
+  Object.entries(files)
+    .filter(([path, bytes]) => directory.test(path) && path.endsWith('.log') && bytes.length > 0)
+    .map(([path, bytes]) => [path.split('/')[1], Buffer.from(bytes).toString('hex')])
+    .sort();
+
+for (const isDamaged of [false, true]) {
+  test(`a power failure while ${isDamaged ? 'a damaged' : 'an open'} log is set aside leaves it whole or empty, and loses no segment`, async () => {
+    const start = { files: await storedLog(), directories: ['topic-0'] };
+    const all = segmentsIn(start.files, /^topic-0\//);
+    const disk = new RecordingDisk<never>(new SimulatedDisk(structuredClone(start)));
+    const offsets = { recoveryPoint: recordCount, highWatermark: recordCount };
+    const opened = await openTestLog(disk, logFixture(), { ...offsets, setAside: isDamaged });
+    if (!isDamaged) await completed((done) => opened.copies.setAside(done));
+    const choices = { maxDropped: 3, dropsPerStep: 20, random: new SeededRandom(1) };
+    let resumedCount = 0;
+    for (const { image, description } of crashStates(start, disk.recorded, choices)) {
+      resumedCount += Number(manifestIn(image.files)!.isSettingAside);
+      const { log, disk: left, suspected } = await openStored(image.files, { cleanShutdown: false, replicaCount: 3 });
+      assert.deepEqual([suspected, log.evidence.lackedEnd], [[], null], description);
+      const isEmpty = log.logEndOffset === 0;
+      assert.deepEqual(segmentsIn(left.contents(), isEmpty ? /-stray\// : /^topic-0\//), all, description);
+      const expected = isEmpty ? { offset: recordCount, flushedOffset: recordCount, loss: 'evident' } : null;
+      assert.deepEqual(log.evidence.expectedEnd, expected, description);
+    }
+    assert.ok(resumedCount > all.length, 'the loader has finished the work');
   });
 }

@@ -42,12 +42,14 @@ test('the doubts of a log move into its manifest, and no power failure loses one
   ];
   assert.ok(states.length > 10);
   for (const { image } of states) {
-    const { disk } = await openStored(image.files, { ...options, cleanShutdown: false });
+    const { disk, log } = await openStored(image.files, { ...options, cleanShutdown: false });
+    const setAside = Object.keys(disk.contents()).filter((path) => /^topic-0\.b+-stray\/\d+\.log$/.test(path));
+    assert.deepEqual([log.logEndOffset, setAside.length], [0, 3]);
     assert.deepEqual(doubtsIn(disk.contents()), {
       expectedEnd: { offset: 14, flushedOffset: 12, loss: 'evident' },
       uncleanEpochs: { unclean: 3, unverified: 5 },
       strays: [{ id: strayId }, { id: 'b'.repeat(32), oldCopy: { endOffset: 7, lastEpoch: 8, sizeBytes: 9 } }],
-      isSettingAside: true,
+      isSettingAside: false,
       isDurable: true,
     });
     assert.deepEqual(

@@ -134,10 +134,7 @@ const writingOperations: Record<string, (log: PartitionLog) => Promise<unknown>>
   'a truncation': (log) => completed((done) => log.truncateTo(3, done)),
   'a checkpoint of unclean epochs': (log) =>
     completed((done) => log.evidence.setUncleanEpochs({ unclean: 1, unverified: 1 }, done)),
-  'the deletion of an old copy': (log) =>
-    completed((done) =>
-      log.copies.forgetOldCopies([{ id: '0'.repeat(32), endOffset: 1, lastEpoch: 0, sizeBytes: 1 }], [], done),
-    ),
+  'the deletion of an old copy': (log) => log.repair.settleStrays(() => true),
   'the removal of the delay checkpoint': (log) => completed((done) => log.delayFile.remove(done)),
   'a checkpoint of compaction': (log) =>
     completed((done) => log.copies.store({ ...log.copies.state, generation: 9 }, done)),

@@ -1,11 +1,17 @@
 /** The steps of directed histories in which replicas of a compacted partition are away. */
+
 import assert from 'node:assert/strict';
+import type { PartitionLog } from '#engine/log/partition-log.ts';
+import type { LogState } from '#engine/log/state/log-state.ts';
 import { viewOfFiles } from '../../../../simulation/absences/consumer-view.ts';
+import { privateField } from '../../../../support/worlds/private-field.ts';
 import { clusterTopic } from '../../../../support/worlds/replica-cluster.ts';
 import { ScrubbedCluster } from '../../../../support/worlds/scrubbed-cluster.ts';
 
 export const directory = `${clusterTopic}-0`;
 export const retentionMs = 100;
+
+export const isSettingAside = (log: PartitionLog) => privateField<LogState>(log, 'state').manifest.isSettingAside;
 
 export class History {
   readonly world: ScrubbedCluster;
@@ -62,7 +68,7 @@ export class History {
     await this.cluster.restart(id);
     const { log } = await this.world.replica(id);
     await this.cluster.until(
-      () => this.reasons.length > 0 && !log.copies.isSettingAside && log.logEndOffset >= offset,
+      () => this.reasons.length > 0 && !isSettingAside(log) && log.logEndOffset >= offset,
       'a copy',
     );
     assert.ok(!this.cluster.state(0).isr.includes(id));

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
-import { releaseOldCopies } from '#engine/replica/copying/old-copies.ts';
 import { appendTo, logFixture, openTestLog } from '../../../../support/worlds/log-fixture.ts';
 import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
@@ -15,8 +14,7 @@ test('a power failure right after the old copy was deleted leaves the new one', 
   await appendTo(log, { count: 3 });
   assert.ok(hasOldCopy());
 
-  releaseOldCopies({ log, host: { logger: fixture.logger }, name: 'topic-0' } as never);
-  await new Promise(setImmediate);
+  await log.repair.settleStrays(() => false);
   assert.ok(!hasOldCopy());
   const left = await openTestLog(disk.crash({ survives: () => false }), fixture, { config, cleanShutdown: false });
   assert.equal(left.logEndOffset, 3);

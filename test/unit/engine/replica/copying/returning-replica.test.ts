@@ -5,7 +5,7 @@ import { completed } from '#engine/base/promised.ts';
 import { futureDirectoryName } from '#engine/log/files/file-names.ts';
 import { viewOfFiles } from '../../../../simulation/absences/consumer-view.ts';
 import { clusterTopic } from '../../../../support/worlds/replica-cluster.ts';
-import { directory, History, missedTombstone, retentionMs } from './history.ts';
+import { directory, History, isSettingAside, missedTombstone, retentionMs } from './history.ts';
 
 test('a replica that has missed a tombstone is replicated again, and then deletes its old copy', async () => {
   const history = await missedTombstone();
@@ -147,7 +147,7 @@ test('a crash at any moment of a new copy leaves one that agrees, and no stray l
     const { log } = await history.world.replica(3);
     await cluster.until(() => log.evidence.expectedEnd?.loss === 'evident', 'the log is set aside');
     await cluster.run(ms);
-    setAsideCount += Number(log.copies.isSettingAside);
+    setAsideCount += Number(isSettingAside(log));
     cluster.kill(3);
     await cluster.restart(3);
     await history.join(3);

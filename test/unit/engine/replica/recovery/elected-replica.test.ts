@@ -58,8 +58,8 @@ test('a replica in doubt leads at once if it is the only one, or its loss is onl
   const leadsAtOnce = (timeoutMs: number, loss: string, replicas: number[]): boolean => {
     let isConfirmed = false;
     const epochs = { uncleanEpochs: noUncleanEpochs, setUncleanEpochs() {} };
-    const evidence = { ...epochs, expectedEnd: { loss }, confirmEnd: () => (isConfirmed = true) };
-    const log = { evidence, epochs: { forOffset: () => 0 }, copies: { oldCopies: [] } };
+    const evidence = { strays: [], ...epochs, expectedEnd: { loss }, confirmEnd: () => (isConfirmed = true) };
+    const log = { evidence, epochs: { forOffset: () => 0 } };
     const published = { endConfirmed: () => {} };
     const partition = { isOnline: true, log, published, follow: () => assert.fail(comparison) } as unknown as Partition;
     const recovery = new UncleanRecovery({ timeoutMs: () => timeoutMs } as UncleanRecoveryOptions);

@@ -16,7 +16,7 @@ function failingWith(error: Error) {
     seen.checkCount += 1;
     return Promise.reject(error);
   };
-  const log = { evidence: { hasRecoveredStrays: true }, repair: { settleStrays } };
+  const log = { evidence: { strays: [{}] }, repair: { settleStrays } };
   const partition = { log, host: { logger: seen.logger }, isOnline: true, name: 'orders-0' };
   return { seen, caughtUp: () => recovery.caughtUp(partition as never) };
 }

@@ -1,4 +1,5 @@
 import { configOperation, configResourceType } from '../metadata/config/codes.ts';
+import { chosenMinIsrText, minIsrKey, storedMinIsr } from '../metadata/config/min-insync-replicas.ts';
 import { hasCordonedDirectories } from '../metadata/record-versions.ts';
 import { topicNameProblem } from '../metadata/topic-names.ts';
 import { errorCode } from '../protocol/errors.ts';
@@ -24,7 +25,6 @@ export interface ConfigResourceId {
 }
 
 const elrFeature = 'eligible.leader.replicas.version';
-const minInsyncReplicas = 'min.insync.replicas';
 const cordonedLogDirs = 'cordoned.log.dirs';
 
 /**
@@ -93,8 +93,10 @@ function recordsFor(
   const elr = context.image.featureLevel(elrFeature) > 0;
   for (const name of new Set(touched)) {
     const before = existing.get(name) ?? null;
-    const after = values.get(name) ?? null;
-    if (elr && name === minInsyncReplicas) {
+    const wanted = values.get(name) ?? null;
+    const isClusterMinIsr = name === minIsrKey && resource.type === configResourceType.broker && resource.name === '';
+    const after = isClusterMinIsr ? clusterMinIsrText(before, wanted, elr) : wanted;
+    if (elr && name === minIsrKey) {
       const problem = minInsyncProblem(resource, after);
       if (problem !== null) return apiError(errorCode.INVALID_CONFIG, problem);
     }
@@ -107,7 +109,7 @@ function recordsFor(
     if (before === after && resource.type !== configResourceType.broker) continue;
     if (after !== null && after.length > controllerLimits.configValueLength) return tooLong;
     records.push(configRecord(resource.type, resource.name, name, after));
-    clearsElr ||= elr && name === minInsyncReplicas && before !== after;
+    clearsElr ||= elr && name === minIsrKey && before !== after;
   }
   const layers = brokerLayers(context, resource.type === configResourceType.broker ? resource.name : '');
   const problem =
@@ -127,6 +129,12 @@ const tooLong = apiError(
   errorCode.INVALID_CONFIG,
   `The configuration value cannot be added because it exceeds the maximum value size of ${controllerLimits.configValueLength} bytes.`,
 );
+
+/** With ELR on, the key must stay in the metadata, so deleting a chosen 1 stores the 1 that means that it is unset. */
+function clusterMinIsrText(before: string | null, wanted: string | null, elr: boolean): string | null {
+  if (wanted !== null) return chosenMinIsrText(wanted);
+  return elr && before === storedMinIsr.chosenOne ? storedMinIsr.unset : null;
+}
 
 /**
  * With ELR on, the cluster's default decides which replicas may lead, so it must exist, and brokers may not have values

@@ -56,8 +56,8 @@ export function rulesOfDefinitions(fixed: BrokerConfig): ConfigRules {
           return apiError(errorCode.INVALID_REQUEST, `Unknown resource type ${type}`);
       }
     },
-    describeTopic: (topic, layers) =>
-      describeTopic(effective(layers), topic, everything).map(
+    describeTopic: (topic, layers, replicas) =>
+      describeTopic(effective(layers), topic, everything, { replicas, addingReplicas: [], isr: replicas }).map(
         ({ name, value, readOnly, source, isSensitive }): CreatedTopicConfig => ({
           name,
           // The client's value is returned exactly as the client gave it.

@@ -1,3 +1,4 @@
+import type { NodeId } from '../base/brands.ts';
 import type { ApiError } from './api-error.ts';
 
 /** What the controller needs from the definitions of configs. Errors have Kafka's codes and messages. */
@@ -19,7 +20,11 @@ export interface ConfigRules {
     before?: ReadonlyMap<string, string>,
   ): ApiError | null;
   /** A topic's configs with their sources, sorted by name. */
-  describeTopic(topic: ReadonlyMap<string, string>, layers: BrokerLayers): readonly CreatedTopicConfig[];
+  describeTopic(
+    topic: ReadonlyMap<string, string>,
+    layers: BrokerLayers,
+    replicas: readonly NodeId[],
+  ): readonly CreatedTopicConfig[];
 }
 
 /** The dynamic configs of brokers as last written; the rules know the static ones. */

@@ -1,5 +1,6 @@
 import type { NodeId, Offset } from '../base/brands.ts';
 import type { Digests } from '../base/digests.ts';
+import type { ConfiguredMinIsr } from '../base/min-isr.ts';
 import type { Random } from '../base/random.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import type { WrittenView } from '../metadata/image/image-view.ts';
@@ -59,7 +60,7 @@ export interface ControllerSettings {
   readonly defaultReplicationFactor: number;
   readonly deleteTopicEnable: boolean;
   /** min.insync.replicas as configured: it becomes the cluster's default when ELR is turned on (KIP-966). */
-  readonly minInsyncReplicas: number;
+  readonly minInsyncReplicas: ConfiguredMinIsr;
   /** unclean.leader.election.enable as configured. */
   readonly uncleanLeaderElectionEnable: boolean;
   /** How often leaderships are moved back to preferred replicas (auto.leader.rebalance.enable); Infinity for never. */

@@ -1,4 +1,5 @@
 import { configResourceType } from '../metadata/config/codes.ts';
+import { chosenMinIsrText, minIsrKey, storedMinIsr } from '../metadata/config/min-insync-replicas.ts';
 import type { SupportedRange } from '../metadata/image/states.ts';
 import { hasControllerRegistration } from '../metadata/record-versions.ts';
 import { features, metadataVersionFeature, metadataVersions } from '../protocol/features.ts';
@@ -138,21 +139,20 @@ function missingDependency(
   return null;
 }
 
-const minInsyncReplicas = 'min.insync.replicas';
-
 /**
  * With ELR on, the cluster's default of min.insync.replicas decides which replicas may lead (KIP-966): it must exist,
  * and no broker may have a value of its own.
  */
 export function elrSafetyRecords(context: DecisionContext): MetadataRecord[] {
   const records: MetadataRecord[] = [];
-  if (!context.image.configs(configResourceType.broker, '').has(minInsyncReplicas)) {
-    const value = String(context.settings.minInsyncReplicas);
-    records.push(configRecord(configResourceType.broker, '', minInsyncReplicas, value));
+  if (!context.image.configs(configResourceType.broker, '').has(minIsrKey)) {
+    const inFile = context.settings.minInsyncReplicas;
+    const value = inFile === null ? storedMinIsr.unset : chosenMinIsrText(String(inFile));
+    records.push(configRecord(configResourceType.broker, '', minIsrKey, value));
   }
   for (const [, { type, name, values }] of context.image.allConfigs()) {
-    if (type === configResourceType.broker && name !== '' && values.has(minInsyncReplicas)) {
-      records.push(configRecord(type, name, minInsyncReplicas, null));
+    if (type === configResourceType.broker && name !== '' && values.has(minIsrKey)) {
+      records.push(configRecord(type, name, minIsrKey, null));
     }
   }
   return records;

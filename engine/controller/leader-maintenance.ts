@@ -74,7 +74,7 @@ export class LeaderMaintenance {
         changer.change(topicId, index, { election: 'preferred' });
     } else if (this.#maintenance === 'demotion') {
       const partition = image.partition(topicId, index);
-      const change = partition && demotion(changer.context, topicId, partition, changer.minInsyncReplicas(topicId));
+      const change = partition && demotion(changer.context, topicId, partition, changer.minIsr(topicId, partition));
       if (change != null) changer.change(topicId, index, ...change);
     } else if (leader === noLeader) changer.change(topicId, index, { election: electionOf(changer.context, topicId) });
   }

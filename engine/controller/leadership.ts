@@ -52,7 +52,7 @@ export function emptyCrashedIsrs(changer: PartitionChanger, id: NodeId, sessions
   const targetOf: TargetOf = (partition, topicId, index) => {
     const { isr, leaderEpoch } = partition;
     if (isr.length < 2 || !isr.includes(id) || !isr.every((member) => silent.has(member))) return null;
-    const minIsr = changer.minInsyncReplicas(topicId);
+    const minIsr = changer.guaranteedMinIsr(topicId, { ...partition, isr: [] });
     if (isr.length < minIsr || isr.filter((member) => returning.has(member)).length >= minIsr) return null;
     if (!changer.hasRoom()) return null;
     crashedIsrs.add(topicId, index, isr, leaderEpoch + 1);

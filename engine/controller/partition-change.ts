@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { DirectoryId, NodeId } from '../base/brands.ts';
+import type { ReplicaSets } from '../base/min-isr.ts';
 import { containsAll, noLeader, type PartitionState, sameList } from '../metadata/image/partition-state.ts';
 import { directoryId } from '../protocol/uuid.ts';
 import { completedReassignment } from './reassignment.ts';
@@ -47,7 +48,8 @@ export interface PartitionRules {
   /** The directory that a broker uses for a new replica. */
   defaultDirectory(id: NodeId): DirectoryId;
   readonly elrEnabled: boolean;
-  readonly minInsyncReplicas: number;
+  /** The ISR size below which nothing is committed while the partition has these replicas. */
+  minIsr(lists: ReplicaSets): number;
   readonly hasDirectories: boolean;
   /** Before 3.6 every removal from the ISR raised the leader epoch. */
   readonly shrinkRaisesLeaderEpoch: boolean;
@@ -125,13 +127,14 @@ function targetLists(partition: PartitionState, target: PartitionTarget): Replic
  */
 function eligibleLeaders(
   partition: PartitionState,
-  { replicas, isr }: ReplicaLists,
+  lists: ReplicaLists,
   target: PartitionTarget,
   rules: PartitionRules,
 ): readonly NodeId[] {
   // Replicas that were eligible when the feature was switched off may still be elected; after that the list is cleared.
   if (!rules.elrEnabled) return partition.elr;
-  if (isr.length >= rules.minInsyncReplicas) return [];
+  const { replicas, isr } = lists;
+  if (isr.length >= rules.minIsr(lists)) return [];
   const candidates = new Set([...partition.elr, ...partition.isr]);
   const left = [...candidates].filter(
     (id) => replicas.includes(id) && !isr.includes(id) && id !== target.uncleanBroker,
@@ -150,7 +153,7 @@ function restoreIsr(partition: PartitionState, lists: ReplicaLists, leader: Node
     (id) => id === leader || (mayJoin && lists.elr.includes(id) && rules.isAcceptableLeader(id)),
   );
   // With enough replicas in sync, the high watermark advances without the absent ones.
-  const isEnough = isr.length >= rules.minInsyncReplicas;
+  const isEnough = isr.length >= rules.minIsr({ ...lists, isr });
   lists.elr = isEnough ? [] : lists.elr.filter((id) => !isr.includes(id));
   lists.isr = isr;
 }
@@ -182,7 +185,7 @@ function elect(
   const present = lists.replicas.filter((id) => rules.isAcceptableLeader(id));
   // As many as could have committed a record are back, and the new leader compares its log with the others.
   const returned = present.filter((id) => crashedIsr.includes(id));
-  const [survivor] = returned.length >= rules.minInsyncReplicas ? returned : election === 'unclean' ? present : [];
+  const [survivor] = returned.length >= rules.minIsr(lists) ? returned : election === 'unclean' ? present : [];
   return survivor === undefined ? clean(noLeader) : { leader: survivor, isUnclean: true };
 }
 

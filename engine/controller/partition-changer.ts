@@ -1,6 +1,8 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
 import { directoryCondition, isUnwritable } from '../base/directory-health.ts';
+import { type ConfiguredMinIsr, minIsrOf, type ReplicaSets } from '../base/min-isr.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
+import { brokerMinIsr, defaultMinIsrFeature, minIsrKey } from '../metadata/config/min-insync-replicas.ts';
 import type { PartitionState } from '../metadata/image/partition-state.ts';
 import { mergePartition } from '../metadata/image/replay.ts';
 import {
@@ -43,7 +45,7 @@ export class PartitionChanger {
   readonly #changed = new Map<TopicId, (PartitionState | undefined)[]>();
   readonly #cache = new PartitionChangeCache();
   /** min.insync.replicas by topic. */
-  readonly #minInsync = new Map<TopicId, number>();
+  readonly #minInsync = new Map<TopicId, ConfiguredMinIsr>();
 
   constructor(context: DecisionContext) {
     this.context = context;
@@ -144,20 +146,42 @@ export class PartitionChanger {
       isUnwritable: (id) => isUnwritable(replicaCondition(this.context, topicId, partition, id)),
       defaultDirectory: (id) => defaultDirectory(image.broker(id)),
       elrEnabled: this.hasEligibleLeaders,
-      minInsyncReplicas: this.minInsyncReplicas(topicId),
+      minIsr: (lists) => this.guaranteedMinIsr(topicId, lists),
       hasDirectories: hasDirectoryAssignment(this.#metadataVersion),
       shrinkRaisesLeaderEpoch: shrinkRaisesLeaderEpoch(this.#metadataVersion),
     };
   }
 
+  /** The minimum ISR size that a leader of the partition may require. */
+  minIsr(topicId: TopicId, partition: ReplicaSets): number {
+    const configured = this.#configuredMinIsr(topicId);
+    return configured ?? (partition.replicas.some(this.#appliesDefaultMinIsr) ? minIsrOf(null, partition) : 1);
+  }
+
+  /**
+   * The ISR size below which no leader of the partition commits. A broker that does not apply the default minimum commits
+   * alone, so a replica that left the ISR must not stay eligible to lead.
+   */
+  guaranteedMinIsr(topicId: TopicId, partition: ReplicaSets): number {
+    const configured = this.#configuredMinIsr(topicId);
+    return configured ?? (partition.replicas.every(this.#appliesDefaultMinIsr) ? minIsrOf(null, partition) : 1);
+  }
+
+  readonly #appliesDefaultMinIsr = (id: NodeId): boolean =>
+    this.context.image.broker(id)?.features.some(({ name }) => name === defaultMinIsrFeature.name) === true;
+
   /** The topic's min.insync.replicas, capped at the replica count of its first partition. */
-  minInsyncReplicas(topicId: TopicId): number {
+  #configuredMinIsr(topicId: TopicId): ConfiguredMinIsr {
     let min = this.#minInsync.get(topicId);
     if (min === undefined) {
       const { image, settings } = this.context;
-      const text = effectiveTopicConfig(this.context, topicId, 'min.insync.replicas');
-      const wanted = text === undefined ? settings.minInsyncReplicas : Number(text);
-      min = Math.min(wanted, image.partition(topicId, 0)?.replicas.length ?? wanted);
+      const own = topicConfigsOf(this.context, image.topicById(topicId)?.name ?? '').get(minIsrKey);
+      const clusterWide = image.configs(configResourceType.broker, '');
+      const ofBroker = image.configs(configResourceType.broker, String(settings.nodeId));
+      // Brokers do not know this node's file, so it must not decide what a stored value means.
+      const inFile = clusterWide.has(minIsrKey) ? null : settings.minInsyncReplicas;
+      const wanted = own === undefined ? brokerMinIsr(inFile, { clusterWide, ofBroker }) : Number(own);
+      min = wanted === null ? null : Math.min(wanted, image.partition(topicId, 0)?.replicas.length ?? wanted);
       this.#minInsync.set(topicId, min);
     }
     return min;

@@ -152,7 +152,7 @@ class Cluster {
   }
 
   risksOf(node: KnownNode): StopRisk[] {
-    const { image, nowMs } = this.context;
+    const { nowMs } = this.context;
     // A voter that has stopped without asking appears live for seconds, so it must have fetched since the request.
     const maxAgeMs = Math.min(nowMs - (node.request?.sinceMs ?? nowMs), controllerLimits.liveVoterMs);
     const isDown = (voter: QuorumMember): boolean =>
@@ -164,11 +164,13 @@ class Cluster {
       return isDown(member) ? { ...member, role: 'silent' } : member;
     });
     const changer = new PartitionChanger(this.context);
-    const minimumOf = (topic: string): number => changer.minInsyncReplicas(image.topicByName(topic)!.id);
-    return risksOfStop(node.id, this.partitionsThatNeed(node.id, minimumOf), minimumOf, members);
+    return risksOfStop(node.id, this.partitionsThatNeed(node.id, changer), ({ minIsr }) => minIsr, members);
   }
 
-  private *partitionsThatNeed(id: NodeId, minimumOf: (topic: string) => number): Generator<ReplicatedPartition> {
+  private *partitionsThatNeed(
+    id: NodeId,
+    changer: PartitionChanger,
+  ): Generator<ReplicatedPartition & { readonly minIsr: number }> {
     const { image } = this.context;
     if (image.broker(id) === undefined) return;
     const isDown = ({ id: other, mayStop }: BrokerState): boolean => mayStop === true || this.node(other).isStopping;
@@ -177,13 +179,13 @@ class Cluster {
     );
     const inSyncOf = ({ isr }: PartitionShape) => (down.size === 0 ? isr : isr.filter((each) => !down.has(each)));
     for (const [topicId, { name: topic }] of image.topics()) {
-      const minimum = minimumOf(topic);
+      const minIsrOf = (shape: PartitionShape) => changer.minIsr(topicId, shape);
       // Most topics are skipped by their few shapes, because this is repeated while a node waits.
-      if (image.partitionShapes(topicId)?.some((each) => isNeededInSync(id, inSyncOf(each), minimum)) === false)
+      if (image.partitionShapes(topicId)?.some((each) => isNeededInSync(id, inSyncOf(each), minIsrOf(each))) === false)
         continue;
       for (let partition = 0, count = image.partitionCount(topicId); partition < count; partition++) {
         const state = image.partition(topicId, partition)!;
-        yield { topic, partition, replicas: state.replicas, inSync: inSyncOf(state) };
+        yield { topic, partition, replicas: state.replicas, inSync: inSyncOf(state), minIsr: minIsrOf(state) };
       }
     }
   }

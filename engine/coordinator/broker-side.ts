@@ -40,7 +40,13 @@ import type { MetadataSide } from './metadata-side.ts';
 import { Milestones } from './milestones.ts';
 import { claimNewDirectories, directoriesOfReplicas } from './new-directories.ts';
 import { journalsOf } from './node-journals.ts';
-import { cordonedDirectories, registeredEndpoint, registeredProperties, supportedFeatures } from './node-settings.ts';
+import {
+  brokerFeatures,
+  cordonedDirectories,
+  registeredEndpoint,
+  registeredProperties,
+  supportedFeatures,
+} from './node-settings.ts';
 import { markRunning, removeRunningMarker } from './running-marker.ts';
 import { type ShardSetup, ShardThreads } from './shard-threads.ts';
 import { StaleCheckpoints } from './stale-checkpoints.ts';
@@ -392,6 +398,7 @@ export class BrokerSide {
     if (endpoints !== null) this.controller = new ControllerRegistration({ ...common, endpoints, properties, ask });
     return new BrokerRegistration({
       ...common,
+      features: brokerFeatures(config),
       clusterId: metadata.clusterId,
       rack: config.values.textOrNull('broker.rack'),
       endpoints: config.advertisedBrokerListeners.map(registeredEndpoint),

@@ -9,6 +9,7 @@ import type { MetadataDescription, SegmentMessage } from '../metadata/columns/sh
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import type { ConfiguredHttpListener } from '../metadata/config/http-listeners.ts';
+import { brokerMinIsr, staticMinIsr } from '../metadata/config/min-insync-replicas.ts';
 import { otlpSettings } from '../metadata/config/otlp-settings.ts';
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
@@ -246,8 +247,7 @@ export class NodeObserver {
     cells.set('hasLostMetadata', raft.losses.hasLostMetadata);
     this.setWarnings(parts.warnings());
     cells.set('lacksController', parts.lacksController());
-    cells.set('minInsyncReplicas', this.topicDefault(image, 'min.insync.replicas'));
-    cells.set('retentionBytes', this.topicDefault(image, 'log.retention.bytes'));
+    this.sampleTopicDefaults(image);
     if (parts.placement !== undefined) this.sampleShards(parts.placement);
     cells.set('writtenAtMs', sharedMs());
   }
@@ -275,13 +275,14 @@ export class NodeObserver {
     this.cells.set('failedHandoffs', failedHandoffs);
   }
 
-  /** The current default for topics that do not override the config. */
-  private topicDefault({ committed }: MetadataImage, key: string): number {
-    const { nodeId, values } = this.options.config;
-    const dynamic =
-      committed.configs(configResourceType.broker, String(nodeId)).get(key) ??
-      committed.configs(configResourceType.broker, '').get(key);
-    return dynamic === undefined ? values.number(key) : Number(dynamic);
+  /** The current defaults for topics that do not override these configs. */
+  private sampleTopicDefaults({ committed }: MetadataImage): void {
+    const { config } = this.options;
+    const ofBroker = committed.configs(configResourceType.broker, String(config.nodeId));
+    const clusterWide = committed.configs(configResourceType.broker, '');
+    this.cells.set('minInsyncReplicas', brokerMinIsr(staticMinIsr(config), { ofBroker, clusterWide }) ?? 0);
+    const key = 'log.retention.bytes';
+    this.cells.set('retentionBytes', Number(ofBroker.get(key) ?? clusterWide.get(key) ?? config.values.number(key)));
   }
 }
 

@@ -5,6 +5,7 @@ import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import { isCordoned } from '../metadata/config/cordoned.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
+import { defaultMinIsrFeature, staticMinIsr } from '../metadata/config/min-insync-replicas.ts';
 import { type DynamicBrokerConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
 import type { CommittedView } from '../metadata/image/image-view.ts';
@@ -29,7 +30,7 @@ export function controllerSettings(
       ? config.values.number('leader.imbalance.check.interval.seconds') * 1000
       : Number.POSITIVE_INFINITY,
     uncleanElectionIntervalMs: config.values.number('unclean.leader.election.interval.ms'),
-    minInsyncReplicas: config.values.number('min.insync.replicas'),
+    minInsyncReplicas: staticMinIsr(config),
     supportedFeatures: supportedFeatures(),
   };
 }
@@ -44,6 +45,11 @@ export function tokenSettings(values: ConfigValues): TokenSettings | undefined {
     expiryMs: values.number('delegation.token.expiry.time.ms'),
     checkIntervalMs: values.number('delegation.token.expiry.check.interval.ms'),
   };
+}
+
+/** What a broker registers. With `min.insync.replicas=1` in its file, it never applies the default minimum. */
+export function brokerFeatures(config: BrokerConfig): SupportedRange[] {
+  return [...supportedFeatures(), ...(staticMinIsr(config) === 1 ? [] : [defaultMinIsrFeature])];
 }
 
 export function supportedFeatures(): SupportedRange[] {

@@ -38,16 +38,16 @@ export function isNeededInSync(id: number, inSync: readonly number[], minimum: n
   return inSync.length <= minimum && inSync.includes(id);
 }
 
-/** @param minimumOf gives a topic's min.insync.replicas. */
-export function risksOfStop(
+/** @param minimumOf gives a partition's minimum ISR size. */
+export function risksOfStop<Partition extends ReplicatedPartition>(
   id: number,
-  partitions: Iterable<ReplicatedPartition>,
-  minimumOf: (topic: string) => number,
+  partitions: Iterable<Partition>,
+  minimumOf: (partition: Partition) => number,
   members: readonly QuorumMember[],
 ): StopRisk[] {
   const [lasting, temporary] = [new PartitionSummary(), new PartitionSummary()];
   for (const partition of partitions) {
-    const minimum = minimumOf(partition.topic);
+    const minimum = minimumOf(partition);
     if (!isNeededInSync(id, partition.inSync, minimum)) continue;
     (partition.replicas.length <= minimum ? lasting : temporary).add(partition);
   }

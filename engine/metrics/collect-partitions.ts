@@ -1,3 +1,4 @@
+import { minIsr } from '../base/min-isr.ts';
 import type { Exposition } from './exposition.ts';
 import type { PartitionStats } from './metadata-reader.ts';
 import type { MetricsSource } from './metrics-source.ts';
@@ -90,13 +91,17 @@ function add(totals: PartitionTotals, facts: PartitionStats, source: MetricsSour
   totals.led += 1;
   // A replica that is being added does not make the partition under-replicated (KIP-352).
   if (inSync < replicas - facts.adding) totals.underReplicated += 1;
-  const minIsr = minIsrOf(facts, source);
-  if (inSync < minIsr) totals.underMinIsr += 1;
-  else if (inSync === minIsr) totals.atMinIsr += 1;
+  const minimum = minIsrOf(facts, source);
+  if (inSync < minimum) totals.underMinIsr += 1;
+  else if (inSync === minimum) totals.atMinIsr += 1;
 }
 
-export function minIsrOf({ topicRow, replicas }: PartitionStats, { node, reader }: MetricsSource): number {
-  return Math.min(reader.topic(topicRow)?.minInsyncReplicas ?? node.get('minInsyncReplicas'), replicas);
+export function minIsrOf({ topicRow, replicas, pending }: PartitionStats, { node, reader }: MetricsSource): number {
+  return minIsr(
+    reader.topic(topicRow)?.minInsyncReplicas ?? (node.get('minInsyncReplicas') || null),
+    replicas,
+    pending,
+  );
 }
 
 function writeTotals(out: Exposition, totals: PartitionTotals): void {

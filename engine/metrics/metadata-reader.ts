@@ -20,6 +20,8 @@ export interface PartitionStats {
   replicas: number;
   /** How many of the replicas are being added by a reassignment. */
   adding: number;
+  /** How many of those are not in sync. */
+  pending: number;
   isReassigning: boolean;
   inSync: number;
   isReplica: boolean;
@@ -48,6 +50,7 @@ export class MetadataReader {
     leader: -1,
     replicas: 0,
     adding: 0,
+    pending: 0,
     isReassigning: false,
     inSync: 0,
     isReplica: false,
@@ -137,6 +140,7 @@ export class MetadataReader {
     const inSync = this.nodesOf(isr);
     facts.inSync = inSync.length;
     if (nodes.length > maxReplicas || inSync.length > maxReplicas) return false;
+    facts.pending = facts.adding === 0 ? 0 : this.nodesOf(adding).filter((id) => !inSync.includes(id)).length;
     facts.isInSync = inSync.includes(this.nodeId);
     facts.isReplica = nodes.includes(this.nodeId);
     facts.isPreferred = nodes.length === 0 || nodes[0] === facts.leader;

@@ -40,6 +40,7 @@ const nodeFields = [
   /** Since this process started. */
   'uncleanElections',
   /** The defaults for topics without overrides. */
+  // 0 if it is not set.
   'minInsyncReplicas',
   'retentionBytes',
   /** Shards that the node may have, but has not needed so far. */

@@ -10,7 +10,7 @@ import type { SchemaCheck } from '../log/validation/validation-types.ts';
 import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
 import { type BrokerConfig, parseBrokerConfig, parseConnectionOverrides } from '../metadata/config/broker-config.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
-import { type TopicConfig, topicConfig } from '../metadata/config/topic-config.ts';
+import { type TopicConfig, topicConfig, topicMinIsr } from '../metadata/config/topic-config.ts';
 import type { BrokerConfigs } from '../metadata/delta.ts';
 import { withInheritedDurability } from '../metadata/durable-topics.ts';
 import { noRetention, remoteMetadataTopic } from '../metadata/image/states.ts';
@@ -150,7 +150,7 @@ export class ShardConfig {
         schemas: this.schemaCheck(topic),
         delays: topic.delays,
       },
-      minInsyncReplicas: topic.minInsyncReplicas,
+      minInsyncReplicas: topicMinIsr(overrides, this.effective),
       allowsUncleanElection: topic.uncleanLeaderElectionEnable,
       restoreSource: topic.restoreSource,
       mirror: topic.mirrorName === '' ? undefined : { name: topic.mirrorName, isStopped: isTopicStopped(mirror, name) },

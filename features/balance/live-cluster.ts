@@ -114,7 +114,7 @@ export class LiveCluster implements ReassignableCluster {
       ...placement,
       ...(traffic?.get(name) ?? noTraffic),
       sizeBytes: sizes.get(name)!,
-      minInSync: minimumOf(placement.topic),
+      minInSync: minimumOf(placement),
     }));
     return { brokers: brokersIn(survey, disks), partitions };
   }

@@ -102,11 +102,14 @@ export async function readTopicSettings(
   return found;
 }
 
-/** `min.insync.replicas` of a topic. */
-export async function readMinIsr(client: Client, survey: ClusterSurvey): Promise<(topic: string) => number> {
+/** `min.insync.replicas` of a partition's topic. */
+export async function readMinIsr(
+  client: Client,
+  survey: ClusterSurvey,
+): Promise<(partition: { readonly topic: string }) => number> {
   const key = 'min.insync.replicas';
   const settings = await readTopicSettings(client, topicsOf(survey), [key]);
-  return (topic) => Number(settings.get(topic)?.get(key) ?? 1);
+  return ({ topic }) => Number(settings.get(topic)?.get(key) ?? 1);
 }
 
 export interface BrokerDisks extends Pick<BalancedBroker, 'isCordoned' | 'capacityBytes' | 'roomBytes'> {

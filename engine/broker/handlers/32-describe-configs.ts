@@ -1,6 +1,7 @@
 import type { NodeId } from '../../base/brands.ts';
 import { limits, messageLimits } from '../../base/limits.ts';
 import type { LogLevels } from '../../base/log-levels.ts';
+import type { ReplicaSets } from '../../base/min-isr.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';
 import {
   brokerKeys,
@@ -53,6 +54,7 @@ export interface ConfigSources {
   config(): EffectiveBrokerConfig;
   /** Undefined: the topic does not exist. */
   topicOverrides(name: string): ReadonlyMap<string, string> | undefined;
+  firstPartition(topic: string): ReplicaSets | undefined;
   /** Configs of a group or a client metrics subscription; empty if it has none. */
   resourceConfig(type: number, name: string): ReadonlyMap<string, string>;
 }
@@ -171,7 +173,8 @@ function describeTopicNamed(
   options: DescribeOptions,
 ): readonly DescribedConfig[] | Rejection {
   const overrides = services.topicOverrides(name);
-  if (overrides !== undefined) return describeTopic(services.config(), overrides, options);
+  if (overrides !== undefined)
+    return describeTopic(services.config(), overrides, options, services.firstPartition(name));
   const problem = topicNameProblem(name);
   if (problem === null) return { code: errorCode.UNKNOWN_TOPIC_OR_PARTITION, message: '' };
   return { code: errorCode.INVALID_TOPIC_EXCEPTION, message: `Topic name is invalid: ${problem}` };

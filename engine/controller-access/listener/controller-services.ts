@@ -54,6 +54,10 @@ export function committedConfigSources({ image, config, nodeId, logLevels }: Con
     config: () => effective,
     topicOverrides: (name) =>
       committed.topicByName(name) === undefined ? undefined : committed.configs(configResourceType.topic, name),
+    firstPartition: (name) => {
+      const topic = committed.topicByName(name);
+      return topic && committed.partitions(topic.id)?.get(0);
+    },
     resourceConfig: (type, name) => committed.configs(type, name),
   };
 }

@@ -246,7 +246,10 @@ function success(
     topicConfigErrorCode: 0,
     numPartitions: assignments.length,
     replicationFactor: assignments[0].length,
-    configs: context.version < 5 ? null : context.configs.describeTopic(configsOf(topic), brokerLayers(context)),
+    configs:
+      context.version < 5
+        ? null
+        : context.configs.describeTopic(configsOf(topic), brokerLayers(context), assignments[0]),
   };
 }
 

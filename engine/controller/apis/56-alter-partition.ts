@@ -82,7 +82,7 @@ function addsUnwritable(
   const { context } = changer;
   return (
     isr.some((id) => !partition.isr.includes(id) && isUnwritable(replicaCondition(context, topicId, partition, id))) &&
-    responsiveReplicas(context, topicId, partition, isr).length >= changer.minInsyncReplicas(topicId)
+    responsiveReplicas(context, topicId, partition, isr).length >= changer.minIsr(topicId, partition)
   );
 }
 

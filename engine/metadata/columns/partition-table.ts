@@ -11,6 +11,7 @@ export interface PartitionLeaderAndIsr {
   readonly leaderEpoch: LeaderEpoch;
   readonly partitionEpoch: number;
   readonly replicas: readonly NodeId[];
+  readonly addingReplicas: readonly NodeId[];
   readonly isr: readonly NodeId[];
   /** The leader was elected uncleanly, and no follower has joined it yet (KIP-704). */
   readonly isRecovering: boolean;
@@ -92,6 +93,7 @@ export class PartitionTable {
       leaderEpoch: words[partitionColumn.leaderEpoch],
       partitionEpoch: words[partitionColumn.partitionEpoch],
       replicas: this.listAt(words[partitionColumn.replicas]),
+      addingReplicas: this.listAt(words[partitionColumn.addingReplicas]),
       isr: this.listAt(words[partitionColumn.isr]),
       isRecovering: words[partitionColumn.leaderRecoveryState] !== 0,
     };

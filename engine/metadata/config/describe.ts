@@ -1,8 +1,10 @@
 /** DescribeConfigs: each key with its value, where the value comes from, and its synonyms (KIP-226). */
+import { minIsrOf, type ReplicaSets } from '../../base/min-isr.ts';
 import { brokerKeys, clientMetricsKeys, dynamicOnlyBrokerKeys, groupKeys, nodeKeys, topicKeys } from './definitions.ts';
+import { describedText, minIsrKey } from './min-insync-replicas.ts';
 import { type EffectiveBrokerConfig, isSetOnBroker, valueError } from './resolve.ts';
 import { brokerSynonyms, groupSynonym, topicSynonyms } from './synonyms.ts';
-import { topicValues } from './topic-config.ts';
+import { topicMinIsr, topicValues } from './topic-config.ts';
 import { type ConfigKey, configTypeCode, isSensitive, valueToString } from './types.ts';
 import { parseValue } from './values.ts';
 
@@ -65,7 +67,7 @@ export function describeBroker(state: EffectiveBrokerConfig, options: DescribeOp
 export function describeBrokerDefault(state: EffectiveBrokerConfig, options: DescribeOptions): DescribedConfig[] {
   const { clusterWide } = state.dynamic;
   return select(new Set(clusterWide.keys()), options).map((name) =>
-    brokerEntry(state, name, clusterWide.get(name) ?? null, options, false),
+    brokerEntry(state, name, describedText(name, clusterWide.get(name)!), options, false),
   );
 }
 
@@ -105,7 +107,7 @@ function brokerSynonymEntries(state: EffectiveBrokerConfig, name: string, sensit
   for (const [texts, source] of layers) {
     for (const one of names) {
       const text = texts.get(one);
-      if (text !== undefined) found.push({ name: one, value: sensitive ? null : text, source });
+      if (text !== undefined) found.push({ name: one, value: sensitive ? null : describedText(one, text), source });
     }
   }
   for (const one of names) {
@@ -117,17 +119,26 @@ function brokerSynonymEntries(state: EffectiveBrokerConfig, name: string, sensit
   return first < 0 ? [] : found.slice(first);
 }
 
-/** Describes all of a topic's configs, from its overrides or the broker's defaults. */
+/**
+ * Describes all of a topic's configs, from its overrides or the broker's defaults. Tools decide by `min.insync.replicas`
+ * whether a broker may stop, so its default is the one that applies to the topic's first partition.
+ */
 export function describeTopic(
   state: EffectiveBrokerConfig,
   overrides: ReadonlyMap<string, string>,
   options: DescribeOptions,
+  firstPartition?: ReplicaSets,
 ): DescribedConfig[] {
   const values = topicValues(overrides, state.values);
+  const defaultMinIsr = firstPartition && topicMinIsr(overrides, state) === null ? minIsrOf(null, firstPartition) : 1;
   const isSet = (name: string) => overrides.has(name) || (topicSynonyms.has(name) && isSetOnBroker(state, name));
   const names = [...topicKeys.values()].filter((key) => !key.internal || isSet(key.name));
   return select(new Set(names.map((key) => key.name)), options).map((name) => {
     const key = topicKeys.get(name) as ConfigKey;
+    if (name === minIsrKey && defaultMinIsr > 1) {
+      const value = String(defaultMinIsr);
+      return entry(name, key, value, [{ name, value, source: configSource.defaultConfig }], options, false);
+    }
     const value = valueToString(values.get(name), key.type);
     const broker = topicSynonyms.get(name)?.[0].name;
     const synonyms = broker === undefined ? [] : brokerSynonymEntries(state, broker, false);

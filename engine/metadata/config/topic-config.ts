@@ -3,7 +3,10 @@
 import type { DelayRules } from '../../base/delay-rules.ts';
 import { limits } from '../../base/limits.ts';
 import type { LogConfig } from '../../base/log-config.ts';
+import type { ConfiguredMinIsr } from '../../base/min-isr.ts';
 import { topicKeys } from './definitions.ts';
+import { brokerMinIsr, minIsrKey, staticMinIsr } from './min-insync-replicas.ts';
+import type { EffectiveBrokerConfig } from './resolve.ts';
 import { topicSynonyms } from './synonyms.ts';
 import { ConfigError, type ConfigValue, longMax } from './types.ts';
 import { ConfigValues, parseValue } from './values.ts';
@@ -23,7 +26,6 @@ export interface TopicConfig extends LogConfig {
   readonly messageTimestampType: 'CreateTime' | 'LogAppendTime';
   readonly messageTimestampBeforeMaxMs: number;
   readonly messageTimestampAfterMaxMs: number;
-  readonly minInsyncReplicas: number;
   readonly uncleanLeaderElectionEnable: boolean;
   /** Pairs `partition:broker`, or `*` alone. */
   readonly leaderThrottledReplicas: readonly string[];
@@ -58,6 +60,11 @@ export function ownValue(overrides: ReadonlyMap<string, string>, name: string): 
     if (error instanceof ConfigError) return undefined;
     throw error;
   }
+}
+
+export function topicMinIsr(overrides: ReadonlyMap<string, string>, broker: EffectiveBrokerConfig): ConfiguredMinIsr {
+  const own = ownValue(overrides, minIsrKey) as number | undefined;
+  return own ?? brokerMinIsr(staticMinIsr(broker.fixed), broker.dynamic);
 }
 
 /** The value of a topic key that the topic does not override: that of its first broker-level synonym that is set. */
@@ -109,7 +116,6 @@ export function topicConfig(overrides: ReadonlyMap<string, string>, broker: Conf
     messageTimestampType: values.text('message.timestamp.type') as TopicConfig['messageTimestampType'],
     messageTimestampBeforeMaxMs: number('message.timestamp.before.max.ms'),
     messageTimestampAfterMaxMs: number('message.timestamp.after.max.ms'),
-    minInsyncReplicas: number('min.insync.replicas'),
     uncleanLeaderElectionEnable: values.boolean('unclean.leader.election.enable'),
     deleteRetentionMs: number('delete.retention.ms'),
     minCompactionLagMs: number('min.compaction.lag.ms'),

@@ -1,6 +1,7 @@
 /** Decides whether an online partition accepts an append now, whatever its batch contains. */
 
 import type { NodeId } from '../../base/brands.ts';
+import type { ConfiguredMinIsr } from '../../base/min-isr.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { ProduceDetail } from '../../protocol/produce-entry.ts';
 import type { TopicMirror } from '../common/host.ts';
@@ -11,8 +12,11 @@ import { diskError, diskRejection } from './disk-admission.ts';
 export interface AdmittingReplica extends DiskUser {
   readonly role: 'leader' | 'follower';
   readonly isReadOnly: boolean;
-  readonly minInsyncReplicas: number;
-  readonly leadership: { readonly isr: readonly NodeId[]; effectiveMinIsr(minInsyncReplicas: number): number } | null;
+  readonly minInsyncReplicas: ConfiguredMinIsr;
+  readonly leadership: {
+    readonly isr: readonly NodeId[];
+    effectiveMinIsr(minInsyncReplicas: ConfiguredMinIsr): number;
+  } | null;
   readonly sleepState: { wake(): void };
 }
 

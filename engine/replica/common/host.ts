@@ -4,6 +4,7 @@ import type { Checksum, Compression } from '../../base/codec.ts';
 import type { VolumeSpace } from '../../base/disk.ts';
 import type { LogConfig } from '../../base/log-config.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { ConfiguredMinIsr } from '../../base/min-isr.ts';
 import type { RateLimiter } from '../../base/rate-limiter.ts';
 import type { RecordWalk } from '../../base/record-walk.ts';
 import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
@@ -22,7 +23,7 @@ export interface TopicSettings {
   readonly log: LogConfig;
   /** Each partition adds its own `topicPartition`. */
   readonly validation: Omit<ValidationConfig, 'topicPartition'>;
-  readonly minInsyncReplicas: number;
+  readonly minInsyncReplicas: ConfiguredMinIsr;
   /** unclean.leader.election.enable */
   readonly allowsUncleanElection?: boolean;
   /** Absent or empty unless the topic is being restored. */

@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brands.ts';
+import { type ConfiguredMinIsr, minIsr, pendingReplicas } from '../../base/min-isr.ts';
 import type { SentExpansion } from '../../metadata/columns/sent-expansions.ts';
 import type { BrokerStates } from '../common/host.ts';
 import type { AlterPartitionResult, IsrMember, ProposedChange } from '../common/isr-change.ts';
@@ -7,6 +8,7 @@ import type { AlterPartitionResult, IsrMember, ProposedChange } from '../common/
 /** The committed metadata of a partition that this node leads. */
 export interface Assignment {
   readonly replicas: readonly NodeId[];
+  readonly addingReplicas?: readonly NodeId[];
   readonly isr: readonly NodeId[];
   readonly leaderEpoch: number;
   readonly partitionEpoch: number;
@@ -39,7 +41,7 @@ type ProposedIsr =
 
 /** The leader's state, serialized for transfer between threads. */
 export interface LeadershipData
-  extends Pick<Leadership, 'leaderEpoch' | 'partitionEpoch' | 'epochStartOffset' | 'isr'> {
+  extends Pick<Leadership, 'leaderEpoch' | 'partitionEpoch' | 'epochStartOffset' | 'isr' | 'pendingReplicas'> {
   readonly followers: readonly FollowerState[];
 }
 
@@ -64,6 +66,11 @@ export class Leadership {
   epochStartOffset = 0;
   /** The committed ISR. */
   isr: readonly NodeId[] = [];
+  /**
+   * The replicas that are being added, and have not been in sync since the last published assignment. One that leaves the
+   * ISR again still counts towards the minimum, because the controller may have completed the reassignment meanwhile.
+   */
+  pendingReplicas: readonly NodeId[] = [];
   private proposed: ProposedIsr | null = null;
   private readonly brokers: BrokerStates;
   private readonly lagTimeMaxMs: () => number;
@@ -92,9 +99,9 @@ export class Leadership {
   /** `shiftMs` is added to all times. */
   export(shiftMs: number): LeadershipData {
     assert(this.proposed === null, 'partition: a leader is exported while its ISR changes');
-    const { leaderEpoch, partitionEpoch, epochStartOffset, isr } = this;
+    const { leaderEpoch, partitionEpoch, epochStartOffset, isr, pendingReplicas } = this;
     const followers = this.followers.map((follower) => shifted(follower, shiftMs));
-    return { leaderEpoch, partitionEpoch, epochStartOffset, isr, followers };
+    return { leaderEpoch, partitionEpoch, epochStartOffset, isr, pendingReplicas, followers };
   }
 
   import({ followers, ...fields }: LeadershipData, shiftMs: number): void {
@@ -110,6 +117,7 @@ export class Leadership {
     assert(assignment.replicas.includes(this.nodeId), 'partition: a leader must be one of the replicas');
     if (assignment.partitionEpoch < this.partitionEpoch || assignment.leaderEpoch < this.leaderEpoch) return false;
     const isNewEpoch = assignment.leaderEpoch > this.leaderEpoch;
+    this.pendingReplicas = pendingReplicas(assignment.addingReplicas ?? [], assignment.isr);
     // An AlterPartition response already reported this state, so it must not clear a later proposal.
     if (!isNewEpoch && assignment.partitionEpoch === this.partitionEpoch) return true;
     // Each leader has its own epoch. If one was skipped here, another node may have led in it, and followers may have
@@ -236,7 +244,7 @@ export class Leadership {
    * The lowest log end offset among the replicas that are in sync, may be in sync, or are about to join the ISR. Never
    * goes below `current`, and stays at `current` while the ISR is below its minimum size (KIP-966).
    */
-  highWatermark(endOffset: number, current: number, minInsyncReplicas: number, nowMs: number): number {
+  highWatermark(endOffset: number, current: number, minInsyncReplicas: ConfiguredMinIsr, nowMs: number): number {
     if (this.isr.length < this.effectiveMinIsr(minInsyncReplicas)) return current;
     let lowest = endOffset;
     for (const follower of this.followers) {
@@ -277,8 +285,8 @@ export class Leadership {
     return current !== undefined && (brokerEpoch === -1 || brokerEpoch === current);
   }
 
-  effectiveMinIsr(minInsyncReplicas: number): number {
-    return Math.min(minInsyncReplicas, this.followers.length + 1);
+  effectiveMinIsr(minInsyncReplicas: ConfiguredMinIsr): number {
+    return minIsr(minInsyncReplicas, this.followers.length + 1, this.pendingReplicas.length);
   }
 
   /** Whether the rack has a follower, but not the leader. */
@@ -365,6 +373,7 @@ export class Leadership {
 
   private setIsr(isr: readonly NodeId[]): void {
     this.isr = isr;
+    this.pendingReplicas = pendingReplicas(this.pendingReplicas, isr);
     for (const follower of this.followers) if (isr.includes(follower.id)) follower.rejectionCount = 0;
   }
 

@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brands.ts';
+import type { ConfiguredMinIsr } from '../../base/min-isr.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { Append } from '../appending/append.ts';
 import { submitAlterPartition } from '../leading/alter-partition.ts';
@@ -20,7 +21,7 @@ const maxUnreadCommits = 16;
 
 /** What replication needs from its partition. */
 interface ReplicatedPartition extends LeadingReplica {
-  readonly minInsyncReplicas: number;
+  readonly minInsyncReplicas: ConfiguredMinIsr;
   readonly move: MovingLog | null;
   readonly waiters: FetchWaiters;
   readonly followerWaiters: FetchWaiters;

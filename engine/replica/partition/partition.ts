@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brands.ts';
 import type { Disk } from '../../base/disk.ts';
 import type { LogConfig } from '../../base/log-config.ts';
+import type { ConfiguredMinIsr } from '../../base/min-isr.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import type { ValidationConfig } from '../../log/validation/validation-types.ts';
@@ -128,7 +129,7 @@ export class Partition implements AppendTarget {
     return this.settings.validation;
   }
 
-  get minInsyncReplicas(): number {
+  get minInsyncReplicas(): ConfiguredMinIsr {
     return this.settings.minInsyncReplicas;
   }
 

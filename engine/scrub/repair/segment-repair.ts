@@ -1,5 +1,6 @@
 /** Repairs the corruption that one verification of a segment has found (docs/decisions/0056). */
 
+import { minIsr } from '../../base/min-isr.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import { fileSuffix } from '../../log/files/file-names.ts';
 import type { LogRepair } from '../../log/scrub/log-repair.ts';
@@ -244,7 +245,8 @@ export class SegmentRepair {
     );
     if (doubtful.length > 0) {
       const fits = missing.length === 0 && (await this.reserve(await this.sourceBytes()));
-      if (fits && (await resign(this.context, this.copies, partition.minInsyncReplicas))) return rebuilding();
+      const minOthers = partition.minInsyncReplicas ?? minIsr(null, this.context.replicaSet().replicas.length, 0);
+      if (fits && (await resign(this.context, this.copies, minOthers))) return rebuilding();
       if (await this.correct(doubtful)) return;
       // While every replica is in sync, waiting cannot make room above min.insync.replicas.
       const mayLeaveIsr = fits && (await resign(this.context, this.copies, Math.max(1, this.copies.others.length)));

@@ -57,7 +57,7 @@ export const settings = {
   defaultPartitions: 3,
   defaultReplicationFactor: 1,
   deleteTopicEnable: true,
-  minInsyncReplicas: 1,
+  minInsyncReplicas: null,
   uncleanLeaderElectionEnable: false,
   balanceIntervalMs: 300_000,
   uncleanElectionIntervalMs: 300_000,

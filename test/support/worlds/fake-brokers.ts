@@ -49,6 +49,8 @@ export class FakeBrokers {
   readonly brokers = new Map<number, FakeBroker>();
   /** Brokers whose ports refuse connections. */
   readonly refusing = new Set<number>();
+  /** What the brokers register from now on. */
+  features = supportedFeatures;
   readonly #connections = new Map<number, object>();
 
   constructor(overrides: Partial<ControllerSettings> = {}, probes: BrokerProbes = {}) {
@@ -113,7 +115,7 @@ export class FakeBrokers {
       clusterId: settings.clusterId,
       incarnationId: uuid('process', id, incarnation),
       listeners: [{ name: 'PLAINTEXT', host: '127.0.0.1', port: 9000 + id, securityProtocol: 0 }],
-      features: supportedFeatures,
+      features: this.features,
       rack: null,
       isMigratingZkBroker: false,
       logDirs: Array.from({ length: directories }, (_, i) => uuid('directory', id, i)),

@@ -31,6 +31,9 @@ import { firstDirectory } from './partition-state.ts';
 import type { ModelTopic } from './replica-controller.ts';
 import { codecsOfShard, sharedByShards, startCoordinatorEnd } from './shard-surroundings.ts';
 
+/** Many scenarios need a leader that commits while it is the only replica in sync. */
+const commitsAlone = ['min.insync.replicas', '1'] as const;
+
 export interface ReplicaNodeOptions {
   usableBytes(): number;
   /** Reports that a replica of the first topic is damaged. It remains so while `isUnusable` returns true. */
@@ -156,7 +159,7 @@ export class ReplicaNode {
     const memory = new ProcessMemory(shards, ringLimitsFor(shards), arena, arena);
     const shared = {
       ...sharedByShards(shards),
-      properties: new Map([...builtInProperties(), ['node.id', String(this.id)], ...options.properties]),
+      properties: new Map([...builtInProperties(), ['node.id', String(this.id)], commitsAlone, ...options.properties]),
     };
     for (let shard = 0; shard < shards; shard++) {
       const start = {

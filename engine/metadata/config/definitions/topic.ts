@@ -45,7 +45,7 @@ message.timestamp.before.max.ms | LONG | 9223372036854775807 | [0,...] | medium 
 message.timestamp.type | STRING | CreateTime | [CreateTime, LogAppendTime] | medium | cluster-wide | Whether records carry the producer's timestamp (CreateTime) or the broker's (LogAppendTime).
 min.cleanable.dirty.ratio | DOUBLE | 0.5 | [0,...,1] | medium | cluster-wide | The dirty ratio at which a log becomes eligible for compaction. Higher values save work but use more disk.
 min.compaction.lag.ms | LONG | 0 | [0,...] | medium | cluster-wide | The minimum time before a record can be removed by compaction.
-min.insync.replicas | INT | 1 | [1,...] | medium | cluster-wide | The minimum ISR size, including the leader, for a write with acks=all to succeed.
+min.insync.replicas | INT | 1 | [1,...] | medium | cluster-wide | The minimum ISR size, including the leader, for a write with acks=all to succeed. If it is not set, it is 2 for partitions with three or more replicas, and otherwise 1.
 preallocate | BOOLEAN | false | | medium | cluster-wide, no effect | Whether new segment files are preallocated at their full size.
 remote.copy.lag.bytes | LONG | -1 | [-1,...] | medium | cluster-wide | A rolled segment is uploaded once this many newer bytes exist, or after remote.copy.lag.ms; -1 means local.retention.bytes.
 remote.copy.lag.ms | LONG | 0 | [-1,...] | medium | cluster-wide | A rolled segment is uploaded at this age, or after remote.copy.lag.bytes; -1 means local.retention.ms.

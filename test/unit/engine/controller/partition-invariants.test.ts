@@ -67,11 +67,12 @@ test('no history of failures, elections, reassignments and ELR settings violates
     let state = valid;
     for (let step = 0; step < 40; step++) {
       const active = [1, 2, 3, 4].filter(() => random.below(2) === 0);
+      const minIsr = 1 + random.below(3);
       const change = changePartition(state, randomTarget(state, active, random), {
         isAcceptableLeader: (id) => active.includes(id),
         defaultDirectory: () => zeroUuid,
         elrEnabled: random.below(4) > 0,
-        minInsyncReplicas: 1 + random.below(3),
+        minIsr: () => minIsr,
         hasDirectories: false,
         shrinkRaisesLeaderEpoch: false,
       });

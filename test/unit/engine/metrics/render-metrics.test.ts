@@ -181,6 +181,17 @@ test('a replica that a reassignment is adding does not make a partition under-re
   assert.equal(render(fixture.source).value('kafka_server_replicamanager_underreplicatedpartitions'), 1);
 });
 
+test('without min.insync.replicas, a partition is under its minimum only if three of its replicas count', () => {
+  const fixture = metricsSource({ sharedMs: 4900 });
+  fixture.node.set('minInsyncReplicas', 0);
+  const shapes = [{ replicas: [1, 2, 3] }, { replicas: [1, 2] }, { replicas: [1, 2, 3], addingReplicas: [3] }];
+  const partitions = shapes.map((shape) => partitionState({ ...shape, isr: [1] }));
+  const config = encodeTopicConfig(new Map());
+  fixture.createTopic({ id: randomUuid(random), name: 'plain', isInternal: false, config }, partitions);
+  const of = (name: string) => render(fixture.source).value(`kafka_server_replicamanager_${name}isrpartitioncount`);
+  assert.deepEqual([of('undermin'), of('atmin')], [1, 2]);
+});
+
 test('partitions are counted by state, and have their own metrics up to the limit', () => {
   const fixture = metricsSource({ sharedMs: 4900 });
   load(fixture);

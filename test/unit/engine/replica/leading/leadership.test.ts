@@ -30,6 +30,23 @@ test('the high watermark is the minimum over the ISR and replicas about to join,
   assert.equal(made.highWatermark(110, 90, 3, 30), 90, 'too few are in sync for anything to be committed');
 });
 
+test('by default three replicas need two in sync, and one that is being added counts once it has been in sync', () => {
+  const made = leadership();
+  assert.equal(made.effectiveMinIsr(null), 2);
+  made.assign({ replicas: [1, 2], isr: [1], leaderEpoch: 5, partitionEpoch: 8 }, 100, 0);
+  assert.equal(made.effectiveMinIsr(null), 1);
+  made.assign({ replicas: [1, 2, 3], addingReplicas: [3], isr: [1], leaderEpoch: 5, partitionEpoch: 9 }, 100, 0);
+  assert.equal(made.effectiveMinIsr(null), 1);
+  // The controller completes the reassignment, but only its responses arrive, and not the metadata.
+  assert.ok(made.fetched(3, 100, 0, 30, 100, 10));
+  assert.ok(made.altered(made.expansion(3, 100)!, { errorCode: 0, isr: [1, 3], leaderEpoch: 5, partitionEpoch: 10 }));
+  assert.equal(made.effectiveMinIsr(null), 2);
+  assert.ok(
+    made.altered(made.shrinking(120, 10 * lagMs)!, { errorCode: 0, isr: [1], leaderEpoch: 5, partitionEpoch: 11 }),
+  );
+  assert.equal(made.effectiveMinIsr(null), 2);
+});
+
 test('the high watermark does not wait for a replica that the controller has just removed', () => {
   const made = leadership();
   assert.ok(made.fetched(2, 100, 0, 20, 100, 10));

@@ -50,6 +50,12 @@ export interface Disk {
   sync(file: DiskFile, done: Done<void>, inBackground?: boolean): void;
   /** Opens, syncs and closes a file in a single background operation. It does not wait for writes in flight. */
   syncFile(path: string, done: Done<void>): void;
+  /**
+   * Makes files durable with one flush of the file system, together with their names or their deletions. `dirtyBytes` is
+   * about how much of them is unwritten. Reports false if that flush is impossible or would cost more than it saves; the
+   * caller then syncs each file. Absent if unsupported.
+   */
+  readonly syncFiles?: ((paths: readonly string[], dirtyBytes: number, done: Done<boolean>) => void) | undefined;
   /** Returns a file whose writes are durable. The first write creates a missing file, but does not sync its name. */
   openSynchronous(path: string): SynchronousFile;
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void;
@@ -97,8 +103,8 @@ export interface Disk {
   remove(path: string, done: Done<void>, inBackground?: boolean): void;
   /** Removes those of the directory's files that exist, in order. It continues after a failure, and reports the first. */
   removeFiles(directory: string, names: readonly string[], done: Done<void>, inBackground?: boolean): void;
-  /** Durably creates a directory and its parents, unless they exist. */
-  makeDirectory(path: string, done: Done<void>): void;
+  /** Durably creates a directory and its parents, unless they exist. With a `first` file, the parent must exist. */
+  makeDirectory(path: string, done: Done<void>, first?: FirstFile): void;
   /** Removes a directory recursively if it exists, in the background. */
   removeDirectory(path: string, done: Done<void>): void;
   /** Makes a directory's entries durable. */
@@ -164,6 +170,16 @@ export interface ReadEntry extends DirectoryEntry {
   readonly sizeBytes: number;
   /** Null if the file was not read, because it is too large or earlier files used up the budget. */
   readonly bytes: Uint8Array | null;
+}
+
+/**
+ * A file that is created with its directory, in the time of one flush. It is durable and whole afterwards, but a crash
+ * may leave it under `temporaryName` until the directory is synced again. It is never torn under `name`.
+ */
+export interface FirstFile {
+  readonly name: string;
+  readonly temporaryName: string;
+  readonly bytes: Uint8Array;
 }
 
 export interface SmallWrite {

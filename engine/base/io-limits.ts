@@ -30,7 +30,7 @@ export const diskLimits = {
     batchesAtOnce: 2,
     /** One flush is taken to cost as much as writing this many bytes. */
     bytesPerFlush: 256 * 1024,
-    /** The most that a batch may have to write for others, however many flushes it saves. */
+    /** The most that a batch may have to write for others because earlier operations were denied one. */
     maxDirtyBytes: 256 * mib,
   },
   /** How many `stat` calls may share a task: see SharedStats. */
@@ -84,6 +84,12 @@ export const journalLimits = {
   minBytes: 32 * 1024,
   /** Recovery reads a journal into memory. */
   maxBytes: 1024 * mib,
+  /** A journal begins with at most this size, and grows by writes of this size. */
+  preallocationBytes: 4 * mib,
+  /** A journal that is in use grows to this size, or to `bytesPerSegment` for each segment that it has entries of. */
+  usualBytes: 64 * mib,
+  /** A checkpoint writes at least a block of each segment, so that few bytes for each would multiply the disk's work. */
+  bytesPerSegment: 256 * 1024,
   /** A node's journals on a volume together take at most this share of its free space. */
   freeSpaceShare: 1 / 16,
   /** The largest frame. A journal keeps two in memory. */
@@ -92,8 +98,9 @@ export const journalLimits = {
   largeAppendBytes: 256 * 1024,
   /** How many segments a checkpoint or a revocation syncs at a time. */
   syncsAtOnce: 6,
+  /** With fewer segments, a checkpoint does not ask for a flush of the file system. */
+  minSharedSegments: 16,
   logsReplayedAtOnce: 8,
-  preallocationBytes: mib,
   /** How often recovery may checksum a journal's size in all. */
   checksumPasses: 8,
   /** The time after which a shard asks again for a journal that could not be created. */

@@ -8,7 +8,7 @@ import { completed, promised } from '../base/promised.ts';
 import type { Random } from '../base/random.ts';
 import { createJournal, isJournalName, type NewJournal, readJournal } from '../log/journal/journal-file.ts';
 import { doubtJournaledLogs, syncJournaledLogs } from '../log/journal/lost-journal.ts';
-import { JournalReplay, syncSegmentsOf } from '../log/journal/replay.ts';
+import { JournalReplay, UnsyncedSegments } from '../log/journal/replay.ts';
 import { KraftStorageError, listJournals, readMetaProperties } from '../quorum/kraft-storage.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';
 
@@ -20,9 +20,11 @@ export interface DirectoryJournalsOptions {
   readonly logger: Logger;
   /** millrace.journal.bytes */
   readonly journalBytes: number;
-  /** How many journals the node can have, one for each shard and log directory. They get equal shares of the space. */
+  /** The most that a new journal has before it grows. By default, what one write can fill. */
+  readonly firstBytes?: number | undefined;
+  /** How many journals the directory can have, one for each shard. */
   readonly maxJournalCount: number;
-  /** The free space of the directory's volume; undefined if it is unknown. */
+  /** The directory's part of the free space of its volume; undefined if it is unknown. */
   usableBytes(): Promise<number | undefined>;
   /** meta.properties was replaced. */
   rewritten(): Promise<void>;
@@ -43,7 +45,7 @@ export class DirectoryJournals {
   readonly #options: DirectoryJournalsOptions;
   readonly #disk: Disk;
   /** The journal of each running shard that has one. */
-  readonly #byShard = new Map<number, string>();
+  readonly #byShard = new Map<number, NewJournal>();
   #listed: readonly string[] = [];
   #queue: Promise<unknown> = Promise.resolve();
   #isClosing = false;
@@ -63,9 +65,9 @@ export class DirectoryJournals {
       const live = this.#listed.filter((name) => !names.has(name + retiredSuffix));
       const unlisted = [...names].filter((name) => isJournalName(name) && !live.includes(name));
       if (live.length + unlisted.length + retired.length === 0) return;
-      const { directory, clock, logger } = this.#options;
+      const { directory, clock, logger, checksum } = this.#options;
       const startedMs = clock.monotonicMs();
-      const replay = new JournalReplay(this.#disk);
+      const replay = new JournalReplay(this.#disk, checksum, !directory.isClean && directory.previousBrokerEpoch >= 0);
       const problems = await this.#replay(replay, live, unlisted);
       if (problems.size > 0) await this.#setAside(problems, names);
       const usable = [...live, ...unlisted].filter((name) => !problems.has(name));
@@ -78,27 +80,27 @@ export class DirectoryJournals {
 
   /** Resolves with null if the directory can have none at present. */
   async create(shard: number): Promise<NewJournal | null> {
-    const { directory, random, checksum, logger, journalBytes, usableBytes, maxJournalCount } = this.#options;
+    const { directory, random, checksum, logger, journalBytes } = this.#options;
+    const { firstBytes: sizeBytes = journalLimits.preallocationBytes } = this.#options;
     const created = await this.#exclusively(async () => {
-      const { blockBytes, minBytes, freeSpaceShare } = journalLimits;
-      const budgetBytes = ((await usableBytes()) ?? 0) * freeSpaceShare;
-      const allowedBytes = Math.min(journalBytes, budgetBytes / maxJournalCount);
-      const sizeBytes = Math.floor(allowedBytes / blockBytes) * blockBytes;
-      if (this.#isClosing || sizeBytes < minBytes || this.#disk.health?.isFull === true) return null;
-      this.#disk.health?.take(0, sizeBytes);
-      const journal = await createJournal(this.#disk, sizeBytes, random, checksum).catch((error: unknown) => {
-        if (!(error instanceof DiskError)) throw error;
-        logger.warn(
-          { err: error, directory: directory.path },
-          'a journal cannot be created; each partition is fsynced',
-        );
-        return null;
-      });
+      const maxBytes = Math.min(journalBytes, await this.#nextShareBytes());
+      if (this.#isClosing || maxBytes < journalLimits.minBytes || this.#disk.health?.isFull === true) return null;
+      const journal = await createJournal(this.#disk, { sizeBytes, maxBytes }, random, checksum).catch(
+        (error: unknown) => {
+          if (!(error instanceof DiskError)) throw error;
+          logger.warn(
+            { err: error, directory: directory.path },
+            'a journal cannot be created; each partition is fsynced',
+          );
+          return null;
+        },
+      );
       if (journal === null) return null;
       await completed((done) => this.#disk.syncDirectory('.', done));
       await this.#list([...this.#listed, journal.name]);
-      this.#byShard.set(shard, journal.name);
-      logger.info({ directory: directory.path, shard, journal: journal.name, sizeBytes }, 'a journal was created');
+      this.#byShard.set(shard, journal);
+      const { name, ...sizes } = journal;
+      logger.info({ directory: directory.path, shard, journal: name, ...sizes }, 'a journal was created');
       return journal;
     });
     return created ?? null;
@@ -107,7 +109,7 @@ export class DirectoryJournals {
   /** The shard's thread has ended. Its successor gets a new journal. */
   async shardDied(shard: number): Promise<void> {
     await this.#exclusively(async () => {
-      const name = this.#byShard.get(shard);
+      const name = this.#byShard.get(shard)?.name;
       this.#byShard.delete(shard);
       if (name !== undefined) await this.#retire([name], false);
     });
@@ -121,6 +123,18 @@ export class DirectoryJournals {
     });
   }
 
+  /**
+   * Most nodes never start all their shards. The first journal therefore gets half of the space, the second a third of
+   * the rest, and so on, but none gets less than the later ones.
+   */
+  async #nextShareBytes(): Promise<number> {
+    const { usableBytes, maxJournalCount } = this.#options;
+    let leftBytes = ((await usableBytes()) ?? 0) * journalLimits.freeSpaceShare;
+    for (const { maxBytes } of this.#byShard.values()) leftBytes -= maxBytes;
+    const { size: count } = this.#byShard;
+    return leftBytes / Math.max(1, Math.min(count + 2, maxJournalCount - count));
+  }
+
   /** Returns why each journal may hold, or may have held, records that are not in their segments. */
   async #replay(replay: JournalReplay, live: readonly string[], unlisted: readonly string[]) {
     const { checksum } = this.#options;
@@ -130,7 +144,7 @@ export class DirectoryJournals {
       const doubtfulCount = replay.doubtfulLogs.size;
       await replay.apply(entries);
       if (damage !== null) problems.set(name, damage);
-      else if (replay.doubtfulLogs.size > doubtfulCount) problems.set(name, "a log's journal.id is corrupt");
+      else if (replay.doubtfulLogs.size > doubtfulCount) problems.set(name, "a log's journal ID is lost");
     }
     await replay.finish();
     // Another broker may have changed the logs since, without revoking these entries.
@@ -147,7 +161,7 @@ export class DirectoryJournals {
     const isLoss = !directory.isClean && directory.previousBrokerEpoch < 0;
     const logs = isLoss ? await doubtJournaledLogs(this.#disk, this.#options.checksum) : 0;
     if (isLoss) this.lossCount += problems.size;
-    else if (!directory.isClean) await syncJournaledLogs(this.#disk);
+    else if (!directory.isClean) await syncJournaledLogs(this.#disk, this.#options.checksum);
     for (const [journal, problem] of problems) {
       const stray = present.has(journal) && { stray: journal + straySuffix };
       if (stray) await this.#rename(journal, straySuffix);
@@ -163,7 +177,7 @@ export class DirectoryJournals {
       if ((await promised<number>((done) => this.#disk.size(name, done))) >= 0) present.push(name);
       if (areLogsFlushed) continue;
       const { entries, damage } = await readJournal(this.#disk, name, this.#options.checksum);
-      await syncSegmentsOf(this.#disk, entries);
+      await new UnsyncedSegments().add(entries).sync(this.#disk);
       // The segments of its lost entries are unknown. The next start reports it, unless all logs are flushed by then.
       if (damage !== null) return;
     }

@@ -4,6 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Finished } from '#engine/log/common/log-error.ts';
+import { JournalId } from '#engine/log/journal/journal-id.ts';
 import { freshSeed } from '../support/samples/seeds.ts';
 import { explore, sampled } from './states/crash-life.ts';
 import { journalWorkload } from './states/journal-workload.ts';
@@ -23,7 +25,6 @@ for (const { name, life } of lives) {
 const omissions = [
   { what: 'the syncs of the journals', kind: 'sync', path: /^millrace-journal-/, failure: /lost the acknowledged/ },
   { what: 'the syncs of the segments', kind: 'sync', path: /\d\.log$/, failure: /lost the acknowledged/ },
-  { what: 'the revocation of entries', kind: 'remove', path: /journal\.id$/, failure: /removed record|\.log at \d+$/ },
 ];
 
 for (const { what, kind, path, failure } of omissions) {
@@ -39,3 +40,10 @@ for (const { what, kind, path, failure } of omissions) {
     await assert.rejects(explore(what, without, 1, sampled), ({ cause }: Error) => failure.test(String(cause)));
   });
 }
+
+test('the crash states of durable logs fail without the revocation of entries', async (t) => {
+  t.mock.method(JournalId.prototype, 'revoke', (_segments: unknown, done: Finished) => done(null));
+  await assert.rejects(explore('no revocation', journalWorkload, 1, sampled), ({ cause }: Error) =>
+    /removed record|\.log at \d+$/.test(String(cause)),
+  );
+});

@@ -1,4 +1,6 @@
-import type { BatchStep } from '#native/durable-names.ts';
+import { dirname } from 'node:path';
+import { type BatchStep, stepKind } from '#native/durable-names.ts';
+import { countdown } from '../../base/countdown.ts';
 import type { DiskError, Done } from '../../base/disk.ts';
 import { runBatch, SyncFailure } from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
@@ -102,6 +104,26 @@ export class PathOperations {
   share(which: OperationLane, operation: FlushingOperation): void {
     if (this.#shared === null || which === lane.backgroundSync) operation.runAlone(() => {});
     else this.#shared.run(operation);
+  }
+
+  /** See `Disk.syncFiles`. */
+  syncFiles(paths: readonly string[], dirtyBytes: number, done: Done<boolean>): void {
+    if (this.#shared?.admits(paths.length, dirtyBytes) !== true) {
+      done(null, false);
+      return;
+    }
+    const steps: BatchStep[] = [];
+    const flush = (root: string) => runBatch!(root, steps);
+    // Like a removal, it may take so long on a healthy disk that the directory would count as hung in another lane.
+    const found = countdown(paths.length, () => this.run(lane.removal, 'flush', '.', false, done, flush));
+    // A batch fails at a missing file, so the directory that has lost it takes its place.
+    const add = (name: string): void =>
+      this.stat('size', name, (error, sizeBytes) => {
+        if (error === null && sizeBytes < 0 && name !== '.') return add(dirname(name));
+        steps.push({ kind: stepKind.syncFile, name });
+        return found();
+      });
+    for (const path of paths) add(path);
   }
 
   #errorOf(thrown: unknown, operation: string, path: string): DiskError {

@@ -11,6 +11,7 @@ import {
   type DiskFile,
   type Done,
   type FileRegion,
+  type FirstFile,
   type SmallWrite,
 } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
@@ -27,6 +28,7 @@ import { FileNames } from './file-names.ts';
 import { FileOpener } from './file-opener.ts';
 import { dirtyBytesOf } from './file-system-flush.ts';
 import * as names from './name-operations.ts';
+import { makeDirectory } from './new-directory.ts';
 import { lane, type OperationLane, OperationQueue, type QueuedOperation } from './operation-queue.ts';
 import { PathOperations } from './path-operations.ts';
 import { PathOrder } from './path-order.ts';
@@ -319,6 +321,10 @@ export class RealDisk implements Disk, DescriptorOwner {
     this.#paths.run(lane.backgroundSync, 'sync', path, nothing, done, (absolute) => durable.syncFile(absolute));
   }
 
+  syncFiles(paths: readonly string[], dirtyBytes: number, done: Done<boolean>): void {
+    this.#paths.syncFiles(paths, dirtyBytes, done);
+  }
+
   openSynchronous(path: string): RealSynchronousFile {
     return new RealSynchronousFile(this.root, names.checked(path), (operation, done, run) =>
       this.#paths.pool(lane.journal, operation, path, nothing, done, run),
@@ -419,9 +425,8 @@ export class RealDisk implements Disk, DescriptorOwner {
     else this.#paths.run(inBackground ? lane.removal : lane.sync, 'remove', directory, nothing, done, run);
   }
 
-  makeDirectory(path: string, done: Done<void>): void {
-    const steps = () => [{ kind: stepKind.makeDirectory, name: path }];
-    this.#paths.runFlushing(lane.name, 'makeDirectory', path, done, (at) => durable.makeDirectory(at), steps);
+  makeDirectory(path: string, done: Done<void>, first?: FirstFile): void {
+    makeDirectory(this.#paths, path, first, done);
   }
 
   removeDirectory(path: string, done: Done<void>): void {

@@ -47,6 +47,17 @@ export class SharedFlushes {
     }
   }
 
+  /**
+   * Whether the file system may be flushed instead of this many files, which have `ownBytes` to write anyway. Otherwise a
+   * few new logs would wait until the records of all busy logs are on the disk.
+   */
+  admits(count: number, ownBytes: number): boolean {
+    const allowedBytes = ownBytes + count * bytesPerFlush + Math.min(this.#deniedCount * bytesPerFlush, maxDirtyBytes);
+    const isAdmitted = count >= minBatch && this.#options.dirtyBytes() <= allowedBytes;
+    this.#deniedCount = isAdmitted ? 0 : this.#deniedCount + count;
+    return isAdmitted;
+  }
+
   /** The rest of the turn may add more operations. */
   #schedule(): void {
     if (this.#isScheduled || this.#waiting.length === 0) return;
@@ -60,7 +71,11 @@ export class SharedFlushes {
   #advance(): void {
     const waiting = this.#waiting;
     while (waiting.length >= minBatch && this.#batchCount < batchesAtOnce) {
-      this.#runBatch(Array.from({ length: Math.min(waiting.length, maxBatch) }, () => waiting.shift()!));
+      const isAdmitted = this.admits(waiting.length, 0);
+      const count = Math.min(waiting.length, isAdmitted ? maxBatch : Number.POSITIVE_INFINITY);
+      const batch = Array.from({ length: count }, () => waiting.shift()!);
+      if (isAdmitted) this.#runBatch(batch);
+      else for (const operation of batch) this.#runAlone(operation);
     }
     if (waiting.length >= minBatch) return;
     while (waiting.length > 0 && this.#aloneCount < aloneAtOnce) this.#runAlone(waiting.shift()!);
@@ -78,13 +93,6 @@ export class SharedFlushes {
   }
 
   #runBatch(batch: readonly FlushingOperation[]): void {
-    // Otherwise a few new logs would wait until the records of all busy logs are on the disk.
-    this.#deniedCount += batch.length;
-    if (this.#options.dirtyBytes() > Math.min(this.#deniedCount * bytesPerFlush, maxDirtyBytes)) {
-      for (const operation of batch) this.#runAlone(operation);
-      return;
-    }
-    this.#deniedCount = 0;
     this.#batchCount += 1;
     const steps = batch.flatMap((operation) => operation.steps());
     this.#options.runBatch(steps, (error, isDone) => {

@@ -78,6 +78,11 @@ export class LogEvidence {
     this.state.manifest.suspectEnd();
   }
 
+  /** Another program has changed the segments since the log was closed. */
+  noteForeignChange(): void {
+    this.state.journalId.doubt();
+  }
+
   /** The log was compared with the other replicas, and lacks nothing that they have. */
   confirmEnd(done: Finished): void {
     const { state } = this;

@@ -79,7 +79,7 @@ export class Appender {
   }
 
   get #durable(): Committer {
-    this.#committer ??= new Committer(this.#state, this.#flusher);
+    this.#committer ??= new Committer(this.#state);
     return this.#committer;
   }
 
@@ -167,7 +167,13 @@ export class Appender {
     if (failure !== null) this.#fail(failure);
     else if (state.isClosed) this.#fail(closedError(state.directory));
     else if (state.files.isMade) this.#writeNext();
-    else state.manifest.makeDirectory((error) => (error === null ? this.#writeNext() : this.#fail(error)));
+    else this.#makeDirectory((error) => (error === null ? this.#writeNext() : this.#fail(error)));
+  }
+
+  #makeDirectory(done: Finished): void {
+    const { config, journalId, manifest, environment } = this.#state;
+    if (isDurable(config)) journalId.makeDirectory(environment.random, done);
+    else manifest.makeDirectory(done);
   }
 
   #writeNext(): void {

@@ -6,7 +6,7 @@ import { isDurable } from '../../base/log-config.ts';
 import type { Finished, LogFailure } from '../common/log-error.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
-import type { Flusher } from './flusher.ts';
+import { RecordSyncs } from './record-syncs.ts';
 
 /** The batches of one write to one segment. */
 export interface SegmentWrite {
@@ -22,25 +22,25 @@ interface PendingCommit {
   readonly segment: Segment | null;
   readonly config: LogConfig;
   readonly waiting: Finished[];
-  /** How many writes of the journal, or flushes, it waits for. */
+  /** How many writes of the journal, or fsyncs, it waits for. */
   openCount: number;
 }
 
 /**
- * Makes the appends of a log with `flush.messages=1` durable: by the shard's journal if possible, otherwise by a flush.
+ * Makes the appends of a log with `flush.messages=1` durable: by the shard's journal if possible, otherwise by an fsync.
  * The two finish in any order, so commits complete in that of their offsets.
  */
 export class Committer {
   readonly #state: LogState;
-  readonly #flusher: Flusher;
+  readonly #syncs: RecordSyncs;
   readonly #pending = new Fifo<PendingCommit>();
   #failure: LogFailure | null = null;
   #isStoringId = false;
   #isStoringDurability = false;
 
-  constructor(state: LogState, flusher: Flusher) {
+  constructor(state: LogState) {
     this.#state = state;
-    this.#flusher = flusher;
+    this.#syncs = new RecordSyncs(state);
   }
 
   get isIdle(): boolean {
@@ -68,7 +68,7 @@ export class Committer {
     }
     if (isJournaled) ended(null);
     else {
-      this.#flusher.flush((error) => {
+      this.#syncs.sync((error) => {
         if (error === null && journal !== null) this.#storeId();
         ended(error);
       });
@@ -82,7 +82,7 @@ export class Committer {
     if (newest?.endOffset === state.offsets.logEndOffset) newest.waiting.push(done);
     else {
       const commit = this.#begin([done]);
-      this.#flusher.flush((error) => this.#ended(commit, error));
+      this.#syncs.sync((error) => this.#ended(commit, error));
     }
   }
 
@@ -128,12 +128,13 @@ export class Committer {
     this.#update(change, 'the durability of a log was not recorded', () => (this.#isStoringDurability = false));
   }
 
-  /** If this fails, flushes go on making the log durable, and the next one tries again. */
+  /** If this fails, fsyncs go on making the log durable, and the next one tries again. */
   #storeId(): void {
-    const { journalId, environment } = this.#state;
+    const state = this.#state;
+    const { journalId, environment } = state;
     if (typeof journalId.value === 'number' || this.#isStoringId) return;
     this.#isStoringId = true;
-    const store = (done: Finished) => journalId.store(environment.random, done);
+    const store = (done: Finished) => journalId.renew(state.segments, environment.random, done);
     this.#update(store, 'a log has no journal yet', () => (this.#isStoringId = false));
   }
 

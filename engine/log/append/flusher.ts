@@ -2,13 +2,14 @@ import { assert } from '../../base/assert.ts';
 import type { Disk } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { eachConcurrently, inOrder } from '../common/continuation.ts';
-import { closedError, type Finished, type LogFailure, violationOf } from '../common/log-error.ts';
+import { closedError, type Finished, type LogFailure } from '../common/log-error.ts';
 import { backgroundDiskOf } from '../files/background-disk.ts';
 import { ClosingDisk } from '../files/closing-disk.ts';
 import type { Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import { countActiveIndexes, writeActiveIndexes } from './active-indexes.ts';
 import { persistIndexes } from './index-files.ts';
+import { flushFailed, syncRecords } from './record-syncs.ts';
 import { captureEndState, writeEpochs, writeIndexTails, writeSnapshots } from './state-files.ts';
 
 /**
@@ -61,7 +62,7 @@ export class Flusher {
     state.flushes.runUntilDone(
       (finished) => writeActiveIndexes(state, finished),
       (error) => {
-        if (error !== null) this.#failed(error);
+        if (error !== null) flushFailed(state, error);
       },
     );
   }
@@ -80,7 +81,7 @@ export class Flusher {
     const beganMs = clock.monotonicMs();
     this.#run(kind, (error, isPartial) => {
       flushed?.(clock.monotonicMs() - beganMs);
-      if (error !== null) this.#failed(error);
+      if (error !== null) flushFailed(this.#state, error);
       if (error === null && isPartial) {
         // Retention may run in between: segments that it deletes need no flush.
         this.#waiting = [...waiting, ...this.#waiting];
@@ -91,13 +92,6 @@ export class Flusher {
       this.#state.flushes.release();
       for (const done of waiting) done(error);
     });
-  }
-
-  #failed(error: LogFailure): void {
-    const state = this.#state;
-    if ((state.isClosed && state.disk.isOnline()) || violationOf(error) !== null) return;
-    state.fail(error);
-    state.disk.fail(`flush of ${state.directory} failed: ${error.message}`);
   }
 
   /** `isPartial` reports that more segments remain than one flush covers. */
@@ -168,15 +162,6 @@ function countInBackground(dirty: readonly Segment[]): number {
     if (count > 0 && bytes > logLimits.bytesPerBackgroundFlush) break;
   }
   return count;
-}
-
-/** A file that has vanished damages this replica, not its directory. */
-function syncRecords(state: LogState, disk: Disk, segment: Segment, done: Finished): void {
-  disk.sync(segment.file, (error) => {
-    const hasVanished = error?.code === 'ENOENT' && state.environment.suspectLog !== undefined;
-    if (hasVanished) state.reportDamage(segment.baseOffset, error);
-    done(hasVanished ? null : error);
-  });
 }
 
 /**

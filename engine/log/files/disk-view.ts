@@ -1,5 +1,5 @@
 import type { ByteRanges } from '../../base/byte-ranges.ts';
-import type { DirectoryEntry, Disk, DiskFile, Done, SynchronousFile } from '../../base/disk.ts';
+import type { DirectoryEntry, Disk, DiskFile, Done, FirstFile, SynchronousFile } from '../../base/disk.ts';
 import { removeEach } from '../../base/remove-each.ts';
 
 /** Passes every operation on to a disk. Subclasses change some of them. */
@@ -101,8 +101,8 @@ export abstract class DiskView implements Disk {
     removeEach(this, directory, names, done, inBackground);
   }
 
-  makeDirectory(path: string, done: Done<void>): void {
-    this.disk.makeDirectory(path, done);
+  makeDirectory(path: string, done: Done<void>, first?: FirstFile): void {
+    this.disk.makeDirectory(path, done, first);
   }
 
   removeDirectory(path: string, done: Done<void>): void {

@@ -25,13 +25,15 @@ export const segmentSuffixes: readonly string[] = [fileSuffix.log, ...indexSuffi
 
 export const leaderEpochFileName = 'leader-epoch-checkpoint';
 export const partitionMetadataFileName = 'partition.metadata';
+/** The name under which a crash may leave the first `partition.metadata` of a durable log. */
+export const firstMetadataFileName = 'partition.metadata.first.tmp';
 /** This file is specific to Millrace, and exists only in logs with delayed records. */
 export const delayFileName = 'delayed-records-checkpoint';
 
 /** This file is specific to Millrace, and exists only in logs that were compacted, here or on another replica. */
 export const compactionFileName = 'compaction-checkpoint';
 
-/** This file is specific to Millrace, and exists only in logs that have used a journal. */
+/** Up to format version 4, the journal ID of a log is in this file instead of its manifest. */
 export const journalIdFileName = 'journal.id';
 
 /** Offsets in file names have twenty digits. */

@@ -2,7 +2,7 @@ import type { Uuid } from '../../base/brands.ts';
 import type { Disk } from '../../base/disk.ts';
 import { inOrder } from '../common/continuation.ts';
 import { type Finished, isUnusableFile } from '../common/log-error.ts';
-import { fileSuffix, partitionMetadataFileName } from './file-names.ts';
+import { fileSuffix, firstMetadataFileName, partitionMetadataFileName } from './file-names.ts';
 
 /** The directory of one log. */
 export class PartitionFiles {
@@ -39,20 +39,24 @@ export class PartitionFiles {
     this.areNamesDirty = areDirty;
   }
 
-  /** Creates the directory with its `partition.metadata`. */
-  make(metadata: Uint8Array, done: Finished): void {
+  /**
+   * Creates the directory with its `partition.metadata`. With `isHurried` that takes one flush instead of three, but a
+   * crash may leave the file under a name that only Millrace knows.
+   */
+  make(metadata: Uint8Array, isHurried: boolean, done: Finished): void {
     const { disk, directory } = this;
-    inOrder(
-      [
-        (next) => disk.makeDirectory(directory, next),
-        (next) => this.replace(partitionMetadataFileName, metadata, next),
-      ],
-      (error) => {
-        if (error === null) this.isMade = true;
-        else disk.fail(`cannot create ${directory}: ${error.message}`);
-        done(error);
-      },
-    );
+    const first = { name: partitionMetadataFileName, temporaryName: firstMetadataFileName, bytes: metadata };
+    const made: Finished = (error) => {
+      if (error === null) this.isMade = true;
+      else disk.fail(`cannot create ${directory}: ${error.message}`);
+      done(error);
+    };
+    if (isHurried) disk.makeDirectory(directory, made, first);
+    else
+      inOrder(
+        [(next) => disk.makeDirectory(directory, next), (next) => this.replace(first.name, metadata, next)],
+        made,
+      );
   }
 
   /** Durably replaces a small file. */

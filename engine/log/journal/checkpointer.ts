@@ -1,7 +1,6 @@
 import type { Disk, DiskError } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
-
-type Synced = (error: DiskError | null) => void;
+import { canSyncTogether, syncSegment } from './segment-syncs.ts';
 
 /** A segment with journal entries that no fsync of its own covers. */
 interface DirtySegment {
@@ -11,36 +10,60 @@ interface DirtySegment {
   isNew: boolean;
 }
 
+/** Called when a sync has ended, or a shared flush was refused. */
+type Checkpointed = (error: DiskError | null, flushCount: number) => void;
+
+interface JournalSpace {
+  readonly sizeBytes: number;
+  /** How much of the journal is in use if it is needed from this position on. */
+  bytesFrom(position: number): number;
+}
+
 /** The shares of the journal in use at which checkpoints begin, and at which they are no longer spread over time. */
 const dueShare = 1 / 2;
 const urgentShare = 3 / 4;
 
-/** Syncs the segments of a journal's oldest entries, so that their space can be used again. */
+/**
+ * Syncs the segments of a journal's oldest entries, so that their space can be used again. One by one, the syncs disturb
+ * appends least. But if each has little to write, or they fall behind, one flush of the file system covers all segments.
+ */
 export class Checkpointer {
   readonly #disk: Disk;
-  readonly #journalBytes: number;
-  readonly #synced: Synced;
+  readonly #space: JournalSpace;
+  readonly #synced: Checkpointed;
   /** By path, oldest first. */
-  readonly #dirty = new Map<string, DirtySegment>();
+  #dirty = new Map<string, DirtySegment>();
   readonly #syncing = new Set<DirtySegment>();
+  /** The oldest position that the shared flush in flight covers; infinite without one. */
+  #sharedPosition = Number.POSITIVE_INFINITY;
+  /** How far the journal has grown since a shared flush was refused; null if the last one was not. */
+  #bytesSinceRefusal: number | null = null;
   /** How many syncs the journal's growth has called for. */
   #credit = 0;
 
-  constructor(disk: Disk, journalBytes: number, synced: Synced) {
+  constructor(disk: Disk, space: JournalSpace, synced: Checkpointed) {
     this.#disk = disk;
-    this.#journalBytes = journalBytes;
+    this.#space = space;
     this.#synced = synced;
   }
 
   get isIdle(): boolean {
-    return this.#syncing.size === 0;
+    return this.#syncing.size === 0 && !Number.isFinite(this.#sharedPosition);
+  }
+
+  get segmentCount(): number {
+    return this.#dirty.size;
   }
 
   /** The position of the oldest entry that is still needed; infinite if there is none. */
   get oldestPosition(): number {
-    let oldest = this.#dirty.values().next().value?.position ?? Number.POSITIVE_INFINITY;
+    let oldest = Math.min(this.#oldestDirtyPosition, this.#sharedPosition);
     for (const { position } of this.#syncing) oldest = Math.min(oldest, position);
     return oldest;
+  }
+
+  get #oldestDirtyPosition(): number {
+    return this.#dirty.values().next().value?.position ?? Number.POSITIVE_INFINITY;
   }
 
   /** An entry for a write that has completed follows `position`. */
@@ -50,15 +73,28 @@ export class Checkpointer {
     else known.isNew ||= isNew;
   }
 
-  /**
-   * Starts the syncs that are due, now that the journal has grown by `grownBytes` to `end`. Their pace is such that all
-   * segments could be synced between the two thresholds.
-   */
-  run(end: number, grownBytes: number, isFull: boolean): void {
-    const journalBytes = this.#journalBytes;
-    this.#credit += (this.#dirty.size * grownBytes) / ((urgentShare - dueShare) * journalBytes);
+  /** Starts the syncs that are due, now that the journal has grown by `grownBytes`. */
+  run(grownBytes: number, isFull: boolean): void {
+    const { sizeBytes } = this.#space;
+    const { size: count } = this.#dirty;
+    if (count === 0 || Number.isFinite(this.#sharedPosition)) return;
+    const usedBytes = this.#space.bytesFrom(this.#oldestDirtyPosition);
+    if (this.#bytesSinceRefusal !== null) this.#bytesSinceRefusal += grownBytes;
+    const mayShare =
+      canSyncTogether(this.#disk, count) && (this.#bytesSinceRefusal ?? sizeBytes) >= dueShare * sizeBytes;
+    const areSmall = dueShare * sizeBytes < count * journalLimits.bytesPerSegment;
+    // After a refusal, the attempt comes early enough for the segments to be synced one by one if it is refused again.
+    const share = areSmall && this.#bytesSinceRefusal !== null ? dueShare : urgentShare;
+    if (mayShare && usedBytes >= (isFull ? dueShare : share) * sizeBytes) this.#syncAll(usedBytes);
+    else if (!(mayShare && areSmall)) this.#syncOldest(grownBytes, isFull);
+  }
+
+  /** The pace is such that all segments could be synced between the two thresholds. */
+  #syncOldest(grownBytes: number, isFull: boolean): void {
+    const { sizeBytes } = this.#space;
+    this.#credit += (this.#dirty.size * grownBytes) / ((urgentShare - dueShare) * sizeBytes);
     for (const [path, segment] of this.#dirty) {
-      const share = (end - segment.position) / journalBytes;
+      const share = this.#space.bytesFrom(segment.position) / sizeBytes;
       if (share < dueShare) break;
       if (this.#syncing.size >= journalLimits.syncsAtOnce) return;
       if (this.#credit < 1 && share < urgentShare && !isFull) return;
@@ -67,27 +103,25 @@ export class Checkpointer {
       this.#syncing.add(segment);
       syncSegment(this.#disk, path, segment.isNew, (error) => {
         if (error === null) this.#syncing.delete(segment);
-        this.#synced(error);
+        this.#synced(error, Number(error === null));
       });
     }
     this.#credit = 0;
   }
-}
 
-/**
- * Syncs a segment by its name, whichever thread has its log open. If it is gone, its deletion is synced instead, because
- * a crash could otherwise bring it back without its last records.
- */
-export function syncSegment(disk: Disk, path: string, isNew: boolean, done: Synced): void {
-  const syncNames = (directory: string): void =>
-    disk.syncDirectory(
-      directory,
-      (error) => (error?.code === 'ENOENT' && directory !== '.' ? syncNames('.') : done(error)),
-      true,
-    );
-  // On a busy shard each operation takes a turn, so a separate open and close would not keep up with the journal.
-  disk.syncFile(path, (error) => {
-    if (error === null ? isNew : error.code === 'ENOENT') syncNames(path.slice(0, path.indexOf('/')));
-    else done(error);
-  });
+  #syncAll(usedBytes: number): void {
+    const segments = this.#dirty;
+    this.#sharedPosition = this.#oldestDirtyPosition;
+    this.#dirty = new Map();
+    this.#disk.syncFiles!([...segments.keys()], usedBytes, (error, isDone) => {
+      if (error !== null) return this.#synced(error, 0);
+      this.#sharedPosition = Number.POSITIVE_INFINITY;
+      this.#bytesSinceRefusal = isDone ? null : 0;
+      if (isDone) return this.#synced(null, 1);
+      const later = this.#dirty;
+      this.#dirty = segments;
+      for (const [path, { position, isNew }] of later) this.add(path, position, isNew);
+      return this.#synced(null, 0);
+    });
+  }
 }

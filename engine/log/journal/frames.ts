@@ -1,6 +1,6 @@
 /**
- * The format of a journal: a ring of frames, each of which begins at a block (docs/decisions/0068). Positions count
- * bytes since the journal was created, and are stored at their remainder by its size. Numbers are big-endian.
+ * The format of a journal: a ring of frames, each of which begins at a block (docs/decisions/0068). Positions only
+ * rise, and each frame is stored at the remainder of its position by the journal's size. Numbers are big-endian.
  *
  *     frame: crc uint32, length uint32, journal size uint32, position, previous end, tail (float64 each), entries
  *     entry: journal ID float64, position in the segment uint32, length uint32, path length uint16, path, batches

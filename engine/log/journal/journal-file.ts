@@ -5,11 +5,13 @@ import type { Disk } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 import { completed, promised } from '../../base/promised.ts';
 import type { Random } from '../../base/random.ts';
-import { inOrder } from '../common/continuation.ts';
+import { eachInOrder } from '../common/continuation.ts';
+import type { Finished } from '../common/log-error.ts';
 import { parseOffsetFileName, randomDirectoryId } from '../files/file-names.ts';
 import { TolerantReader } from '../segments/tolerant-reader.ts';
 import { entriesOf, FrameBuilder, FrameChecksum, findFrames, type JournalEntry } from './frames.ts';
 
+const { blockBytes, preallocationBytes } = journalLimits;
 const prefix = 'millrace-journal-';
 const journalName = /^millrace-journal-[0-9a-f]{16}$/;
 const segmentPath = /^[\w.-]+-\d+\/(\d+\.log)$/;
@@ -18,6 +20,8 @@ const segmentPath = /^[\w.-]+-\d+\/(\d+\.log)$/;
 export interface NewJournal {
   readonly name: string;
   readonly sizeBytes: number;
+  /** The size that it may reach by doubling. */
+  readonly maxBytes: number;
 }
 
 export interface JournalContents {
@@ -32,27 +36,49 @@ export function isJournalName(name: string): boolean {
 }
 
 /**
- * Writes every block, so that later writes change no metadata of the file system. The first frame tells the journal
- * from one that was zeroed. The caller syncs the directory. Throws DiskError.
+ * Creates a journal with at most the `allowed` sizes. The first frame tells it from one that was zeroed. The
+ * caller syncs the directory. Throws DiskError.
  */
-export async function createJournal(disk: Disk, sizeBytes: number, random: Random, checksum: Checksum) {
+export async function createJournal(disk: Disk, allowed: Omit<NewJournal, 'name'>, random: Random, checksum: Checksum) {
   const name = prefix + randomDirectoryId(random).slice(0, 16);
-  const file = disk.openSynchronous(name);
+  const factor = 2 ** Math.max(0, Math.ceil(Math.log2(allowed.maxBytes / allowed.sizeBytes)));
+  const sizeBytes = Math.floor(allowed.maxBytes / factor / blockBytes) * blockBytes;
+  const place = { journalBytes: sizeBytes, position: 0, previousEnd: 0, tail: 0 };
+  const first = new FrameBuilder(new Uint8Array(blockBytes)).finish(place, new FrameChecksum(checksum, name));
+  disk.health?.take(0, sizeBytes);
   try {
-    const zeros = file.allocate(Math.min(sizeBytes, journalLimits.preallocationBytes));
-    for (let at = 0; at < sizeBytes; at += zeros.length) {
-      await completed((done) => file.write(at, zeros.subarray(0, sizeBytes - at), done));
-    }
-    const place = { journalBytes: sizeBytes, position: 0, previousEnd: 0, tail: 0 };
-    const first = new FrameBuilder(zeros).finish(place, new FrameChecksum(checksum, name));
-    await completed((done) => file.write(0, first, done));
+    await completed((done) => fillJournal(disk, name, 0, sizeBytes, first, done));
   } catch (error) {
     // The first error is the cause, and the next start removes what is left.
-    await new Promise((ended) => inOrder([(next) => file.close(next), (next) => disk.remove(name, next)], ended));
+    await new Promise((ended) => disk.remove(name, ended));
     throw error;
   }
-  await completed((done) => file.close(done));
-  return { name, sizeBytes } satisfies NewJournal;
+  return { name, sizeBytes, maxBytes: factor * sizeBytes } satisfies NewJournal;
+}
+
+/**
+ * Durably writes every block of a range, so that later writes change no metadata of the file system. The blocks are
+ * zeros, after the `first` frame if there is one.
+ */
+export function fillJournal(
+  disk: Disk,
+  name: string,
+  from: number,
+  to: number,
+  first: Uint8Array | null,
+  done: Finished,
+) {
+  const file = disk.openSynchronous(name);
+  const bytes = file.allocate(Math.min(to - from, preallocationBytes));
+  const positions = Array.from({ length: Math.ceil((to - from) / bytes.length) }, (_, at) => from + at * bytes.length);
+  eachInOrder(
+    positions,
+    (position, next) => {
+      bytes.fill(0, 0, blockBytes).set(position === 0 && first !== null ? first : []);
+      file.write(position, bytes.subarray(0, to - position), next);
+    },
+    (error) => file.close((closeError) => done(error ?? closeError)),
+  );
 }
 
 /** A bad sector counts as damage. Throws DiskError. */

@@ -1,47 +1,49 @@
-/** `journal.id`: the number that a journal's entries must have to be replayed into a log (docs/decisions/0068). */
-
 import { journalLimits } from '../../base/io-limits.ts';
 import type { Random } from '../../base/random.ts';
-import { textHash } from '../../base/text-hash.ts';
 import { eachConcurrently, inOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
-import { journalIdFileName } from '../files/file-names.ts';
+import type { PartitionFiles } from '../files/partition-files.ts';
 import { StateFile } from '../files/state-file.ts';
-import { encodeText, parseInteger, splitAsciiLines } from '../files/text-lines.ts';
+import type { ManifestFile } from '../manifest/manifest-file.ts';
 import type { Segment } from '../segments/segment.ts';
 
-export const journalIdMaxBytes = 256;
-
-/** A version, the ID and its checksum. */
-function formatJournalId(id: number): Uint8Array {
-  return encodeText(`0\n${id}\n${textHash(String(id))}\n`);
-}
-
-/** Null if the file is corrupt. */
-export function parseJournalId(bytes: Uint8Array): number | null {
-  const [version, id = '', checksum] = splitAsciiLines(bytes) ?? [];
-  return version === '0' && checksum === String(textHash(id)) ? parseInteger(id, 0, Number.MAX_SAFE_INTEGER) : null;
-}
-
 /**
- * - absent: there is no file, so no journal is replayed into the log.
- * - stale: journals may have entries with the file's ID, but new entries must not get it.
- * - a number: the ID for new entries, which was stored since the log was opened.
+ * - absent: the manifest has no ID, so no journal is replayed into the log.
+ * - stale: journals may have entries with the manifest's ID, but new entries must not get it.
+ * - a number: the ID for new entries, which is durable in the manifest.
  */
-export type JournalId = 'absent' | 'stale' | number;
+type IdState = 'absent' | 'stale' | number;
 
-export class JournalIdFile extends StateFile<JournalId> {
-  /**
-   * Lets the log use journals. That revokes the entries from before the log was opened, so it must have been flushed
-   * since. Runs with `flushes` held.
-   */
-  store(random: Random, done: Finished): void {
-    const id = random.below(2 ** 26) * 2 ** 26 + random.below(2 ** 26);
-    this.current = 'stale';
-    this.files.replace(journalIdFileName, formatJournalId(id), (error) => {
-      if (error === null) this.current = id;
-      done(error);
-    });
+const newId = (random: Random): number => random.below(2 ** 26) * 2 ** 26 + random.below(2 ** 26);
+
+/** The number that a journal's entries must have to be replayed into a log (docs/decisions/0068). */
+export class JournalId extends StateFile<IdState> {
+  readonly #manifest: Readonly<ManifestFile>;
+
+  constructor(files: Readonly<PartitionFiles>, manifest: Readonly<ManifestFile>) {
+    super(files, 'absent');
+    this.#manifest = manifest;
+  }
+
+  /** Creates the directory of a durable log, whose first append can then use a journal. */
+  makeDirectory(random: Random, done: Finished): void {
+    const id = newId(random);
+    this.#manifest.makeDurableDirectory(id, this.#becoming(id, done));
+  }
+
+  /** The log may no longer have what its entries say, so a replay of those could overwrite its next records. */
+  doubt(): void {
+    this.current = this.#manifest.journalId === undefined ? 'absent' : 'stale';
+  }
+
+  /** The log still has the bytes of every entry with its ID, so it goes on with that one, and writes nothing. */
+  resume(): void {
+    this.current = this.#manifest.journalId ?? 'absent';
+  }
+
+  /** Lets the log use journals, and revokes its earlier entries. Runs with `flushes` held. */
+  renew(segments: readonly Segment[], random: Random, done: Finished): void {
+    this.#replace(segments, newId(random), done);
   }
 
   /**
@@ -49,25 +51,32 @@ export class JournalIdFile extends StateFile<JournalId> {
    * segment other than an append or retention, or a replay would write the old bytes over the new ones. Runs with
    * `flushes` held.
    */
-  revoke(segments: readonly Segment[], done: Finished) {
-    if (this.current === 'absent') return done(null);
+  revoke(segments: readonly Segment[], done: Finished): void {
+    if (this.current === 'absent') done(null);
+    else this.#replace(segments, undefined, done);
+  }
+
+  #replace(segments: readonly Segment[], id: number | undefined, done: Finished): void {
     const { files } = this;
-    this.current = 'stale';
     const dirty = segments.filter(({ isFlushed, sizeBytes }) => !isFlushed && sizeBytes > 0);
     // A file that has vanished is found by the next flush.
     const sync = ({ file }: Segment, synced: Finished) =>
       files.disk.sync(file, (error) => synced(error?.code === 'ENOENT' ? null : error));
-    return inOrder(
-      [
-        (next) => eachConcurrently(dirty, journalLimits.syncsAtOnce, sync, next),
-        // The names of new segments must be durable before the removal can be.
-        (next) => files.sync(next),
-        (next) => files.removeDurably(journalIdFileName, next),
-      ],
-      (error) => {
-        if (error === null) this.current = 'absent';
-        done(error);
-      },
-    );
+    // The names of new segments must be durable before the entries that would create them are revoked.
+    const syncs = [
+      (next: Finished) => eachConcurrently(dirty, journalLimits.syncsAtOnce, sync, next),
+      (next: Finished) => files.sync(next),
+    ];
+    const store = (next: Finished) => this.#manifest.storeJournalId(id, next);
+    inOrder(this.current === 'absent' ? [store] : [...syncs, store], this.#becoming(id ?? 'absent', done));
+  }
+
+  /** Until the manifest is written, and after a failure, the file may have either ID. */
+  #becoming(state: IdState, done: Finished): Finished {
+    this.current = 'stale';
+    return (error) => {
+      if (error === null) this.current = state;
+      done(error);
+    };
   }
 }

@@ -47,6 +47,7 @@ export class ManifestFile {
   /** The log stays durable for as long as the file may say so, which is `uncertain` until a change is written. */
   durability: 'cached' | 'uncertain' | 'durable' = 'cached';
   isDurable = false;
+  journalId: number | undefined = undefined;
   isTruncating = false;
   /** The segments up to this offset were flushed, also if the recovery point is lost or lags. */
   recordedOffset = 0;
@@ -93,6 +94,19 @@ export class ManifestFile {
   makeDirectory(done: Finished): void {
     if (this.#log.files.isMade) done(null);
     else this.store(done);
+  }
+
+  /** Like `makeDirectory`, for a durable log. It has acknowledged nothing yet, so one write can record all that it needs. */
+  makeDurableDirectory(journalId: number | undefined, done: Finished): void {
+    this.journalId = journalId;
+    this.isDurable = this.expectedEnd === null;
+    this.#writes.runUntilDone(
+      (finish) => this.#write('first', finish),
+      (error) => {
+        if (error === null && this.isDurable) this.durability = 'durable';
+        done(error);
+      },
+    );
   }
 
   /** Makes the manifest durable, unless the file is up to date. */
@@ -237,6 +251,11 @@ export class ManifestFile {
     });
   }
 
+  storeJournalId(journalId: number | undefined, done: Finished): void {
+    this.journalId = journalId;
+    this.store(done);
+  }
+
   export(): Omit<PlainData<ManifestFile>, 'isBusy'> {
     return { ...this };
   }
@@ -245,7 +264,7 @@ export class ManifestFile {
     Object.assign(this, data);
   }
 
-  #write(kind: 'awaited' | 'background' | 'closing', done: Finished) {
+  #write(kind: 'first' | 'awaited' | 'background' | 'closing', done: Finished) {
     const { files, environment } = this.#log;
     const text = formatManifest(this.#describe(), environment.checksum);
     const sum = environment.checksum.crc32c(encodeText(text));
@@ -257,7 +276,7 @@ export class ManifestFile {
       done(error);
     };
     const bytes = formatPartitionMetadata(files.topicId, text);
-    if (!files.isMade) return files.make(bytes, written);
+    if (!files.isMade) return files.make(bytes, kind === 'first', written);
     if (kind === 'closing') files.noteNames(true);
     return files.disk.replaceFile(
       files.path(partitionMetadataFileName),
@@ -280,6 +299,7 @@ export class ManifestFile {
       layout,
       isTruncating,
       isDurable,
+      journalId: this.journalId,
       expectedEnd,
       uncleanEpochs,
       strays,

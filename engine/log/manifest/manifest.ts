@@ -82,6 +82,8 @@ export interface LogManifest {
   readonly isTruncating: boolean;
   /** Every record that this replica has acknowledged is on disk (docs/decisions/0068). */
   readonly isDurable: boolean;
+  /** The number that a journal's entries must have to be replayed into the log. Without it, none is. */
+  readonly journalId?: number | undefined;
   readonly expectedEnd: ExpectedEnd | null;
   readonly uncleanEpochs: UncleanEpochs;
   readonly strays: readonly ListedStray[];

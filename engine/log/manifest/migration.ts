@@ -2,7 +2,7 @@
 import { eachInOrder } from '../common/continuation.ts';
 import type { LogDone } from '../common/log-error.ts';
 import type { DirectoryFiles } from '../files/directory-files.ts';
-import { fileSuffix, offsetFileName, parseOffsetFileName } from '../files/file-names.ts';
+import { fileSuffix, journalIdFileName, offsetFileName, parseOffsetFileName } from '../files/file-names.ts';
 import type { PartitionFiles } from '../files/partition-files.ts';
 import { parseInteger, splitAsciiLines } from '../files/text-lines.ts';
 import { allUncleanEpochs, type LogManifest, type RecordedSegment } from './manifest.ts';
@@ -23,6 +23,8 @@ const parsers: Readonly<Record<string, (lines: readonly string[]) => Partial<Log
     strays: lines.filter((line) => /^[0-9a-f]{32}$/.test(line)).map((id) => ({ id })),
   }),
   durable: () => ({ isDurable: true }),
+  // The journals that had entries with its ID were replayed before any log opened.
+  [journalIdFileName]: () => ({}),
 };
 
 /** The caller removes these files once the manifest is stored. */

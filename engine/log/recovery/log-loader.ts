@@ -13,7 +13,6 @@ import {
   compactionFileName,
   delayFileName,
   fileSuffix,
-  journalIdFileName,
   leaderEpochFileName,
   offsetFileName,
   parseOffsetFileName,
@@ -46,6 +45,8 @@ export interface LoadOptions extends RecoveryOptions {
   readonly hasNoGaps?: boolean;
   /** This process has had the log open, so a `partition.metadata` that does not name its topic is corrupt. */
   readonly wasOpen?: boolean;
+  /** An earlier process has left the log, so no journal has entries of it any more. */
+  readonly isFirstOpen?: boolean;
   /** That of the log directory; 0 if Apache Kafka is not known to have used it. */
   readonly generation?: number;
   /** The log is damaged, so its segments are moved to a stray log without being read, and it opens empty. */
@@ -138,8 +139,8 @@ export class LogLoader {
     const { manifest, config, delayFile, journalId } = this.#state;
     const { names, segments } = this.#files;
     delayFile.adopt(names.has(delayFileName));
-    journalId.adopt(names.has(journalIdFileName) ? 'stale' : 'absent');
     loadManifest(this.#state, this.#files, this.#options.wasOpen === true, (error, layout) => {
+      journalId.doubt();
       // The quorum has already compared the metadata log with its records, and nothing repairs that log in place.
       this.#layout = this.#state.startsAtSnapshot ? noLayout : layout;
       if (error !== null) return done(error);
@@ -365,6 +366,8 @@ export class LogLoader {
     for (const segment of new Set(this.#check.suspects))
       if (segment.baseOffset < this.#recoveredFrom || segment.wasGapReported) this.#report(segment);
     this.#judgeEnd();
+    const hasSameRecords = this.#options.cleanShutdown && isWhole && state.end.lack === null;
+    if (hasSameRecords || this.#options.isFirstOpen === true) state.journalId.resume();
     manifest.describeSegments(offsets.logEndOffset);
     // New records must not meet the entries of lost ones, and the same write keeps the doubt in their place.
     const isShort = offsets.logEndOffset < recordedOffset;

@@ -2,7 +2,7 @@
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { type Finished, isUnusableFile, type LogDone, LogError } from '../common/log-error.ts';
 import type { DirectoryFiles } from '../files/directory-files.ts';
-import { partitionMetadataFileName } from '../files/file-names.ts';
+import { firstMetadataFileName, partitionMetadataFileName } from '../files/file-names.ts';
 import { hasFlippedBit, parsePartitionMetadata, partitionMetadataMaxBytes } from '../files/partition-metadata.ts';
 import { emptyManifest, parseManifest, type RecordedSegment, type SegmentLayout } from '../manifest/manifest.ts';
 import { isMarkedContiguous, migratedLosses, migratedNames, readMigrated } from '../manifest/migration.ts';
@@ -22,6 +22,19 @@ export type FoundLayout = SegmentLayout | NoLayout | 'lost';
 
 /** `isKnown`: this process has had the log open, so a file that names another topic is corrupt. */
 export function loadManifest(state: LogState, found: DirectoryFiles, isKnown: boolean, done: LogDone<FoundLayout>) {
+  const { files, environment } = state;
+  const load: Finished = (error) => (error === null ? readManifest(state, found, isKnown, done) : done(error, 'lost'));
+  if (found.names.has(partitionMetadataFileName) || !found.names.has(firstMetadataFileName)) return load(null);
+  // A crash has undone the rename of the first manifest. If that is torn, the log has never had a record.
+  return files.read(firstMetadataFileName, partitionMetadataMaxBytes, load, (bytes) => {
+    const metadata = bytes && parsePartitionMetadata(bytes);
+    if (bytes && metadata && parseManifest(metadata.rest, environment.checksum))
+      files.replace(partitionMetadataFileName, bytes, load);
+    else load(null);
+  });
+}
+
+function readManifest(state: LogState, found: DirectoryFiles, isKnown: boolean, done: LogDone<FoundLayout>) {
   const { files, manifest, environment } = state;
   const { generation, createdMs } = manifest;
   const path = files.path(partitionMetadataFileName);

@@ -10,7 +10,7 @@ import { LeaderEpochs } from '../epochs/leader-epochs.ts';
 import { DelayFile } from '../files/delay-file.ts';
 import { partitionDirectoryName } from '../files/file-names.ts';
 import { PartitionFiles } from '../files/partition-files.ts';
-import { JournalIdFile } from '../journal/journal-id.ts';
+import { JournalId } from '../journal/journal-id.ts';
 import { ManifestFile } from '../manifest/manifest-file.ts';
 import { ProducerSnapshots } from '../producers/producer-snapshots.ts';
 import { ProducerState } from '../producers/producer-state.ts';
@@ -76,7 +76,7 @@ class State {
   readonly snapshots: Readonly<ProducerSnapshots> = new ProducerSnapshots();
   readonly files: Readonly<PartitionFiles>;
   readonly manifest: Readonly<ManifestFile>;
-  readonly journalId: JournalIdFile;
+  readonly journalId: JournalId;
   readonly compaction: CompactionFile;
   readonly delayFile: DelayFile;
   readonly epochs: Readonly<LeaderEpochs> = new LeaderEpochs();
@@ -103,7 +103,7 @@ class State {
     this.config = config;
     this.files = new PartitionFiles(disk, directory ?? partitionDirectoryName(topic, partition), topicId);
     this.manifest = new ManifestFile(this, environment.clock.wallMs());
-    this.journalId = new JournalIdFile(this.files, 'absent');
+    this.journalId = new JournalId(this.files, this.manifest);
     this.compaction = new CompactionFile(this.files, neverCompacted);
     this.delayFile = new DelayFile(this.files, false);
     this.producers = new ProducerState(logLimits.producersPerPartition, environment.producerBudget);

@@ -49,6 +49,7 @@ export class DamagedLogs {
     else {
       log.lookup.hasLastBatchOf(summary, (has) => {
         const difference = has ? null : `it no longer has the batch that ended at offset ${summary.logEndOffset}`;
+        if (!has) log.evidence.noteForeignChange();
         if (partition.published.isForgotten) done(null);
         else this.judge(partition, log, directory, left, difference, done);
       });

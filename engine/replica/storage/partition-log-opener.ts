@@ -46,7 +46,7 @@ export class PartitionLogOpener {
     // The high watermark of a durable log passes only flushed records, and clients may have seen all that it has now.
     const done: LogDone<PartitionLog> = (error, log) => {
       if (error !== null || wasClosedCleanly || !isDurable(partition.logConfig)) flushed(error, log);
-      else log.flush((flushError) => (flushError ? log.close(() => opened(flushError, log)) : flushed(null, log)));
+      else log.whenCommittable((failure) => (failure ? log.close(() => opened(failure, log)) : flushed(null, log)));
     };
     const flushed: LogDone<PartitionLog> = (error, log) => {
       if (error !== null || !(log.delayFile.wasFound || partition.validation.delays !== undefined)) opened(error, log);
@@ -66,6 +66,7 @@ export class PartitionLogOpener {
           generation: generationOf(directory),
           replicaCount: partitions.replicaCount(row),
           isAfterSystemCrash: directory.crash === 'system' && !wasClosedCleanly,
+          isFirstOpen: !isNew && isFirstOpen,
           wasOpen: !isNew && !isFirstOpen && wasClosedCleanly && runtime.sizeBytes(row) > 0,
           recoveryPoint: isNew ? 0 : runtime.recoveryPoint(row),
           // A damaged replica may be from another history, so its new copy takes even its start from the leader.

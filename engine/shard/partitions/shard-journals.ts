@@ -25,12 +25,13 @@ export class ShardJournals {
   private isClosed = false;
 
   constructor(environment: Environment, config: ShardConfig, metrics: Metrics) {
-    const { clock, checksum } = environment;
+    const { clock, checksum, logger } = environment;
     this.environment = environment;
     this.isEnabled = config.number('millrace.journal.bytes') > 0;
     this.shared = {
       clock,
       checksum,
+      logger,
       defer: (run) => void Promise.resolve().then(run),
       written: (bytes, ms) => metrics.countJournalWrite(bytes, ms),
       checkpointed: () => metrics.add('journalCheckpoints', 1),

@@ -4,7 +4,6 @@ import { parseEpochs } from '#engine/log/epochs/epoch-checkpoint.ts';
 import { checkpointFileNames, parseCleanShutdown } from '#engine/log/files/checkpoints.ts';
 import { partitionDirectoryName } from '#engine/log/files/file-names.ts';
 import { parsePartitionMetadata } from '#engine/log/files/partition-metadata.ts';
-import { parseJournalId } from '#engine/log/journal/journal-id.ts';
 import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
 import { decodeQuorumState } from '#engine/quorum/quorum-state-file.ts';
 import { manifestOf } from '../../support/samples/manifests.ts';
@@ -28,7 +27,6 @@ export function assertReplacedFilesAreWhole(files: Files): void {
     else if (name === 'leader-epoch-checkpoint') assert.ok(parseEpochs(bytes) !== null, `${path} is whole`);
     else if (name === 'partition.metadata')
       assert.ok(parsePartitionMetadata(bytes)?.rest.length === 0 || manifestOf(bytes) !== null, `${path} is whole`);
-    else if (name === 'journal.id') assert.ok(parseJournalId(bytes) !== null, `${path} is whole`);
     else if (name === 'meta.properties') decodeMetaProperties(bytes);
     else if (name === 'quorum-state') decodeQuorumState(bytes);
     else if (/^\d{20}\.snapshot$/.test(name)) ProducerModel.read(bytes, path);

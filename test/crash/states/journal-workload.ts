@@ -1,6 +1,7 @@
 /**
  * Durable logs on two shards, whose appends, flushes and checkpoints finish in any order. Covers truncation, compaction,
- * retention, deleted and recreated logs, handoffs, changes of `flush.messages`, shard crashes and clean shutdowns.
+ * retention, reopened, deleted and recreated logs, growing journals,
+ * handoffs, changes of `flush.messages`, shard crashes and clean shutdowns.
  */
 import assert from 'node:assert/strict';
 import type { Disk } from '#engine/base/disk.ts';
@@ -45,8 +46,19 @@ const partitions = [0, 1, 2];
 const compacted = 0;
 const emptyModel: LogModel = { batches: [], acknowledgedEnd: 0, highestStart: 0 };
 const start = { files: formattedFiles, directories: [] };
-const turns = 48;
-const changes = { truncate: 3, compact: 2, retain: 2, recreate: 2, handOff: 2, toggle: 1, killShard: 1, restart: 1 };
+const turns = 54;
+const changes = {
+  truncate: 3,
+  compact: 2,
+  retain: 2,
+  recreate: 2,
+  handOff: 2,
+  toggle: 1,
+  killShard: 1,
+  restart: 1,
+  reopen: 2,
+};
+type Opening = { readonly isFirstOpen?: boolean; readonly cleanShutdown?: boolean };
 type Change = keyof typeof changes;
 
 function configOf(partition: number, isDurable = true) {
@@ -55,8 +67,8 @@ function configOf(partition: number, isDurable = true) {
   return { ...defaultLogConfig, segmentBytes: 2500, retentionMs: -1, flushMessages, ...policy };
 }
 
-function open(disk: Disk, fixture: LogFixture, partition: number): Promise<PartitionLog> {
-  return openTestLog(disk, fixture, { partition, cleanShutdown: false, config: configOf(partition) });
+function open(disk: Disk, fixture: LogFixture, partition: number, how: Opening = {}): Promise<PartitionLog> {
+  return openTestLog(disk, fixture, { partition, cleanShutdown: false, config: configOf(partition), ...how });
 }
 
 class JournalWorkload {
@@ -100,19 +112,24 @@ class JournalWorkload {
   }
 
   async #start(): Promise<void> {
-    this.#journals = testJournals(this.#disk, this.#fixture);
+    this.#journals = testJournals(this.#disk, this.#fixture, { firstBytes: 32 * 1024 });
     await this.#journals.recover();
-    for (const shard of [0, 1]) await this.#startShard(shard);
+    for (const shard of [0, 1]) await this.#startShard(shard, { isFirstOpen: true });
   }
 
-  async #startShard(shard: number): Promise<void> {
+  async #startShard(shard: number, how: Opening = {}): Promise<void> {
     this.#shards[shard] = await shardWithJournal(this.#disk, this.#fixture, this.#journals, shard);
     this.shardsEver.push(this.#shards[shard]);
-    for (const partition of partitions) if (this.#owners[partition] === shard) await this.#open(partition);
+    for (const partition of partitions) if (this.#owners[partition] === shard) await this.#open(partition, how);
   }
 
-  async #open(partition: number): Promise<void> {
-    this.#logs[partition] = await open(this.#disk, this.#shards[this.#owners[partition]], partition);
+  async #open(partition: number, how: Opening = {}): Promise<void> {
+    this.#logs[partition] = await open(this.#disk, this.#shards[this.#owners[partition]], partition, how);
+  }
+
+  async #close(log: PartitionLog): Promise<void> {
+    await completed((done) => log.flushForClose(done));
+    await completed((done) => log.close(done));
   }
 
   /** A few batches do not fit a frame, and are flushed while later ones use the journal. */
@@ -144,7 +161,10 @@ class JournalWorkload {
     else if (change === 'handOff') await this.#handOff(partition);
     else if (change === 'killShard') await this.#killShard(this.#owners[partition]);
     else if (change === 'restart') await this.#restart();
-    else if (change === 'retain') {
+    else if (change === 'reopen') {
+      await this.#close(log);
+      await this.#open(partition, { cleanShutdown: true });
+    } else if (change === 'retain') {
       this.#update(partition, { highestStart: log.logEndOffset });
       await promised((done) => log.retention.apply(0, done));
       this.#update(partition, { highestStart: log.logStartOffset });
@@ -206,10 +226,7 @@ class JournalWorkload {
   async #restart(): Promise<void> {
     await this.#disk.drained();
     const how = this.#random.below(3);
-    for (const log of how === 0 ? this.#logs : []) {
-      await completed((done) => log.flushForClose(done));
-      await completed((done) => log.close(done));
-    }
+    for (const log of how === 0 ? this.#logs : []) await this.#close(log);
     if (how < 2) {
       for (const { journal } of this.#shards) await completed((done) => journal.close(done));
       await this.#journals.close(how === 0);
@@ -228,6 +245,10 @@ export async function journalWorkload(seed: number): Promise<RecordedWorkload<Jo
       `the journals had no ${name}`,
     );
   }
+  assert.ok(
+    life.shardsEver.some(({ journal }) => journal.sizeBytes > 32 * 1024),
+    'no journal has grown',
+  );
   return { start, recorded: recording.recorded, check, restart };
 }
 

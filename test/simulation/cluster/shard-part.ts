@@ -203,7 +203,7 @@ export class ShardPart {
     const journalBytes = Number(properties.get('millrace.journal.bytes') ?? 0);
     if (journalBytes === 0) return undefined;
     const options = { clock, random, checksum, logger, journalBytes, rewritten: async () => {} };
-    const space = { usableBytes: async () => 2 ** 30, maxJournalCount: 8 };
+    const space = { usableBytes: async () => 2 ** 30, maxJournalCount: 8, firstBytes: 32_768 };
     return new DirectoryJournals({ ...options, ...space, directory: this.#directory });
   }
 

@@ -49,7 +49,7 @@ export const durabilityMutations: readonly Mutation[] = [
   },
   {
     name: 'a checkpoint does not sync its segment',
-    file: 'engine/log/journal/checkpointer.ts',
+    file: 'engine/log/journal/segment-syncs.ts',
     from: 'disk.syncFile(path,',
     to: 'disk.size(path,',
     ...durable,

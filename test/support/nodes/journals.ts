@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runningMarkerName } from '#engine/coordinator/running-marker.ts';
-import { journalIdFileName } from '#engine/log/files/file-names.ts';
+import { journalIdFileName, partitionMetadataFileName } from '#engine/log/files/file-names.ts';
 import { FrameChecksum, findFrames, type JournalEntry, type JournalFrame } from '#engine/log/journal/frames.ts';
 import { decodeJournal, isJournalName } from '#engine/log/journal/journal-file.ts';
-import { parseJournalId } from '#engine/log/journal/journal-id.ts';
 import { checksum } from '#native/checksum.ts';
+import { manifestOf } from '../samples/manifests.ts';
 
 export const durable = { 'flush.messages': '1' };
 
@@ -37,9 +37,11 @@ export function entriesIn(directory: string, journals = journalsIn(directory)): 
   );
 }
 
-function journalIdOf(log: string): number | null {
-  const path = join(log, journalIdFileName);
-  return existsSync(path) ? parseJournalId(readFileSync(path)) : null;
+/** Earlier releases have it in the second line of a file of its own. */
+function journalIdOf(log: string): number | undefined {
+  const [own, metadata] = [join(log, journalIdFileName), join(log, partitionMetadataFileName)];
+  if (existsSync(own)) return Number(readFileSync(own, 'latin1').split('\n')[1]);
+  return existsSync(metadata) ? manifestOf(readFileSync(metadata))?.journalId : undefined;
 }
 
 /** The marker names the boot of the system, so it counts for nothing after a power failure. */

@@ -1,5 +1,5 @@
 import type { ByteRanges } from '#engine/base/byte-ranges.ts';
-import type { DirectoryEntry, Disk, DiskFile, Done, SynchronousFile } from '#engine/base/disk.ts';
+import type { DirectoryEntry, Disk, DiskFile, Done, FirstFile, SynchronousFile } from '#engine/base/disk.ts';
 import { removeEach } from '#engine/base/remove-each.ts';
 
 export type ForwardedOperation =
@@ -18,6 +18,7 @@ export type ForwardedOperation =
       readonly bytes: Uint8Array;
       readonly syncsDirectory: boolean;
     }
+  | { readonly kind: 'makeDirectory'; readonly path: string; readonly first: FirstFile | undefined }
   | { readonly kind: 'rename'; readonly path: string; readonly to: string }
   | {
       readonly kind:
@@ -29,7 +30,6 @@ export type ForwardedOperation =
         | 'list'
         | 'readFile'
         | 'remove'
-        | 'makeDirectory'
         | 'removeDirectory'
         | 'syncDirectory';
       readonly path: string;
@@ -142,8 +142,8 @@ export abstract class ForwardingDisk implements Disk {
     removeEach(this, directory, names, done, inBackground);
   }
 
-  makeDirectory(path: string, done: Done<void>): void {
-    this.forward({ kind: 'makeDirectory', path }, () => this.inner.makeDirectory(path, done));
+  makeDirectory(path: string, done: Done<void>, first?: FirstFile): void {
+    this.forward({ kind: 'makeDirectory', path, first }, () => this.inner.makeDirectory(path, done, first));
   }
 
   removeDirectory(path: string, done: Done<void>): void {

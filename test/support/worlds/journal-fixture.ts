@@ -13,14 +13,19 @@ export const formattedFiles = {
 };
 
 export type TestJournalOptions = Partial<Pick<NodeDirectory, 'previousBrokerEpoch'>> &
-  Partial<Pick<DirectoryJournalsOptions, 'journalBytes' | 'usableBytes' | 'maxJournalCount'>>;
+  Partial<Pick<DirectoryJournalsOptions, 'journalBytes' | 'firstBytes' | 'usableBytes' | 'maxJournalCount'>>;
 
 /** By default the directory has lost power. */
 export function testJournals(disk: Disk, { environment }: LogFixture, options: TestJournalOptions = {}) {
   const { previousBrokerEpoch = -1, journalBytes = 64 * 1024, usableBytes = async () => 2 ** 30 } = options;
   const [stateWord, logsWord] = [new SharedArrayBuffer(4), new SharedArrayBuffer(12)];
   const directory = { path: disk.root, disk, stateWord, logsWord, isClean: false, previousBrokerEpoch };
-  const sizes = { journalBytes, usableBytes, maxJournalCount: options.maxJournalCount ?? 1 };
+  const sizes = {
+    journalBytes,
+    firstBytes: options.firstBytes,
+    usableBytes,
+    maxJournalCount: options.maxJournalCount ?? 1,
+  };
   return new DirectoryJournals({ ...environment, directory, ...sizes, rewritten: async () => {} });
 }
 

@@ -2,6 +2,7 @@ import type { Random } from '#engine/base/random.ts';
 import { type ForwardedOperation, ForwardingDisk } from './forwarding-disk.ts';
 import { parentOf } from './simulated-files.ts';
 import { type Crash, type PendingChange, SimulatedStore, type StoreImage, type StoreStep } from './simulated-store.ts';
+import { stepsOfFirstFile } from './simulated-writes.ts';
 
 /** An entry in the recording: a file system step, or a mark with what the test knew at that point. */
 export type Recorded<M> = StoreStep | { readonly kind: 'mark'; readonly mark: M };
@@ -52,6 +53,7 @@ function stepsOf(operation: ForwardedOperation): StoreStep[] {
         { kind: 'syncDirectory', path: parentOf(path) },
       ];
     case 'makeDirectory':
+      if (operation.first !== undefined) return stepsOfFirstFile(path, operation.first);
       return [
         { kind: 'makeNames', path },
         { kind: 'syncDirectory', path: parentOf(path) },

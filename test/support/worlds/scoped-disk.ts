@@ -7,6 +7,7 @@ import {
   DiskError,
   type DiskFile,
   type Done,
+  type FirstFile,
   type SynchronousFile,
 } from '#engine/base/disk.ts';
 import { removeEach } from '#engine/base/remove-each.ts';
@@ -149,9 +150,9 @@ export class ScopedDisk implements Disk {
     removeEach(this, directory, names, done, inBackground);
   }
 
-  makeDirectory(path: string, done: Done<void>): void {
+  makeDirectory(path: string, done: Done<void>, first?: FirstFile): void {
     if (this.#refuses('makeDirectory', path, done)) return;
-    this.#inner.makeDirectory(this.#path(path), done);
+    this.#inner.makeDirectory(this.#path(path), done, first);
   }
 
   removeDirectory(path: string, done: Done<void>): void {

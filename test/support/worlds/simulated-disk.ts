@@ -7,6 +7,7 @@ import {
   type DiskErrorCode,
   type DiskFile,
   type Done,
+  type FirstFile,
   type ReadEntry,
   type SmallWrite,
   type SynchronousFile,
@@ -15,12 +16,12 @@ import { joinedBytes } from '#engine/base/joined-bytes.ts';
 import { removeEach } from '#engine/base/remove-each.ts';
 import { type FileNode, parentOf } from './simulated-files.ts';
 import { type Crash, type PendingChange, SimulatedStore, type StoreImage, type StoreStep } from './simulated-store.ts';
-import { blocksOf, keepingUnchanged, SimulatedSynchronousFile, whole } from './simulated-writes.ts';
+import { blocksOf, keepingUnchanged, SimulatedSynchronousFile, stepsOfFirstFile, whole } from './simulated-writes.ts';
 
 /** An append is a `write`, `syncFile` is a `sync`, and the write of a synchronous file is one of each. */
 export type DiskOperationKind = Exclude<
   keyof Disk,
-  'root' | 'health' | 'isOnline' | 'fail' | 'file' | 'append' | 'syncFile' | 'openSynchronous'
+  'root' | 'health' | 'isOnline' | 'fail' | 'file' | 'append' | 'syncFile' | 'syncFiles' | 'openSynchronous'
 >;
 
 export interface DiskOperation {
@@ -320,10 +321,11 @@ export class SimulatedDisk implements Disk {
     removeEach(this, directory, names, done, inBackground);
   }
 
-  makeDirectory(path: string, done: Done<void>): void {
+  makeDirectory(path: string, done: Done<void>, first?: FirstFile): void {
     const name = normalize(path);
     this.#run<void>({ kind: 'makeDirectory', path: name, bytes: 0 }, nothing, done, () => {
-      this.#store.apply({ kind: 'makeDirectory', path: name });
+      if (first === undefined) this.#store.apply({ kind: 'makeDirectory', path: name });
+      else for (const step of stepsOfFirstFile(name, first)) this.#store.apply(step);
     });
   }
 
@@ -348,7 +350,7 @@ export class SimulatedDisk implements Disk {
 
   /** Returns a new disk with the state after a power failure: the durable state plus whatever `survives`. */
   crash(crash: Crash = {}, options: SimulatedDiskOptions = {}): SimulatedDisk {
-    return diskOf(this.crashImage(crash), { root: this.root, ...options });
+    return new SimulatedDisk({ root: this.root, ...options, ...this.crashImage(crash) });
   }
 
   /** Like `crash`, but returns an image. */
@@ -358,7 +360,7 @@ export class SimulatedDisk implements Disk {
 
   /** Returns a new disk on which the current state is fully durable, as after a clean shutdown. */
   copy(options: SimulatedDiskOptions = {}): SimulatedDisk {
-    return diskOf(this.#store.image(), { root: this.root, ...options });
+    return new SimulatedDisk({ root: this.root, ...options, ...this.#store.image() });
   }
 
   /** Returns the current contents of every file, for assertions. */
@@ -485,10 +487,6 @@ interface InFlightWrite {
   readonly file: SimulatedFile;
   readonly positionBytes: number;
   readonly bytes: Uint8Array;
-}
-
-function diskOf(image: StoreImage, options: SimulatedDiskOptions): SimulatedDisk {
-  return new SimulatedDisk({ ...options, ...image });
 }
 
 function normalize(path: string): string {

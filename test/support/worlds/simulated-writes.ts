@@ -1,8 +1,10 @@
 /** The rules for a SimulatedDisk's appends and synchronous writes. On a real disk, breaking them corrupts data. */
 import { assert } from '#engine/base/assert.ts';
-import type { Done, SynchronousFile } from '#engine/base/disk.ts';
+import type { Done, FirstFile, SynchronousFile } from '#engine/base/disk.ts';
 import { journalLimits } from '#engine/base/io-limits.ts';
 import { joinedBytes } from '#engine/base/joined-bytes.ts';
+import { parentOf } from './simulated-files.ts';
+import type { StoreStep } from './simulated-store.ts';
 
 const { blockBytes } = journalLimits;
 const nothing: never = undefined as never;
@@ -24,6 +26,19 @@ export function blocksOf(positionBytes: number, bytes: Uint8Array): WritePart[] 
     positionBytes: positionBytes + index * blockBytes,
     bytes: bytes.subarray(index * blockBytes, (index + 1) * blockBytes),
   }));
+}
+
+/** The steps that create a directory with its first file. */
+export function stepsOfFirstFile(path: string, { name, temporaryName, bytes }: FirstFile): StoreStep[] {
+  const temporary = `${path}/${temporaryName}`;
+  return [
+    { kind: 'makeNames', path },
+    { kind: 'write', path: temporary, positionBytes: 0, bytes: Uint8Array.from(bytes) },
+    { kind: 'syncDirectory', path: parentOf(path) },
+    { kind: 'syncDirectory', path },
+    { kind: 'sync', path: temporary },
+    { kind: 'move', from: temporary, to: `${path}/${name}` },
+  ];
 }
 
 /** Wraps `done` to assert that the buffers are unchanged, because a real disk may read them at any time until then. */

@@ -3,8 +3,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import type { Done } from '#engine/base/disk.ts';
 import { diskLimits } from '#engine/base/io-limits.ts';
-import { completed } from '#engine/base/promised.ts';
+import { completed, promised } from '#engine/base/promised.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
 import { isFlushReliable, parseDirtyBytes } from '#engine/io/disk/file-system-flush.ts';
 import { durableNames } from '#native/durable-names.ts';
@@ -14,7 +15,7 @@ import { DiskCalls } from '../../../../support/worlds/disk-calls.ts';
 import { realDisk } from '../../../../support/worlds/real-disk.ts';
 
 const skip = durableNames === null || process.platform !== 'linux';
-const { aloneAtOnce, minBatch, bytesPerFlush, maxDirtyBytes } = diskLimits.sharedFlushes;
+const { aloneAtOnce, minBatch, maxBatch, bytesPerFlush, maxDirtyBytes } = diskLimits.sharedFlushes;
 const namesOf = (count: number) => Array.from({ length: count }, (_, index) => `log-${index}`);
 
 function setUp(t: TestContext, dirtyBytes = 0, state = new DirectoryState()) {
@@ -66,6 +67,58 @@ test('a batch waits for the writes of others only if it saves as much in flushes
       await Promise.all(namesOf(aloneAtOnce + 30).map((name) => calls.makeDirectory(`${name}-${round}`)));
       assert.equal(batches.callCount(), count);
     }
+    t.mock.restoreAll();
+  }
+});
+
+test('all waiting operations count for what a flush saves, also those of the next batches', { skip }, async (t) => {
+  const { root, calls, batches } = setUp(t, 3 * maxBatch * bytesPerFlush);
+  batches.mockImplementation(async () => 0);
+  mkdirSync(join(root, 'log'));
+  await Promise.all(namesOf(aloneAtOnce + 3 * maxBatch).map(() => calls.syncDirectory('log')));
+  assert.equal(batches.calls[0].arguments[1].length / (24 + 'log'.length), maxBatch);
+});
+
+test('directories get their first files, alone and in a batch', { skip }, async (t) => {
+  const { root, calls, batches } = setUp(t);
+  const syncs = [t.mock.method(durableNames!, 'syncFile').mock, t.mock.method(durableNames!, 'syncDirectory').mock];
+  const make = (name: string) => (done: Done<void>) =>
+    calls.disk.makeDirectory(name, done, { name: 'file', temporaryName: 'first', bytes: Buffer.from(name) });
+  await Promise.all(namesOf(40).map((name) => completed(make(name))));
+  assert.deepEqual(
+    [batches, ...syncs].map((each) => each.callCount()),
+    [1, aloneAtOnce, 2 * aloneAtOnce],
+  );
+  for (const name of namesOf(40))
+    assert.deepEqual([readdirSync(join(root, name)), readFileSync(join(root, name, 'file'), 'utf8')], [['file'], name]);
+});
+
+test('the fsyncs of a new directory run side by side, and its file gets its name after them', { skip }, async (t) => {
+  const { root, calls } = setUp(t);
+  const held: (() => void)[] = [];
+  const hold = () => new Promise<number>((resolve) => held.push(() => resolve(0)));
+  for (const name of ['syncFile', 'syncDirectory'] as const) t.mock.method(durableNames!, name, hold);
+  const first = { name: 'file', temporaryName: 'first', bytes: Buffer.from('!') };
+  const made = completed((done) => calls.disk.makeDirectory('log', done, first));
+  await until(() => held.length === 3, 'three fsyncs are in flight');
+  assert.deepEqual(readdirSync(join(root, 'log')), ['first']);
+  for (const release of held) release();
+  await made;
+});
+
+test('one flush syncs any number of files, also deleted ones, unless others have too much to write', {
+  skip,
+}, async (t) => {
+  const paths = namesOf(2 * maxBatch).map((name, index) => (index < 3 ? `${name}/segment` : 'log-0/segment'));
+  for (const [ownBytes, isDone] of [
+    [0, false],
+    [bytesPerFlush, true],
+  ] as const) {
+    const { root, calls, batches } = setUp(t, (paths.length + 1) * bytesPerFlush);
+    for (const name of namesOf(2)) mkdirSync(join(root, name));
+    await calls.replaceFile('log-0/segment', Buffer.from('records'));
+    assert.equal(await promised((done) => calls.disk.syncFiles!(paths, ownBytes, done)), isDone);
+    assert.equal(batches.callCount(), Number(isDone));
     t.mock.restoreAll();
   }
 });

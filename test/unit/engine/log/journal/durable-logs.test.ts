@@ -6,6 +6,7 @@ import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { isJournalName } from '#engine/log/journal/journal-file.ts';
 import { claimDirectory, type LoadedStorage } from '#engine/quorum/kraft-storage.ts';
 import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
+import { manifestIn } from '../../../../support/samples/manifests.ts';
 import {
   formattedFiles,
   shardWithJournal,
@@ -35,6 +36,7 @@ async function setUp() {
   const journals = testJournals(disk, fixture, { journalBytes: 4 << 20 });
   const log = await openTestLog(disk, await shardWithJournal(disk, fixture, journals), { config });
   await appendTo(log);
+  await completed((done) => log.flush(done));
   syncs.length = 0;
   return { disk, fixture, journals, log, syncs, held, gate };
 }
@@ -131,9 +133,9 @@ test('recovery restores the records, and leaves a directory that any broker open
 
 const losses: Record<string, (files: Files, journal: string) => unknown> = {
   'a missing journal': (files, journal) => delete files[journal],
-  'a journal that is corrupt in the middle': (files, journal) => files[journal].fill(0, 8192, 8200),
+  'a journal that is corrupt in the middle': (files, journal) => files[journal].fill(0, 12_288, 12_296),
   'a journal that meta.properties does not list': (files) => Object.assign(files, formattedFiles),
-  'a corrupt journal.id': (files) => (files['topic-0/journal.id'][4] ^= 1),
+  'a corrupt journal.id of version 4': (files) => (files['topic-0/journal.id'] = Buffer.from('0\n7\n0\n')),
 };
 
 for (const [name, damage] of Object.entries(losses)) {
@@ -147,6 +149,15 @@ for (const [name, damage] of Object.entries(losses)) {
     assert.deepEqual(afterKill, { logEndOffset, isInDoubt: false, lossCount: 0, names });
   });
 }
+
+test('entries of a log whose manifest is corrupt or missing are evidence of a loss', async () => {
+  const { files } = await crashedFiles();
+  const { 'topic-0/partition.metadata': metadata, ...others } = files;
+  for (const damaged of [others, { ...files, 'topic-0/partition.metadata': metadata.with(60, 0) }]) {
+    const { logEndOffset, lossCount } = await recover(damaged);
+    assert.deepEqual([logEndOffset, lossCount], [1, 1]);
+  }
+});
 
 test('after the death of a process, the segments of a missing journal are synced', async () => {
   const { disk, log } = await setUp();
@@ -209,7 +220,7 @@ test('the journals of all shards together take at most a sixteenth of the free s
   let usedBytes = 0;
   const options = { journalBytes: 64 << 20, maxJournalCount, usableBytes: async () => freeBytes - usedBytes };
   const journals = testJournals(new SimulatedDisk({ files: formattedFiles }), logFixture(), options);
-  for (let shard = 0; shard < maxJournalCount; shard++) usedBytes += (await journals.create(shard))!.sizeBytes;
+  for (let shard = 0; shard < maxJournalCount; shard++) usedBytes += (await journals.create(shard))!.maxBytes;
   assert.ok(usedBytes <= freeBytes / 16 && usedBytes > freeBytes / 20, `${usedBytes} bytes`);
 });
 
@@ -223,7 +234,7 @@ test('a log is known to be durable after recovery has revoked its entries', asyn
   await appendTo(log);
   await completed((done) => disk.write(disk.file(segment), 40, [Uint8Array.of(255)], done));
   const recovered = await openTestLog(disk, fixture, { config, cleanShutdown: false });
-  assert.deepEqual([recovered.evidence.durability, 'topic-0/journal.id' in disk.contents()], ['durable', false]);
+  assert.deepEqual([recovered.evidence.durability, manifestIn(disk.contents())!.journalId], ['durable', undefined]);
 });
 
 test('a log without a journal is known to be durable, but not while its end is in doubt', async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ByteRanges } from '#engine/base/byte-ranges.ts';
+import type { Done } from '#engine/base/disk.ts';
 import { completed } from '#engine/base/promised.ts';
 import { FrameBuilder, FrameChecksum, findFrames } from '#engine/log/journal/frames.ts';
 import { decodeJournal, isJournalName } from '#engine/log/journal/journal-file.ts';
@@ -16,12 +17,13 @@ const block = 4096;
 const pathOf = (partition: number) => `t-${partition}/00000000000000000000.log`;
 
 /** A journal of `blocks` blocks beside 100 segments. */
-async function setUp(blocks: number, options: SimulatedDiskOptions = {}) {
+async function setUp(blocks: number, options: SimulatedDiskOptions = {}, firstBlocks = blocks) {
   const segments = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [pathOf(index), new Uint8Array(0)]));
   const holding = holdingDisk([], { files: { ...formattedFiles, ...segments }, ...options });
   const { disk } = holding;
   const fixture = logFixture();
-  const shard = await shardWithJournal(disk, fixture, testJournals(disk, fixture, { journalBytes: blocks * block }));
+  const sizes = { journalBytes: blocks * block, firstBytes: firstBlocks * block };
+  const shard = await shardWithJournal(disk, fixture, testJournals(disk, fixture, sizes));
   const name = Object.keys(disk.contents()).find(isJournalName)!;
   const results: unknown[] = [];
   const append = (partition: number, bytes = new Uint8Array(10), positionBytes = 1) =>
@@ -69,6 +71,76 @@ test('checkpoints are spread over a quarter of the journal, and keep a quarter f
   assert.ok(counts.checkpoints >= 200 && counts.checkpoints <= 500, `${counts.checkpoints} syncs in 2.5 laps`);
   assert.ok(maxAtOnce <= 2, `${maxAtOnce} syncs after one frame`);
   assert.ok(maxUsedBytes <= 0.76 * journal.sizeBytes, `${maxUsedBytes} bytes were in use`);
+});
+
+/** Writes 2.5 laps of small entries to a journal whose disk has a shared flush. Returns how many segments each got. */
+async function withSharedFlush(isAdmitted: boolean) {
+  const { append, counts, disk } = await setUp(400);
+  const attempts: number[] = [];
+  const syncFiles = (paths: readonly string[], _bytes: number, done: Done<boolean>) => {
+    attempts.push(paths.length);
+    queueMicrotask(() => done(null, isAdmitted));
+  };
+  Object.assign(disk, { syncFiles });
+  for (let frame = 0; frame < 500; frame++) {
+    for (let partition = 0; partition < 100; partition++) assert.ok(append(partition));
+    await turn();
+  }
+  return { attempts, checkpoints: counts.checkpoints };
+}
+
+test('segments with few bytes each share one flush for three quarters of the journal', async () => {
+  assert.deepEqual(await withSharedFlush(true), { attempts: [100, 100, 100], checkpoints: 3 });
+});
+
+test('segments are synced one by one if a shared flush is refused, which is tried again each half lap', async () => {
+  const { attempts, checkpoints } = await withSharedFlush(false);
+  assert.ok(attempts.length >= 3 && attempts.length <= 4 && checkpoints >= 300, `${attempts}; ${checkpoints}`);
+});
+
+test('the entries of a shared flush stay in the journal until it has ended', async () => {
+  const { append, disk, bytes, frameChecksum } = await setUp(64);
+  const held: Done<boolean>[] = [];
+  Object.assign(disk, { syncFiles: (_paths: unknown, _bytes: unknown, done: Done<boolean>) => held.push(done) });
+  let accepted = 0;
+  for (; append(accepted); accepted++) await turn();
+  assert.deepEqual([held.length, decodeJournal(bytes(), frameChecksum).entries.length], [1, accepted]);
+  held[0](null, true);
+  await turn();
+  assert.ok(append(0));
+});
+
+test(`a journal doubles with its use, wherever its head is, and keeps its entries: seed ${freshSeed}`, async () => {
+  const random = new SeededRandom(freshSeed);
+  const space = { isFull: false, take: () => {}, tryTake: () => random.oneIn(25) };
+  let syncedSerial = 0;
+  let serial = 0;
+  const fault: SimulatedDiskOptions['fault'] = ({ kind, path }) => {
+    if (kind === 'sync' && path.endsWith('.log')) syncedSerial = serial;
+    return null;
+  };
+  const { append, bytes, frameChecksum, journal } = await setUp(128, { health: space as never, fault }, 8);
+  while (serial < 100 || journal.sizeBytes < 128 * block) {
+    if (append(0, new Uint8Array(random.below(2 * block)), serial + 1)) serial++;
+    await turn();
+    const { entries, damage } = decodeJournal(bytes(), frameChecksum);
+    const needed = entries.map(({ positionBytes }) => positionBytes).filter((each) => each > syncedSerial);
+    assert.deepEqual([damage, needed.length, bytes().length], [null, serial - syncedSerial, journal.sizeBytes]);
+  }
+});
+
+test('a journal grows in proportion to its use, and works on if it cannot grow', async () => {
+  for (const [capacityBytes, blocks] of [
+    [1 << 30, 64],
+    [20 * block, 16],
+  ]) {
+    const { append, journal, disk } = await setUp(1024, { capacityBytes }, 8);
+    for (let frame = 0; frame < (blocks === 64 ? 10 : 100); frame++) {
+      assert.ok(append(0));
+      await turn();
+    }
+    assert.deepEqual([journal.sizeBytes / block, disk.isOnline()], [blocks, true]);
+  }
 });
 
 test('a full journal refuses appends without losing entries, and accepts them again after a checkpoint', async () => {

@@ -326,13 +326,30 @@ export class TransactionMachine implements Machine {
   }
 
   private complete(entry: TransactionEntry): void {
-    this.record(entry, completed(entry.transaction, this.now.wallMs), (code) => {
+    const next = completed(entry.transaction, this.now.wallMs);
+    if (entry.waiting.length > 0) {
+      this.completeAtOnce(entry, next);
+      return;
+    }
+    this.record(entry, next, (code) => {
       if (code === 0 || !this.isServing) return;
       this.unrecorded.add(entry);
       if (this.retryDeadline.atMs === Number.POSITIVE_INFINITY) {
         this.deadlines.set(this.retryDeadline, this.now.monotonicMs + limits.lookAgainMs);
       }
     });
+  }
+
+  /**
+   * Lets the record of a waiting call share its flush with the completion. If the completion is lost, that record
+   * supersedes it. If both are, no later transaction has begun, and the next coordinator only repeats the markers.
+   */
+  private completeAtOnce(entry: TransactionEntry, next: Transaction): void {
+    assertValidTransition(entry.transaction, next);
+    this.effects.push({ kind: 'append', id: this.nextAppend++, records: [{ transactionalId: entry.id, value: next }] });
+    this.unrecorded.delete(entry);
+    this.transitionTo(entry, next);
+    this.decideWaiting(entry);
   }
 
   private retryUnrecorded(): void {

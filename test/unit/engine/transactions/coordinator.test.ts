@@ -51,6 +51,25 @@ test('a duplicate marker completion does not end the next transaction of the sam
   assert.equal(stateOf(host, 'a'), 'Ongoing');
 });
 
+for (const code of [0, errorCode.NOT_ENOUGH_REPLICAS]) {
+  test(`the next transaction is recorded together with the completion of the last, which ends with ${code}`, () => {
+    const host = new TransactionHost();
+    const producer = newProducer(host, 'a');
+    add(host, producer, 1);
+    host.writesMarkers = false;
+    end(host, producer, true, 1);
+    host.commitsAtOnce = false;
+    add(host, producer, 1);
+    host.send({ api: 'markersWritten', ...producer });
+    assert.equal(host.appends.length, 2);
+    host.commit(code);
+    host.commit();
+    host.markers.length = 0;
+    host.start();
+    assert.deepEqual([stateOf(host, 'a'), host.markers], ['Ongoing', []]);
+  });
+}
+
 test('a marker completion counts once, and only for the producer ID and epoch of its markers', () => {
   const host = new TransactionHost();
   const producer = newProducer(host, 'a');

@@ -233,7 +233,8 @@ static int run_batch(struct task *task) {
   if (root < 0) return errno;
   bool has_renamed = false;
   int outcome = run_steps(task, root, false, &has_renamed);
-  if (outcome == 0) outcome = sync_file_system(root);
+  /* Without the flush, the steps only check that an earlier one has covered their files. */
+  if (outcome == 0 && task->syncs_directory) outcome = sync_file_system(root);
   if (outcome == 0) outcome = run_steps(task, root, true, &has_renamed);
   if (outcome == 0 && has_renamed) outcome = sync_file_system(root);
   close(root);

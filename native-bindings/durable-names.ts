@@ -25,8 +25,9 @@ export interface DurableNames {
   /**
    * Runs the steps of a `packFiles` result, whose names are relative to `path`, and makes all of them durable by flushing
    * the whole file system. It ends at the first failure. That of `syncfs` is not negated, because it may be another file's.
+   * Without `flushes`, steps that sync a file only check that an earlier flush has reached it.
    */
-  runBatch(path: string, packed: Uint8Array): Promise<number>;
+  runBatch(path: string, packed: Uint8Array, flushes: boolean): Promise<number>;
 }
 
 export const stepKind = { write: 0, makeDirectory: 1, syncFile: 2, syncDirectory: 3 } as const;

@@ -15,6 +15,8 @@ export interface Disk {
   readonly root: string;
   /** Absent if the directory is not monitored. */
   readonly health?: DirectoryHealth | undefined;
+  /** Whether writes wait for a thread, as while thousands of logs are opened. Absent if they never do. */
+  readonly hasQueuedWrites?: boolean;
   /** Becomes permanently false after a failure that leaves the directory's contents in doubt. */
   isOnline(): boolean;
   /** Takes the directory offline: every later operation fails with EOFFLINE. */
@@ -56,6 +58,11 @@ export interface Disk {
    * caller then syncs each file. Absent if unsupported.
    */
   readonly syncFiles?: ((paths: readonly string[], dirtyBytes: number, done: Done<boolean>) => void) | undefined;
+  /**
+   * Like `syncFiles`, for files that only earlier processes have written. One flush serves all calls, also later ones.
+   * Absent if unsupported.
+   */
+  readonly syncInherited?: ((paths: readonly string[], done: Done<boolean>) => void) | undefined;
   /** Returns a file whose writes are durable. The first write creates a missing file, but does not sync its name. */
   openSynchronous(path: string): SynchronousFile;
   truncate(file: DiskFile, sizeBytes: number, done: Done<void>): void;

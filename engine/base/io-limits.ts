@@ -28,6 +28,11 @@ export const diskLimits = {
     /** A batch holds one thread of the pool, for some 100 ms. */
     maxBatch: 512,
     batchesAtOnce: 2,
+    /** For `burstMs` after a batch, operations gather for `gatherMs`, until too few come in that time. */
+    gatherMs: 20,
+    burstMs: 100,
+    /** The node logs why this many operations in a row were denied a batch. */
+    reportedDenials: 2048,
     /** One flush is taken to cost as much as writing this many bytes. */
     bytesPerFlush: 256 * 1024,
     /** The most that a batch may have to write for others because earlier operations were denied one. */
@@ -96,6 +101,8 @@ export const journalLimits = {
   frameBytes: 8 * mib,
   /** For an append of this size, an fsync of its own segment is cheaper than writing it twice. */
   largeAppendBytes: 256 * 1024,
+  /** How long a frame gathers entries while writes to segments are queued, each of which will add one. */
+  gatherMs: 10,
   /** How many segments a checkpoint or a revocation syncs at a time. */
   syncsAtOnce: 6,
   /** With fewer segments, a checkpoint does not ask for a flush of the file system. */

@@ -120,8 +120,8 @@ export const writeFiles =
  */
 export const runBatch =
   durableNames &&
-  (async (root: string, steps: readonly BatchStep[]): Promise<boolean> => {
-    const outcome = await durableNames!.runBatch(root, packFiles(steps));
+  (async (root: string, steps: readonly BatchStep[], flushes = true): Promise<boolean> => {
+    const outcome = await durableNames!.runBatch(root, packFiles(steps), flushes);
     if (outcome < 0) check(outcome, 'fsync', root);
     return outcome === 0;
   });

@@ -67,8 +67,8 @@ export class OperationQueue {
     return this.#lanes.reduce((sum, { length }) => sum + length, 0);
   }
 
-  get hasQueuedCloses(): boolean {
-    return this.#lanes[lane.close].length > 0;
+  hasQueued(which: OperationLane): boolean {
+    return this.#lanes[which].length > 0;
   }
 
   /** Returns false, without accepting the operation, if the queue is full. */

@@ -2,6 +2,8 @@ import { dirname } from 'node:path';
 import { type BatchStep, stepKind } from '#native/durable-names.ts';
 import { countdown } from '../../base/countdown.ts';
 import type { DiskError, Done } from '../../base/disk.ts';
+import { diskLimits } from '../../base/io-limits.ts';
+import type { Logger } from '../../base/logger.ts';
 import { runBatch, SyncFailure } from './durable-operations.ts';
 import { toDiskError } from './errors.ts';
 import { checked, modifiedMs, size, statFiles } from './name-operations.ts';
@@ -13,9 +15,11 @@ import type { SpaceWait } from './space-wait.ts';
 
 const nothing: never = undefined as never;
 const noValues: Float64Array = new Float64Array(0);
+const deniedMessage = 'many logs are flushed one by one, which is slower than one flush of the file system';
 
 export interface PathParts {
   readonly root: string;
+  readonly logger: Logger;
   readonly operations: PooledOperations;
   /** Absent if operations fail for lack of space. */
   readonly spaceWait: SpaceWait | undefined;
@@ -29,12 +33,15 @@ export class PathOperations {
   readonly #parts: PathParts;
   readonly #shared: SharedFlushes | null;
   readonly #stats: SharedStats | null;
+  /** Whether the flush that covers the writes of earlier processes has succeeded, once it has begun. */
+  #inheritedFlush: Promise<boolean> | undefined;
 
   constructor(parts: PathParts) {
     this.#parts = parts;
     const batch = (steps: readonly BatchStep[], done: Done<boolean>) =>
       this.run(lane.name, 'flush', '.', false, done, (root) => runBatch!(root, steps));
-    this.#shared = runBatch && new SharedFlushes({ dirtyBytes: parts.dirtyBytes, runBatch: batch });
+    const denied = (reason: string) => parts.logger.info({ directory: parts.root, reason }, deniedMessage);
+    this.#shared = runBatch && new SharedFlushes({ dirtyBytes: parts.dirtyBytes, runBatch: batch, denied });
     const statAll = (takePaths: () => readonly string[], done: Done<Float64Array>) =>
       this.run(lane.read, 'stat', '.', noValues, done, () =>
         statFiles!(takePaths().map((path) => this.absolute(path))),
@@ -124,6 +131,30 @@ export class PathOperations {
         return found();
       });
     for (const path of paths) add(path);
+  }
+
+  /** See `Disk.syncInherited`. The flush is taken to save as many others as the smallest batch does. */
+  syncInherited(paths: readonly string[], done: Done<boolean>): void {
+    if (this.#inheritedFlush === undefined && this.#shared?.admits(diskLimits.sharedFlushes.minBatch, 0) === true) {
+      // After an error, each caller syncs its own files, and learns of it there if it concerns them.
+      this.#inheritedFlush = new Promise((resolve) =>
+        this.run(
+          lane.removal,
+          'flush',
+          '.',
+          false,
+          (error, isDone) => resolve(error === null && isDone),
+          (root) => runBatch!(root, []),
+        ),
+      );
+    }
+    const steps = paths.map((name) => ({ kind: stepKind.syncFile, name: checked(name) }));
+    const check = (root: string) => runBatch!(root, steps, false);
+    if (this.#inheritedFlush === undefined) done(null, false);
+    else
+      void this.#inheritedFlush.then((isDone) =>
+        isDone ? this.run(lane.sync, 'sync', '.', false, done, check) : done(null, false),
+      );
   }
 
   #errorOf(thrown: unknown, operation: string, path: string): DiskError {

@@ -124,6 +124,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     this.#operations = new PooledOperations(state, this.#queue, opener, descriptors, wait);
     this.#paths = new PathOperations({
       root,
+      logger,
       operations: this.#operations,
       spaceWait: this.#spaceWait,
       dirtyBytes: options.dirtyBytes ?? dirtyBytesOf(root),
@@ -155,6 +156,10 @@ export class RealDisk implements Disk, DescriptorOwner {
         else this.#paths.run(lane.read, 'readDirectory', path, [], done, readDirectory!);
       };
     }
+  }
+
+  get hasQueuedWrites(): boolean {
+    return this.#queue.hasQueued(lane.change);
   }
 
   isOnline(): boolean {
@@ -202,7 +207,7 @@ export class RealDisk implements Disk, DescriptorOwner {
     const isWritable = !real.changing && this.#state.isOnline();
     // The first write creates the file, which waits for the file system's journal.
     const mayOpen = isWritable && real.fd < 0 && positionBytes > 0;
-    if (mayOpen && !this.#queue.hasQueuedCloses) this.#direct.tryOpen(real, this.#clock.monotonicMs());
+    if (mayOpen && !this.#queue.hasQueued(lane.close)) this.#direct.tryOpen(real, this.#clock.monotonicMs());
     const nowMs = this.#clock.monotonicMs();
     real.recordWrite(positionBytes, nowMs);
     this.#policy?.writing(bytes, nowMs);
@@ -323,6 +328,10 @@ export class RealDisk implements Disk, DescriptorOwner {
 
   syncFiles(paths: readonly string[], dirtyBytes: number, done: Done<boolean>): void {
     this.#paths.syncFiles(paths, dirtyBytes, done);
+  }
+
+  syncInherited(paths: readonly string[], done: Done<boolean>): void {
+    this.#paths.syncInherited(paths, done);
   }
 
   openSynchronous(path: string): RealSynchronousFile {

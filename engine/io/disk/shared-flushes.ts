@@ -4,6 +4,9 @@ import { Fifo } from '../../base/fifo.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 
 const { aloneAtOnce, minBatch, maxBatch, batchesAtOnce, bytesPerFlush, maxDirtyBytes } = diskLimits.sharedFlushes;
+const { gatherMs, burstMs, reportedDenials } = diskLimits.sharedFlushes;
+
+const unsupported = 'that needs Linux 5.17 or later, and ext4, XFS or Btrfs';
 
 /** An operation that ends with a flush, and has the same effect if it is repeated. */
 export interface FlushingOperation {
@@ -16,10 +19,12 @@ export interface FlushingOperation {
 }
 
 export interface SharedFlushOptions {
-  /** How much a flush of the whole file system would have to write, at most. */
+  /** How much a flush of the whole file system would have to write, at most. Infinite if none may be used. */
   dirtyBytes(): number;
   /** Reports false after a failure that says nothing about the durability of the steps' own files. */
   runBatch(steps: readonly BatchStep[], done: Done<boolean>): void;
+  /** Called once, when many operations in a row had to flush by themselves. */
+  denied(reason: string): void;
 }
 
 /**
@@ -34,13 +39,17 @@ export class SharedFlushes {
   /** The operations that were denied a batch since the last one, because too much else would have been written. */
   #deniedCount = 0;
   #isScheduled = false;
+  #wasDenialReported = false;
+  /** Until then, operations are expected to come in numbers. A fast disk would otherwise flush each as it arrives. */
+  #burstUntilMs = 0;
 
   constructor(options: SharedFlushOptions) {
     this.#options = options;
   }
 
   run(operation: FlushingOperation): void {
-    if (this.#aloneCount < aloneAtOnce && this.#batchCount + this.#waiting.length === 0) this.#runAlone(operation);
+    const isQuiet = this.#batchCount + this.#waiting.length === 0 && !this.#isInBurst;
+    if (isQuiet && this.#aloneCount < aloneAtOnce) this.#runAlone(operation);
     else {
       this.#waiting.push(operation);
       this.#schedule();
@@ -53,19 +62,32 @@ export class SharedFlushes {
    */
   admits(count: number, ownBytes: number): boolean {
     const allowedBytes = ownBytes + count * bytesPerFlush + Math.min(this.#deniedCount * bytesPerFlush, maxDirtyBytes);
-    const isAdmitted = count >= minBatch && this.#options.dirtyBytes() <= allowedBytes;
+    const dirtyBytes = this.#options.dirtyBytes();
+    const isAdmitted = dirtyBytes <= allowedBytes;
     this.#deniedCount = isAdmitted ? 0 : this.#deniedCount + count;
+    if (this.#deniedCount >= reportedDenials && !this.#wasDenialReported) {
+      this.#wasDenialReported = true;
+      this.#options.denied(
+        Number.isFinite(dirtyBytes) ? `the machine has ${dirtyBytes} bytes of dirty pages` : unsupported,
+      );
+    }
     return isAdmitted;
   }
 
-  /** The rest of the turn may add more operations. */
+  get #isInBurst(): boolean {
+    return this.#burstUntilMs > 0 && performance.now() < this.#burstUntilMs;
+  }
+
+  /** The rest of the turn may add more operations, and in a burst so may the next turns. */
   #schedule(): void {
     if (this.#isScheduled || this.#waiting.length === 0) return;
     this.#isScheduled = true;
-    setImmediate(() => {
+    const advance = (): void => {
       this.#isScheduled = false;
       this.#advance();
-    });
+    };
+    if (this.#isInBurst && this.#waiting.length < maxBatch) setTimeout(advance, gatherMs);
+    else setImmediate(advance);
   }
 
   #advance(): void {
@@ -77,7 +99,8 @@ export class SharedFlushes {
       if (isAdmitted) this.#runBatch(batch);
       else for (const operation of batch) this.#runAlone(operation);
     }
-    if (waiting.length >= minBatch) return;
+    if (waiting.length >= minBatch || waiting.length === 0) return;
+    if (this.#batchCount === 0) this.#burstUntilMs = 0;
     while (waiting.length > 0 && this.#aloneCount < aloneAtOnce) this.#runAlone(waiting.shift()!);
   }
 
@@ -97,6 +120,7 @@ export class SharedFlushes {
     const steps = batch.flatMap((operation) => operation.steps());
     this.#options.runBatch(steps, (error, isDone) => {
       this.#batchCount -= 1;
+      this.#burstUntilMs = performance.now() + burstMs;
       this.#schedule();
       for (const operation of batch) {
         // Alone, each operation gets its own error, or waits for space or a descriptor.

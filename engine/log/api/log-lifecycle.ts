@@ -1,3 +1,4 @@
+import type { Done } from '../../base/disk.ts';
 import type { Appender } from '../append/appender.ts';
 import { createFirstSegment, needsFirstSegment } from '../append/first-segment.ts';
 import type { Flusher } from '../append/flusher.ts';
@@ -56,6 +57,24 @@ export class LogLifecycle {
       },
       done,
     );
+  }
+
+  /** Like `whenCommittable`, for a log that an earlier process has left open, and that has not been written to since. */
+  syncInherited(done: Finished): void {
+    const { disk, offsets, segments } = this.state;
+    const { flushedOffset, logEndOffset } = offsets;
+    const dirty = segments.filter(({ endOffset, sizeBytes }) => endOffset > flushedOffset && sizeBytes > 0);
+    const synced: Done<boolean> = (error, isDone) => {
+      if (error !== null) return done(error);
+      if (isDone) offsets.flush(logEndOffset);
+      return this.appender.whenCommittable(done);
+    };
+    if (disk.syncInherited === undefined || dirty.length === 0) synced(null, false);
+    else
+      disk.syncInherited(
+        dirty.map(({ file }) => file.path),
+        synced,
+      );
   }
 
   /** Gives a newly opened log its first segment, if only a checkpoint knew its start offset. */

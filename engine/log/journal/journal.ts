@@ -55,6 +55,11 @@ export class Journal {
   #failure: DiskError | null = null;
   #whenStopped: (() => void) | null = null;
   readonly #write = () => this.#writeFrame();
+  /** Queued writes will add entries, and the frame would have to wait for a thread as they do. */
+  readonly #gather = (): void => {
+    if (this.#disk.hasQueuedWrites === true) this.#environment.clock.schedule(journalLimits.gatherMs, this.#write);
+    else this.#writeFrame();
+  };
 
   constructor(disk: Disk, created: NewJournal, environment: JournalEnvironment) {
     const { name, sizeBytes, maxBytes } = created;
@@ -139,7 +144,7 @@ export class Journal {
   #scheduleWrite(): void {
     if (this.#isWriting) return;
     this.#isWriting = true;
-    this.#environment.defer(this.#write);
+    this.#environment.defer(this.#gather);
   }
 
   #writeFrame(): void {
@@ -186,7 +191,7 @@ export class Journal {
     if (this.#failure !== null) for (const done of this.#waiting.splice(0)) done(this.#failure);
     if (this.#waiting.length > 0 || (!isStopping && this.#isFull && this.#tail > this.#durableTail)) {
       this.#isWriting = true;
-      this.#writeFrame();
+      this.#gather();
     } else if (this.#whenStopped !== null && (isIdle || this.#failure !== null)) {
       const stopped = this.#whenStopped;
       this.#whenStopped = () => {};

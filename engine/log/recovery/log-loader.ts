@@ -366,8 +366,8 @@ export class LogLoader {
     for (const segment of new Set(this.#check.suspects))
       if (segment.baseOffset < this.#recoveredFrom || segment.wasGapReported) this.#report(segment);
     this.#judgeEnd();
-    const hasSameRecords = this.#options.cleanShutdown && isWhole && state.end.lack === null;
-    if (hasSameRecords || this.#options.isFirstOpen === true) state.journalId.resume();
+    const { cleanShutdown, isFirstOpen = false } = this.#options;
+    if (state.end.lack === null && (isFirstOpen || (cleanShutdown && isWhole))) state.journalId.resume();
     manifest.describeSegments(offsets.logEndOffset);
     // New records must not meet the entries of lost ones, and the same write keeps the doubt in their place.
     const isShort = offsets.logEndOffset < recordedOffset;

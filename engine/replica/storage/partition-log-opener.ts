@@ -45,8 +45,10 @@ export class PartitionLogOpener {
     const { wasClosedCleanly, isFirstOpen } = left;
     // The high watermark of a durable log passes only flushed records, and clients may have seen all that it has now.
     const done: LogDone<PartitionLog> = (error, log) => {
+      const synced: Finished = (failure) => (failure ? log.close(() => opened(failure, log)) : flushed(null, log));
       if (error !== null || wasClosedCleanly || !isDurable(partition.logConfig)) flushed(error, log);
-      else log.whenCommittable((failure) => (failure ? log.close(() => opened(failure, log)) : flushed(null, log)));
+      else if (isFirstOpen && !isFirst) log.lifecycle.syncInherited(synced);
+      else log.whenCommittable(synced);
     };
     const flushed: LogDone<PartitionLog> = (error, log) => {
       if (error !== null || !(log.delayFile.wasFound || partition.validation.delays !== undefined)) opened(error, log);

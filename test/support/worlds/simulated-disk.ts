@@ -19,10 +19,9 @@ import { type Crash, type PendingChange, SimulatedStore, type StoreImage, type S
 import { blocksOf, keepingUnchanged, SimulatedSynchronousFile, stepsOfFirstFile, whole } from './simulated-writes.ts';
 
 /** An append is a `write`, `syncFile` is a `sync`, and the write of a synchronous file is one of each. */
-export type DiskOperationKind = Exclude<
-  keyof Disk,
-  'root' | 'health' | 'isOnline' | 'fail' | 'file' | 'append' | 'syncFile' | 'syncFiles' | 'openSynchronous'
->;
+type Composed = 'append' | 'syncFile' | 'syncFiles' | 'syncInherited' | 'openSynchronous';
+type Immediate = 'root' | 'health' | 'hasQueuedWrites' | 'isOnline' | 'fail' | 'file';
+export type DiskOperationKind = Exclude<keyof Disk, Composed | Immediate>;
 
 export interface DiskOperation {
   readonly kind: DiskOperationKind;

@@ -8,6 +8,7 @@ import { diskLimits } from '#engine/base/io-limits.ts';
 import { completed, promised } from '#engine/base/promised.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
 import { isFlushReliable, parseDirtyBytes } from '#engine/io/disk/file-system-flush.ts';
+import { SharedFlushes } from '#engine/io/disk/shared-flushes.ts';
 import { durableNames } from '#native/durable-names.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
 import { until } from '../../../../support/nodes/until.ts';
@@ -16,6 +17,7 @@ import { realDisk } from '../../../../support/worlds/real-disk.ts';
 
 const skip = durableNames === null || process.platform !== 'linux';
 const { aloneAtOnce, minBatch, maxBatch, bytesPerFlush, maxDirtyBytes } = diskLimits.sharedFlushes;
+const { gatherMs, reportedDenials } = diskLimits.sharedFlushes;
 const namesOf = (count: number) => Array.from({ length: count }, (_, index) => `log-${index}`);
 
 function setUp(t: TestContext, dirtyBytes = 0, state = new DirectoryState()) {
@@ -120,6 +122,51 @@ test('one flush syncs any number of files, also deleted ones, unless others have
     assert.equal(await promised((done) => calls.disk.syncFiles!(paths, ownBytes, done)), isDone);
     assert.equal(batches.callCount(), Number(isDone));
     t.mock.restoreAll();
+  }
+});
+
+test('operations that arrive turn by turn after a batch gather for the next one', { skip }, async (t) => {
+  const { calls, batches, alone } = setUp(t);
+  await Promise.all(namesOf(aloneAtOnce + minBatch).map((name) => calls.makeDirectory(name)));
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  t.mock.method(performance, 'now', () => 1);
+  const made: Promise<void>[] = [];
+  for (const name of namesOf(minBatch)) {
+    made.push(calls.makeDirectory(`${name}-later`));
+    await new Promise(setImmediate);
+  }
+  t.mock.timers.tick(gatherMs);
+  await Promise.all(made);
+  assert.deepEqual([batches.callCount(), alone.callCount()], [2, aloneAtOnce]);
+});
+
+test('one flush covers what earlier processes have written, and each file is still checked', { skip }, async (t) => {
+  const { calls, batches } = setUp(t);
+  await calls.replaceFile('segment', Buffer.from('records'));
+  const results: boolean[] = [];
+  for (const path of ['segment', 'missing', 'segment'])
+    results.push(await promised((done) => calls.disk.syncInherited!([path], done)));
+  assert.deepEqual(results, [true, false, true]);
+  assert.deepEqual(
+    batches.calls.map((call) => call.arguments[2]),
+    [true, false, false, false],
+  );
+});
+
+test('the reason why many operations cannot share a flush is reported once', () => {
+  for (const [dirtyBytes, reason] of [
+    [Number.POSITIVE_INFINITY, /Linux 5.17/],
+    [2 ** 40, /dirty pages/],
+  ] as const) {
+    const reasons: string[] = [];
+    const shared = new SharedFlushes({
+      dirtyBytes: () => dirtyBytes,
+      runBatch: () => assert.fail(),
+      denied: (each) => reasons.push(each),
+    });
+    for (let round = 0; round < 3; round++) assert.equal(shared.admits(reportedDenials, 0), false);
+    assert.equal(reasons.length, 1);
+    assert.match(reasons[0], reason);
   }
 });
 

@@ -147,6 +147,18 @@ test('a start after a kill syncs the segments of the entries, and writes only to
   for (const partition of [0, 1]) assert.equal((await recovered(crashed, { partition })).logEndOffset, 1);
 });
 
+test('a log that an earlier process has left open needs no fsync if the flush of its directory covers it', async () => {
+  const { disk, open, flushes } = await setUp();
+  await appendTo(await open());
+  for (const isCovered of [true, false]) {
+    Object.assign(disk, { syncInherited: (_paths: unknown, done: Done<boolean>) => done(null, isCovered) });
+    const log = await open({ cleanShutdown: false, isFirstOpen: true });
+    flushes.length = 0;
+    await completed((done) => log.lifecycle.syncInherited(done));
+    assert.deepEqual([log.flushedOffset, flushes], [1, isCovered ? [] : ['syncDirectory topic-0', `sync ${segment}`]]);
+  }
+});
+
 test('a replay syncs all segments with one flush if the disk can', async () => {
   const { disk, open } = await setUp(1 << 18);
   for (let partition = 0; partition < 20; partition++) await appendTo(await open({ partition }));

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ByteRanges } from '#engine/base/byte-ranges.ts';
 import type { Done } from '#engine/base/disk.ts';
+import { journalLimits } from '#engine/base/io-limits.ts';
 import { completed } from '#engine/base/promised.ts';
 import { FrameBuilder, FrameChecksum, findFrames } from '#engine/log/journal/frames.ts';
 import { decodeJournal, isJournalName } from '#engine/log/journal/journal-file.ts';
@@ -56,6 +57,18 @@ test('one write makes the appends of a turn durable, and the next ones gather me
   await release();
   assert.deepEqual(results, new Array(150).fill(null));
   assert.deepEqual(counts, { writes: 2, checkpoints: 0, overflows: 0 });
+});
+
+test('a frame gathers for a while if writes to segments are queued', async () => {
+  const { append, counts, disk, clock } = await setUp(16);
+  Object.assign(disk, { hasQueuedWrites: true });
+  for (let partition = 0; partition < 5; partition++) {
+    assert.ok(append(partition));
+    await turn();
+  }
+  assert.equal(counts.writes, 0);
+  clock.advance(journalLimits.gatherMs);
+  assert.equal(counts.writes, 1);
 });
 
 test('checkpoints are spread over a quarter of the journal, and keep a quarter free', async () => {

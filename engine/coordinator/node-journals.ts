@@ -8,6 +8,8 @@ import type { NodeOptions } from './node-options.ts';
 import { hostResources, plannedShards } from './planned-shards.ts';
 import { markRunning } from './running-marker.ts';
 
+export type JournalsOptions = Pick<NodeOptions, 'config' | 'logger' | 'checksum'>;
+
 /**
  * The journals of a real log directory.
  *
@@ -15,7 +17,7 @@ import { markRunning } from './running-marker.ts';
  */
 export function journalsOf(
   directory: NodeDirectory,
-  { config, logger, checksum }: NodeOptions,
+  { config, logger, checksum }: JournalsOptions,
   markedEpoch: () => number,
 ): DirectoryJournals {
   // A start reads one journal of each directory into memory at a time, and would never succeed if those did not fit.

@@ -26,7 +26,9 @@ export class MetaPropertiesError extends Error {
 const maxWrittenBytes = 2048;
 
 /** Every other broker rejects this version, and prints it (docs/decisions/0068). */
-const journalVersion = 'journal-needs-millrace-0.7.0-or-later';
+const journalVersion = 'this directory has a journal, so first run millrace node replay-journals on it';
+/** The versions that can be read, of which the last marks the journals of 0.7.0 to 0.9.0. */
+const versions = ['1', journalVersion, 'journal-needs-millrace-0.7.0-or-later'];
 const journalsKey = 'millrace.journals';
 const journalComment =
   '#Do not edit the next lines: a journal may hold acknowledged records. A clean shutdown removes it.';
@@ -104,7 +106,7 @@ function parse(bytes: Uint8Array): MetaProperties {
     if (match !== null) entries.set(unescaped(match[1]), unescaped(match[2]).trimEnd());
   }
   const version = entries.get('version');
-  if (version !== '1' && version !== journalVersion) {
+  if (version === undefined || !versions.includes(version)) {
     throw new MetaPropertiesError(version === undefined ? 'no version' : `version ${version} is not supported`);
   }
   const clusterId = entries.get('cluster.id');

@@ -15,7 +15,8 @@ import { makeTempDir } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
 const storageScript = join(import.meta.dirname, '../../bin/kafka-storage.sh');
-const refusal = /^.*journal-needs-millrace-0\.7\.0-or-later.*$/m;
+const launcher = join(import.meta.dirname, '../../bin/millrace.js');
+const refusal = /^.*run millrace node replay-journals on it.*$/m;
 
 /** Two log directories with one topic each, on which any broker can be started. The first has the metadata. */
 class Site {
@@ -139,6 +140,16 @@ test('a journal keeps Apache Kafka out until a clean shutdown removes it', async
     await until(() => site.directories.every(isWithoutJournal), 'the journal is removed');
     assert.doesNotMatch(lonely.output(), /"serving on /);
     await lonely.kill();
+    await apache.start();
+    await site.assertComplete();
+    await apache.stop();
+  });
+
+  await t.test('the command that the refusal names lets Apache Kafka serve every record', async () => {
+    await ours.start();
+    await site.crash(ours, 0);
+    const replayed = await runCommand(process.execPath, [launcher, 'node', 'replay-journals', ...site.directories]);
+    assert.equal(replayed.code, 0, replayed.stderr);
     await apache.start();
     await site.assertComplete();
     await apache.stop();

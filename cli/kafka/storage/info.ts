@@ -5,7 +5,8 @@ import type { MetaProperties } from '#engine/quorum/meta-properties.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { logDirectoryPaths, metaPropertiesOf, openDirectory } from '#features/common/storage/log-directories.ts';
 
-const journalNote = 'has a journal. Apache Kafka refuses it until Millrace has been shut down cleanly on it.';
+const journalNote =
+  'has a journal. Apache Kafka refuses it until a clean shutdown, or `millrace node replay-journals`.';
 
 export interface StorageInfo {
   readonly lines: readonly string[];

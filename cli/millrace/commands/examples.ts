@@ -31,6 +31,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   'millrace node bootstrap': ['millrace node bootstrap --systemd', 'millrace node bootstrap /opt/millrace/config'],
   'millrace node accept-metadata-loss': ['millrace node accept-metadata-loss /var/lib/millrace'],
+  'millrace node replay-journals': ['millrace node replay-journals /var/lib/millrace'],
   'millrace node add': ['millrace node add config/server.properties --server host1:9092', 'millrace node add 4'],
   'millrace node drain': ['millrace node drain 4', 'millrace node drain 4 --remove --throttle 200MB'],
   'millrace node replace': ['millrace node replace config/server.properties --server host1:9092'],

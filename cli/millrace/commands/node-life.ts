@@ -58,6 +58,16 @@ function addLocalCommands(node: Command, say: (line: string) => void): void {
       const { acceptMetadataLoss } = await import('../node/metadata-loss.ts');
       say(acceptMetadataLoss(directory));
     });
+
+  node
+    .command('replay-journals <directories...>')
+    .configureHelp({ showGlobalOptions: false })
+    .description(
+      'replay and remove the journals in the log directories of a crashed node, so that Apache Kafka accepts them',
+    )
+    .action(async (directories: string[]) =>
+      (await import('../node/replay-journals.ts')).replayJournals(directories, say),
+    );
 }
 
 /** The steps are loaded on demand, because they import the storage formatting code. */

@@ -127,7 +127,7 @@ test('a log that was closed properly can commit its last record without another 
 
 test('recovery restores the records, and leaves a directory that any broker opens', async () => {
   const { files } = await crashedFiles();
-  assert.match(Buffer.from(files['meta.properties']).toString(), /^version=journal-needs-millrace-0.7.0-or-later$/m);
+  assert.match(Buffer.from(files['meta.properties']).toString(), /^version=.*millrace node replay-journals/m);
   assert.deepEqual(await recover(files), { logEndOffset: 5, isInDoubt: false, lossCount: 0, names: [] });
 });
 

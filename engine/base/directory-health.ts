@@ -29,6 +29,10 @@ const word = {
   isClosing: 10,
   hasLackedDescriptors: 11,
   strayCount: 12,
+  /** One bit for each of the latest flushes, which is set if it was slow. */
+  slowFlushes: 13,
+  slowFlushMs: 14,
+  hasFlushed: 15,
 } as const;
 /** The header has its own cache line, and so do each thread's cells. */
 const strideWords = 16;
@@ -38,6 +42,11 @@ const pageBytes = 4096;
 const maxPages = 2 ** 30;
 /** A first segment with its directory, indexes, snapshot and checkpoints. */
 const inodesPerSegment = 8;
+
+/** A spinning disk flushes several times faster than this. */
+export const minSlowFlushMs = 50;
+/** A directory's flushes count as slow if this many of the latest were. */
+const slowFlushWindow = { slowCount: 6, count: 8 };
 
 /** How much of the reserve each kind of write may use. The rest is for the metadata log, checkpoints and deletion. */
 export const reserveShares = {
@@ -104,6 +113,25 @@ export class DirectoryHealth {
 
   strayAdded(): void {
     Atomics.add(this.words, word.strayCount, 1);
+  }
+
+  /** Notes a flush that producers have waited for. Shards that race may lose a sample, which is harmless. */
+  noteFlush(ms: number): void {
+    this.words[word.hasFlushed] = 1;
+    const isSlow = ms >= minSlowFlushMs;
+    this.words[word.slowFlushes] = (this.words[word.slowFlushes] << 1) | Number(isSlow);
+    if (isSlow) this.words[word.slowFlushMs] = ms;
+  }
+
+  get hasFlushed(): boolean {
+    return this.words[word.hasFlushed] === 1;
+  }
+
+  /** The duration of the latest slow flush if most are slow, otherwise 0. */
+  get slowFlushMs(): number {
+    let slowCount = 0;
+    for (let bit = 0; bit < slowFlushWindow.count; bit++) slowCount += (this.words[word.slowFlushes] >> bit) & 1;
+    return slowCount >= slowFlushWindow.slowCount ? this.words[word.slowFlushMs] : 0;
   }
 
   get condition(): number {

@@ -162,6 +162,8 @@ export interface VolumeSpace {
   readonly usableBytes: number;
   /** Absent if the file system has no such limit. */
   readonly inodes?: { readonly total: number; readonly free: number };
+  /** The magic number of the file system, and the release of Linux, which is empty on other systems. */
+  readonly system?: { readonly fileSystem: number; readonly kernel: string };
   /** Why the blocks that the file system has only preallocated are missing from `usableBytes`. */
   readonly searchError?: unknown;
 }

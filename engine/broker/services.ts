@@ -11,6 +11,7 @@ import type { TopicDirectory } from '../metadata/columns/topic-directory.ts';
 import type { EffectiveBrokerConfig } from '../metadata/config/resolve.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import type { CreatableTopicResult } from '../protocol/generated/create-topics-response.js';
+import type { DirectoryFlushes } from '../protocol/generated/describe-log-dirs-response.js';
 import type { FetchStrayRequest } from '../protocol/generated/offset-for-leader-epoch-request.js';
 import type { FetchStrayResponse } from '../protocol/generated/offset-for-leader-epoch-response.js';
 import type { MirrorThreadCalls } from '../protocol/mirror-report.ts';
@@ -186,6 +187,7 @@ export interface LogDirectoryView {
   readonly usableBytes: number;
   /** Absent unless the directory is full or hung. */
   readonly health?: { readonly condition: number; readonly reserveBytes: number };
+  readonly flushes?: Omit<Init<DirectoryFlushes>, 'logDir'>;
 }
 
 /** A topic that the broker creates for itself. */

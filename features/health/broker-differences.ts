@@ -26,6 +26,7 @@ const risks: readonly (readonly [consequence: string, keys: readonly RegExp[]])[
     'The durability of a write depends on which node leads.',
     [
       /^(min\.insync\.replicas|unclean\.leader\.election\.enable|log\.flush\.interval\.(messages|ms))$/,
+      /^millrace\.write\.caching$/,
       /\.(replication\.factor|min\.isr)$/,
       /^(producer|transactional)\.id\.expiration\.ms$/,
     ],

@@ -14,7 +14,9 @@ import { examine, type Finding } from '../doctor/examine.ts';
 export function addDoctor(program: Command, context: Context): void {
   program
     .command('doctor [host:port]')
-    .description('diagnose connection problems by following the steps of a client, and suggest fixes')
+    .description(
+      "diagnose connection problems by following the steps of a client, measure a local broker's disks, and suggest fixes",
+    )
     .action(async (address: string | undefined, _options: object, command: Command) => {
       const { server, format, commandConfig } = command.optsWithGlobals<CommonOptions>();
       const protection = commandConfig === undefined ? {} : clientSettings(readPropertiesFile(commandConfig));
@@ -26,6 +28,7 @@ export function addDoctor(program: Command, context: Context): void {
       const asked = readAddress(address ?? server);
       for await (const finding of examine(asked, findAdvertisedListenersLine, protection)) report(finding);
       if (findings.some(({ isGood }) => !isGood)) (await examineLocalNode(asked)).forEach(report);
+      else (await examineLocalDisks(asked)).forEach(report);
       if (format === 'json') context.say(JSON.stringify(findings, null, 2));
       if (findings.every(({ isGood }) => isGood)) {
         if (format === 'table') context.say('Clients on this machine can connect.');
@@ -55,6 +58,13 @@ function localNodes() {
 async function examineLocalNode(address: Address): Promise<Finding[]> {
   const { localQuorumWaits } = await import('../node/quorum-waits.ts');
   return (await localQuorumWaits(address)).map((warning) => ({ isGood: true, isWarning: true, ...warning }));
+}
+
+async function examineLocalDisks(address: Address): Promise<Finding[]> {
+  const [local, { examineDisk }] = await Promise.all([import('../node/local-nodes.ts'), import('../doctor/disks.ts')]);
+  const directories = local.nodeAt(address, local.localNodes())?.logDirectories ?? [];
+  const warnings = (await Promise.all(directories.map(examineDisk))).flat();
+  return warnings.map(({ what, advice }) => ({ isGood: true, isWarning: true, what, advice }));
 }
 
 const advertised = /^\s*advertised\.listeners\s*[=:]/;

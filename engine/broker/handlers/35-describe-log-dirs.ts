@@ -39,7 +39,9 @@ export function handleDescribeLogDirs(
 ): void {
   const asked = partitionsByTopic(request);
   const build = request.includeBuild ? services.monitoring?.build : undefined;
-  const conditions = request.includeCondition ? conditionFields(services.monitoring) : {};
+  const conditions = request.includeCondition
+    ? { ...conditionFields(services.monitoring), flushes: flushesOf(directories) }
+    : {};
   services.longResponses.prepare(
     context,
     () => unmeasured(asked, services),
@@ -211,6 +213,12 @@ function forEachReplica(
 }
 
 const none: ReadonlySet<number> = new Set();
+
+function flushesOf(directories: readonly LogDirectoryView[]) {
+  return {
+    directories: directories.flatMap(({ path, isOnline, flushes }) => (isOnline ? { logDir: path, ...flushes } : [])),
+  };
+}
 
 /** The certificates of controllers have their own field, because every broker reports the same ones. */
 function conditionFields(monitoring: MonitoringServices | undefined) {

@@ -1,9 +1,12 @@
 import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
+import { release } from 'node:os';
 import type { VolumeSpace } from '../../base/disk.ts';
 import { systemClock } from '../clock.ts';
 import { preallocatedBytes, xfsMagic } from './preallocated-bytes.ts';
 
+/** Empty on other systems. */
+export const linuxRelease = process.platform === 'linux' ? release() : '';
 /** The result of a search for preallocated blocks is remembered for this many times its duration. */
 const reuseFactor = 20;
 /** This thread's searches, by log directory. */
@@ -40,7 +43,7 @@ export function volumeSpace(
 
 async function measure(path: string, wantedBytes: number, isAllOrNothing: boolean): Promise<VolumeSpace> {
   const found = await statfs(path);
-  const before = spaceIn(found);
+  const before = { ...spaceIn(found), system: { fileSystem: found.type, kernel: linuxRelease } };
   if (found.type !== xfsMagic || before.usableBytes >= wantedBytes) return before;
   // The blocks of an earlier search may have been written or freed since, so they never count as usable.
   const last = lastSearches.get(path);

@@ -1,4 +1,5 @@
 import { countdown } from '../../base/countdown.ts';
+import type { Disk } from '../../base/disk.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 import { Journal, type JournalEnvironment } from '../../log/journal/journal.ts';
 import type { NewJournal } from '../../log/journal/journal-file.ts';
@@ -75,7 +76,15 @@ export class ShardJournals {
     this.nextRequestMs.set(root, Number.POSITIVE_INFINITY);
     createJournal(index, (created) => {
       if (created === null) this.nextRequestMs.set(root, clock.monotonicMs() + journalLimits.retryMs);
-      else if (!this.isClosed) this.journals.set(root, new Journal(directories[index].disk, created, this.shared));
+      else if (!this.isClosed) this.journals.set(root, this.journalOn(directories[index].disk, created));
     });
+  }
+
+  private journalOn(disk: Disk, created: NewJournal): Journal {
+    const written = (bytes: number, ms: number): void => {
+      this.shared.written(bytes, ms);
+      disk.health?.noteFlush(ms);
+    };
+    return new Journal(disk, created, { ...this.shared, written });
   }
 }

@@ -6,7 +6,7 @@ import { skipForWant } from '../../support/nodes/skip.ts';
 import { tempDirFor } from '../../support/nodes/temp-dir.ts';
 import { preloadLibrary } from '../preload/library.ts';
 
-type Switch = 'trace' | 'opens' | 'fail' | 'reject-open' | 'reject-write';
+type Switch = 'trace' | 'opens' | 'slow' | 'fail' | 'reject-open' | 'reject-write';
 
 /** Skips the test otherwise. */
 export function canObserveSyncs(t: TestContext): boolean {

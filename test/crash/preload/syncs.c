@@ -4,6 +4,7 @@
  *
  *     trace          gets a line for each sync, with its call and its path
  *     opens          gets a line for each file that Node opens, and for each directory that is listed
+ *     slow           each sync takes 100 ms longer
  *     fail           synchronous writes fail with EIO
  *     reject-open    opening a file with O_DIRECT fails with EINVAL
  *     reject-write   writing to a file with O_DIRECT fails with EINVAL
@@ -46,6 +47,7 @@ static int note_descriptor(const char *name, const char *call, int fd) {
 /* These return the error with which the call fails, or 0. */
 static int before_sync(const char *call, int fd) {
   note_descriptor("trace", call, fd);
+  if (note_descriptor("slow", call, fd)) usleep(100000);
   return 0;
 }
 

@@ -5,7 +5,9 @@ import { dirname } from 'node:path';
 import manifest from '#package.json' with { type: 'json' };
 import { describeCommit } from '#test/support/nodes/commit.ts';
 import { describeMachine, fileSystemOf } from './harness/cluster/process-stats.ts';
+import { diskWaitOf } from './harness/results/disk-waits.ts';
 import { type Spread, spread } from './harness/results/figures.ts';
+import type { DiskWait } from './harness/results/report.ts';
 import type { SideRound, SuiteLine } from './harness/results/suite-lines.ts';
 import type { Options } from './options.ts';
 import { logRoot } from './peer/node-properties.ts';
@@ -38,6 +40,10 @@ export interface Measured extends Rounds {
   readonly details: object;
   /** Set if the peer is not Apache Kafka. */
   readonly peerName?: string;
+  /** Set if the peer is not a broker of Apache Kafka. */
+  readonly peerDiskWait?: DiskWait;
+  /** The configs of the measured topics. */
+  readonly topicConfigs?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface RunResult extends Measured {
@@ -80,6 +86,11 @@ export function lineOf(run: RunResult, options: Options, suite: string): SuiteLi
     version: manifest.version,
     setup: `logs on ${fileSystemOf(logRoot(options.logRoot))}`,
     peerName: run.peerName,
+    diskWaits: {
+      ours: diskWaitOf(true, options.properties, run.topicConfigs),
+      peer: run.peerDiskWait ?? diskWaitOf(false, options.properties, run.topicConfigs),
+      sink: 'never' as const,
+    },
     flags,
     ...run.details,
     summary,

@@ -45,5 +45,5 @@ export async function runLoad(load: Load, options: Options, progress: Progress):
   } finally {
     counters = await stopBrokers(brokers);
   }
-  return { ...measured, details: { shape: load, counters } };
+  return { ...measured, topicConfigs: load.topicConfigs, details: { shape: load, counters } };
 }

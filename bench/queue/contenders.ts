@@ -1,4 +1,4 @@
-/** `millrace/queue` on one node and BullMQ on Redis, behind one interface. Both write to a file without waiting for fsync. */
+/** `millrace/queue` on one node and BullMQ on Redis, behind one interface. Redis fsyncs every second, and nobody waits for that. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -71,7 +71,7 @@ await runParts(
         return figures;
       });
       const details = { shape: { concurrency, jobCount, intervalMs } };
-      return { ...rounds, pooled: pool.p99As('p99 us'), peerName: 'BullMQ', details };
+      return { ...rounds, pooled: pool.p99As('p99 us'), peerName: 'BullMQ', peerDiskWait: 'never', details };
     },
   },
   ['--warm', '15', '--rounds', '7'],

@@ -61,7 +61,7 @@ async function report(sides: readonly Side[], options: ShardsOptions): Promise<v
     progress.begin(`Step ${index + 1} of ${options.rows.length}: ${row}`);
     const result = await measureRow(sides, row, options, progress);
     progress.clear();
-    process.stdout.write(`\n${reportLines(reportOfRow(result)).join('\n')}\n`);
+    process.stdout.write(`\n${reportLines(reportOfRow(result, options.suite.properties)).join('\n')}\n`);
     if (options.external !== null) continue;
     for (const line of linesOf(result, options, startedAt)) record(line, options.suite.results);
   }

@@ -1,7 +1,8 @@
 /** Builds a row's JSON lines: one per Millrace column, with Apache Kafka's rounds as the peer. */
 
 import { describeCommit } from '#test/support/nodes/commit.ts';
-import type { BenchReport } from '../harness/results/report.ts';
+import { diskWaitOf } from '../harness/results/disk-waits.ts';
+import type { BenchReport, DiskWait } from '../harness/results/report.ts';
 import { warmUpWarnings } from '../harness/results/report.ts';
 import { reportHeader } from '../harness/session.ts';
 import { lineOf, type Rounds } from '../report.ts';
@@ -34,6 +35,9 @@ export function linesOf({ row, cells, doubts }: RowResult, options: ShardsOption
     };
     return {
       ...lineOf(run, options.suite, startedAt),
+      diskWaits: Object.fromEntries(
+        [cell, ...peers].map(({ column }) => [column.name, diskWaitIn(column, properties)]),
+      ),
       // Only the options that apply to this command, none of which is a path.
       flags: { rounds, seconds, warmSeconds, rateFactor, ballastGb, largePages, properties },
       doubts,
@@ -42,7 +46,7 @@ export function linesOf({ row, cells, doubts }: RowResult, options: ShardsOption
 }
 
 /** Each column is a cluster of the report. */
-export function reportOfRow({ row, cells, doubts }: RowResult): BenchReport {
+export function reportOfRow({ row, cells, doubts }: RowResult, properties: Column['properties'] = {}): BenchReport {
   const measurements = cells.map(({ column, rounds, warmth }) => ({
     name: row,
     cluster: column.label,
@@ -51,6 +55,16 @@ export function reportOfRow({ row, cells, doubts }: RowResult): BenchReport {
     warnings: warmUpWarnings(warmth?.[column.name]),
     isPaired: cells.length > 1,
   }));
-  const clusters = cells.map(({ column }) => ({ name: column.label, clusterId: '', brokers: 1 }));
+  const clusters = cells.map(({ column }) => ({
+    name: column.label,
+    clusterId: '',
+    brokers: 1,
+    diskWait: diskWaitIn(column, properties),
+  }));
   return { ...reportHeader(), clusters, measurements, timelines: [], warnings: doubts, failures: [] };
+}
+
+/** The default of another checkout is unknown. */
+function diskWaitIn({ name, checkout, properties }: Column, common: Column['properties']): DiskWait | undefined {
+  return checkout === undefined ? diskWaitOf(name === 'ours', { ...common, ...properties }) : undefined;
 }

@@ -1,4 +1,5 @@
 /** The tables of the results pages, with the interval of each verdict and the conditions of each run. */
+import { diskWaitsLine } from '#bench/harness/results/disk-waits.ts';
 import { formatNumber } from '#bench/harness/results/figures.ts';
 import type { BenchReport } from '#bench/harness/results/report.ts';
 import { intervalText } from '#bench/harness/results/verdict.ts';
@@ -49,8 +50,9 @@ function notesOf(run: string, report: BenchReport, results: readonly Result[]): 
   const warmUps = report.clusters.map(({ name }) => Math.round(warmUpOf(report, name)));
   const warmUp = warmUps.some((seconds) => seconds > 0) ? ` after ${warmUps.join(' s and ')} s of warm-up` : '';
   const range = [...new Set([Math.min(...counts), Math.max(...counts)])].join(' to ');
+  const waits = report.measurements.some(({ diskWait }) => diskWait !== undefined) ? ` ${diskWaitsLine(report)}.` : '';
   return [
-    `- \`${run}\`: ${report.clusters[0].setup}; ${range} ${range === '1' ? 'round' : 'rounds'}${warmUp}.`,
+    `- \`${run}\`: ${report.clusters[0].setup}; ${range} ${range === '1' ? 'round' : 'rounds'}${warmUp}.${waits}`,
     ...new Set(results.flatMap(({ warnings }) => warnings.map((text) => `  - ${marked(text)}`))),
   ];
 }

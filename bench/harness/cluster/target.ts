@@ -4,7 +4,8 @@ import type { Writable } from 'node:stream';
 import { describeAcls } from '#client/acls.ts';
 import { parseAddresses } from '#client/addresses.ts';
 import type { Client } from '#client/client.ts';
-import { KafkaError } from '#client/errors.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { KafkaError, throwIfError } from '#client/errors.ts';
 import { withRetries } from '#client/with-retries.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -13,7 +14,8 @@ import { CommandError } from '#features/common/command-error.ts';
 import { connectTo } from '#features/common/connect.ts';
 import { readPropertiesFile } from '#features/common/properties-file.ts';
 import { countText } from '#features/common/text/count-text.ts';
-import type { MeasuredCluster } from '../results/report.ts';
+import { diskWaitOf } from '../results/disk-waits.ts';
+import type { DiskWait, MeasuredCluster } from '../results/report.ts';
 import { DiskBudget } from './disk-budget.ts';
 import type { LocalNodes } from './local-nodes.ts';
 import { RunTopics } from './topics.ts';
@@ -39,6 +41,8 @@ export interface BenchTarget {
   readonly client: Client;
   /** Node IDs in ascending order. */
   readonly brokers: readonly number[];
+  /** For topics with these configs. Undefined if the user may not describe the brokers. */
+  diskWaitWith(topicConfigs: Readonly<Record<string, string>>): DiskWait | undefined;
   readonly topics: RunTopics;
   readonly disk: DiskBudget;
   /** Null unless the benchmark started the nodes. */
@@ -59,8 +63,16 @@ export async function connectTarget(options: TargetOptions): Promise<BenchTarget
     });
     const brokers = metadata.brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
     if (brokers.length === 0) throw new CommandError(`${name} has no active broker`);
+    const diskWaitWith = await readDiskWaits(client, brokers[0]);
     return {
-      facts: { name, clusterId: metadata.clusterId ?? '', brokers: brokers.length, setup: options.local?.setup },
+      diskWaitWith,
+      facts: {
+        name,
+        clusterId: metadata.clusterId ?? '',
+        brokers: brokers.length,
+        setup: options.local?.setup,
+        diskWait: diskWaitWith({}),
+      },
       bootstrap,
       properties,
       client,
@@ -71,6 +83,22 @@ export async function connectTarget(options: TargetOptions): Promise<BenchTarget
     };
   } catch (error) {
     await client.close();
+    throw error;
+  }
+}
+
+async function readDiskWaits(client: Client, node: number): Promise<BenchTarget['diskWaitWith']> {
+  try {
+    const [[configs], { errorCode: code, flushes }] = await Promise.all([
+      describeConfigs(client, [{ type: resourceType.broker, name: String(node) }]),
+      client.call(apiKey.DescribeLogDirs, { topics: [], includeCondition: true }, { node }),
+    ]);
+    throwIfError(code, 'DescribeLogDirs');
+    const broker = Object.fromEntries(configs.map(({ name, value }) => [name, value]));
+    // The release that reports its flushes is the first that knows millrace.write.caching.
+    return (topic) => diskWaitOf(flushes !== undefined, broker, topic);
+  } catch (error) {
+    if (error instanceof KafkaError) return () => undefined;
     throw error;
   }
 }

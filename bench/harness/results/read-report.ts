@@ -14,12 +14,14 @@ import type {
   TimelineSample,
   Verification,
 } from './report.ts';
+import { diskWaits } from './report.ts';
 import { parseLines, reportOfLines } from './suite-lines.ts';
 
 const maxFileBytes = 256 * 1024 * 1024;
 
 const count = json.whole(0);
 const figures = json.mapOf(json.finite);
+const diskWait = v.optional(json.oneOf(...diskWaits));
 const texts = v.array(v.string());
 const buckets = v.array(v.pipe(v.array(count), v.length(2, 'must be a pair')));
 const round = json.fields<Round>({ startedAtMs: json.finite, endedAtMs: json.finite, figures });
@@ -42,6 +44,7 @@ const measurement = json.fields<Measurement>({
   isSearched: v.optional(v.boolean()),
   isPaired: v.optional(v.boolean()),
   stealShare: v.optional(json.finite),
+  diskWait,
   published: v.optional(v.string()),
 });
 
@@ -61,6 +64,7 @@ const reportShape = v.pipe(
         clusterId: v.string(),
         brokers: count,
         setup: v.optional(v.string()),
+        diskWait,
       }),
     ),
     measurements: v.array(measurement),

@@ -4,6 +4,10 @@ import type { Buckets } from '../load/histogram.ts';
 
 export type Figures = Readonly<Record<string, number>>;
 
+/** When a broker's acknowledgements wait for its disk. */
+export const diskWaits = ['never', 'acks=all', 'always'] as const;
+export type DiskWait = (typeof diskWaits)[number];
+
 export interface Round {
   /** Wall clock times, which show whether the rounds of several hosts overlapped. */
   readonly startedAtMs: number;
@@ -67,6 +71,8 @@ export interface Measurement {
   readonly isPaired?: boolean | undefined;
   /** The share of the machine's CPU time that its hypervisor withheld. Only known on Linux. */
   readonly stealShare?: number | undefined;
+  /** With the workload's topic configs. If it is absent, that of the cluster applies. */
+  readonly diskWait?: DiskWait | undefined;
   /** Published results for this workload. */
   readonly published?: string | undefined;
 }
@@ -78,6 +84,8 @@ export interface MeasuredCluster {
   readonly brokers: number;
   /** For the benchmark's own nodes: their security, file system and overrides. */
   readonly setup?: string | undefined;
+  /** For topics without configs. Absent if it is unknown. */
+  readonly diskWait?: DiskWait | undefined;
 }
 
 export interface BenchReport {

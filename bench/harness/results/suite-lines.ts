@@ -4,8 +4,8 @@ import * as v from 'valibot';
 import * as json from '#engine/base/json-shapes.ts';
 import { stealWarnings } from '../cluster/host-noise.ts';
 import { machineText } from '../cluster/process-stats.ts';
-import type { BenchReport, Figures, Measurement } from './report.ts';
-import { costlyGeneratorWarning, warmUpWarnings } from './report.ts';
+import type { BenchReport, DiskWait, Figures, Measurement } from './report.ts';
+import { costlyGeneratorWarning, diskWaits, warmUpWarnings } from './report.ts';
 
 const sides = ['ours', 'peer', 'sink'] as const;
 export type SideName = (typeof sides)[number];
@@ -27,6 +27,7 @@ export interface SuiteLine {
   readonly setup?: string | undefined;
   /** The default is Apache Kafka. */
   readonly peerName?: string | undefined;
+  readonly diskWaits?: Readonly<Partial<Record<SideName, DiskWait>>> | undefined;
   readonly rounds: readonly SideRound[];
   /** Rounds that earlier releases left out of their medians. */
   readonly stalled?: readonly SideRound[] | undefined;
@@ -62,6 +63,7 @@ const lineShape = json.fields<SuiteLine>({
   }),
   setup: maybeText,
   peerName: maybeText,
+  diskWaits: v.optional(json.mapOf(json.oneOf(...diskWaits))),
   rounds,
   stalled: v.optional(rounds),
   warmth: v.optional(json.mapOf(json.fields({ seconds: json.finite, isSteady: v.boolean() }))),
@@ -139,6 +141,7 @@ function measurementOf(line: SuiteLine, side: SideName): Measurement | null {
     warmUp,
     pooled: line.pooled?.[side],
     isPaired,
+    diskWait: line.diskWaits?.[side],
     stealShare: line.stealShare,
   };
 }

@@ -1,6 +1,8 @@
 /** A report as tables, for the terminal and for the page. */
+
 import { countText } from '#features/common/text/count-text.ts';
 import { printable } from '#features/common/text/printable.ts';
+import { diskWaitsLine } from './disk-waits.ts';
 import { formatNumber, spread, unitOf } from './figures.ts';
 import type { BenchReport, Measurement } from './report.ts';
 import { scalingConclusions, scalingRows } from './scaling.ts';
@@ -120,6 +122,7 @@ export function factsOf({ clusters, generators, measurements, version, commit, s
       ({ name, brokers, setup }) =>
         `Cluster: ${name}${brokers > 0 ? `, ${countText(brokers, 'broker')}` : ''}${setup ? `, ${setup}` : ''}`,
     ),
+    diskWaitsLine({ clusters, measurements }),
     ...generators.map((generator) => `Generator: ${generator}`),
     `Run: Millrace ${version}${commit ? ` (${commit})` : ''}, ${startedAt}`,
     ...(records > 0 ? [checked] : []),

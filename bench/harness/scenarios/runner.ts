@@ -210,6 +210,7 @@ function measurementOf(
     verified: totalOf(checks),
     isPaired,
     stealShare,
+    diskWait: target.diskWaitWith(workload.topicConfigs),
     published,
     shardCount,
   };

@@ -168,6 +168,8 @@ export const fetcherWriteLimits = {
   waitMs: 50,
   /** A follower also allows for the size of the response at this rate, because going on takes a new buffer. */
   bytesPerMs: 20_000,
+  /** A flush that takes longer is reported with a later request. */
+  flushWaitMs: 2,
   /** How many responses may stay in memory for such partitions. Beyond that, the whole disk is probably slow. */
   stalledResponses: 8,
   /** If none of the logs that a follower's fetch waits for opens within this time, the leader rejects them for now. */

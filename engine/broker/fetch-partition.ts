@@ -21,6 +21,8 @@ export interface RequestedPosition {
   readonly lastFetchedEpoch: number;
   /** The follower's log start offset. */
   readonly logStartOffset: number;
+  /** Below `fetchOffset` if the follower fetches ahead of its flush. */
+  readonly flushedOffset: number;
   /** The follower serves consumers, so a new high watermark completes its fetch. */
   readonly awaitsCommit?: boolean;
 }
@@ -61,6 +63,7 @@ export class FetchPartition {
   currentLeaderEpoch = -1;
   lastFetchedEpoch = -1;
   followerLogStartOffset = -1;
+  flushedOffset = 0;
   awaitsCommit = false;
 
   /** -1 if the request fails for this partition without asking a shard. */
@@ -125,10 +128,12 @@ export class FetchPartition {
   moveTo(position: RequestedPosition): boolean {
     const hasMoved =
       this.fetchOffset !== position.fetchOffset ||
+      this.flushedOffset !== position.flushedOffset ||
       this.currentLeaderEpoch !== position.currentLeaderEpoch ||
       this.lastFetchedEpoch !== position.lastFetchedEpoch ||
       this.followerLogStartOffset !== position.logStartOffset;
     this.fetchOffset = position.fetchOffset;
+    this.flushedOffset = position.flushedOffset;
     this.currentLeaderEpoch = position.currentLeaderEpoch;
     this.lastFetchedEpoch = position.lastFetchedEpoch;
     this.followerLogStartOffset = position.logStartOffset;

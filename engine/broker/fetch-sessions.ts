@@ -207,6 +207,7 @@ function movedPartition(known: FetchPartition): MovedPartition {
     topicBytes: known.sessionTopic.bytes,
     partition: known.partition,
     fetchOffset: known.fetchOffset,
+    flushedOffset: known.flushedOffset,
     partitionMaxBytes: known.maxBytes,
     currentLeaderEpoch: known.currentLeaderEpoch,
     lastFetchedEpoch: known.lastFetchedEpoch,

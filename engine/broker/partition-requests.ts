@@ -91,6 +91,7 @@ export interface ListOffsetsResult {
   readonly leaderEpoch: number;
   /** Only with the latest offset, and not for consumers. */
   readonly uncleanEpochs?: UncleanEpochs;
+  readonly hasLostRecords?: boolean;
 }
 
 export interface EpochEndItem extends PartitionItem {

@@ -25,7 +25,7 @@ import type { ImpairedLogDir } from '../protocol/generated/broker-heartbeat-requ
 import { randomUuid } from '../protocol/uuid.ts';
 import { Publisher } from '../publisher/publisher.ts';
 import { foreignSnapshotText, OwnRegistrations } from '../quorum/own-registrations.ts';
-import { isOutdated } from '../replica/common/broker-restart.ts';
+import { type BrokerLoss, isOutdated } from '../replica/common/broker-restart.ts';
 import { CoordinatorThread } from './coordinator-thread.ts';
 import type { DirectoryJournals } from './directory-journals.ts';
 import { DirectoryMonitor } from './directory-monitor.ts';
@@ -36,6 +36,7 @@ import { LogCheckpoints } from './log-checkpoints.ts';
 import { markCleanShutdown, type NodeDirectory, previousBrokerEpoch, removeCleanShutdown } from './log-directories.ts';
 import { LogFinder } from './log-finder.ts';
 import { intactEpochOf } from './log-summaries.ts';
+import { markLoss, unmarkLossWhenInSync } from './loss-marker.ts';
 import type { MetadataSide } from './metadata-side.ts';
 import { Milestones } from './milestones.ts';
 import { claimNewDirectories, directoriesOfReplicas } from './new-directories.ts';
@@ -74,6 +75,7 @@ export class BrokerSide {
   private readonly journals: readonly DirectoryJournals[];
   /** The broker epoch in the running markers that this process has written; undefined before that. */
   private markedEpoch: number | undefined;
+  private loss: BrokerLoss | undefined;
   private publisher!: Publisher;
   private thread!: CoordinatorThread;
   private registration!: BrokerRegistration;
@@ -114,6 +116,7 @@ export class BrokerSide {
       lastStop: () => ({
         metadataOffset: metadata.raft.inheritedEndOffset,
         isOutdated: isOutdated(previousBrokerEpoch(options.directories), this.registrations.formerEpoch),
+        loss: this.loss,
         journalLosses: this.journals.reduce((sum, { lossCount }) => sum + lossCount, 0),
       }),
       writeCheckpoints: async (which) => this.checkpoints?.write(which === 'all' ? undefined : ['logStartOffset']),
@@ -228,6 +231,7 @@ export class BrokerSide {
     await this.claimNewDirectories();
     // A directory without meta.properties lists its journals only when it has been claimed.
     await Promise.all(unformatted.map((journals) => journals.recover()));
+    this.loss = await markLoss(directories, this.directoryIds, this.registrations);
     this.isPublishing = true;
     this.publisher.start();
     await Promise.all([first, ...this.options.directories.map(removeCleanShutdown)]);
@@ -239,6 +243,15 @@ export class BrokerSide {
     await unfenced;
     this.checkpoints?.schedule(this.options.node.config.values);
     await this.threads.listen();
+    this.recordRecovery().catch((error: unknown) => this.options.node.fatal('the loss markers failed', error));
+  }
+
+  /** After a system crash, a directory without a checkpoint would pass for an emptied one. */
+  private async recordRecovery(): Promise<void> {
+    const { directories, node } = this.options;
+    await this.checkpoints!.write(['highWatermark']);
+    const watch = { nodeId: node.config.nodeId, metadata: this.columns!, clock: systemClock };
+    if (this.loss !== undefined) await unmarkLossWhenInSync(directories, { ...watch, isClosed: () => this.isLeaving });
   }
 
   private monitorDirectories(): void {

@@ -160,7 +160,7 @@ export class LogCheckpoints {
   }
 
   private offsetOf(name: CheckpointName | 'futureRecoveryPoint' | 'futureEndOffset', row: PartitionRow): number {
-    return this.metadata.runtime[name](row);
+    return this.metadata.runtime[name === 'highWatermark' ? 'keptHighWatermark' : name](row);
   }
 
   private async linesByDirectory(without: ReadonlySet<string>): Promise<Line[][]> {

@@ -10,7 +10,13 @@ import { type DynamicBrokerConfigs, resolveBroker } from '../metadata/config/res
 import type { ConfigValues } from '../metadata/config/values.ts';
 import type { CommittedView } from '../metadata/image/image-view.ts';
 import type { Endpoint, NodeProperty, SupportedRange } from '../metadata/image/states.ts';
-import { features, latestMetadataVersion, metadataVersionFeature, minMetadataVersion } from '../protocol/features.ts';
+import {
+  features,
+  flushQuorumFeature,
+  latestMetadataVersion,
+  metadataVersionFeature,
+  minMetadataVersion,
+} from '../protocol/features.ts';
 import { TokenIndex } from '../security/sasl/tokens.ts';
 
 export function controllerSettings(
@@ -49,7 +55,7 @@ export function tokenSettings(values: ConfigValues): TokenSettings | undefined {
 
 /** What a broker registers. With `min.insync.replicas=1` in its file, it never applies the default minimum. */
 export function brokerFeatures(config: BrokerConfig): SupportedRange[] {
-  return [...supportedFeatures(), ...(staticMinIsr(config) === 1 ? [] : [defaultMinIsrFeature])];
+  return [...supportedFeatures(), flushQuorumFeature, ...(staticMinIsr(config) === 1 ? [] : [defaultMinIsrFeature])];
 }
 
 export function supportedFeatures(): SupportedRange[] {

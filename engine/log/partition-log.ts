@@ -175,7 +175,7 @@ export class PartitionLog {
   /** Set by the replica layer. Only truncation lowers the high watermark. */
   setHighWatermark(offset: number): void {
     const state = this.state;
-    const committed = Math.min(offset, state.committableOffset);
+    const committed = Math.min(offset, state.offsets.logEndOffset);
     if (committed <= state.offsets.highWatermark) return;
     state.offsets.commit(committed);
     state.producers.highWatermarkMoved(committed);
@@ -193,15 +193,18 @@ export class PartitionLog {
 
   /**
    * Writes the staged batches to disk, with one write for each segment, after the write that is in flight. `done` is
-   * called when everything staged before is written, and flushed if flush.messages requires it.
+   * called when everything staged before is written, and flushed if the log is durable.
    */
   submit(done: Finished): void {
     this.write((error) => (error === null ? this.whenCommittable(done) : done(error)));
   }
 
-  /** Like `submit`, but with `flush.messages=1` it calls `done` before the batches are durable, so that they replicate. */
-  write(done: Finished): void {
-    this.appender.write(done);
+  /**
+   * Like `submit`, but calls `done` before the batches are durable, so that they replicate. With `defersFlush`, nothing makes
+   * them durable until `whenCommittable` is called.
+   */
+  write(done: Finished, defersFlush = false): void {
+    this.appender.write(done, defersFlush);
   }
 
   /** Calls `done` when `committableOffset` has reached the present end of the log. */

@@ -113,6 +113,8 @@ export interface BrokerView {
   readonly rack: string | null;
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
+  /** It has registered with `flushQuorumFeature`. */
+  readonly countsFlushes: boolean;
   /** The online directories. Empty if the broker does not report them. */
   readonly logDirs: readonly DirectoryId[];
   readonly endpoints: readonly EndpointView[];

@@ -103,3 +103,9 @@ export function featureRow(name: string): FeatureRow | undefined {
 export function defaultFeatureLevel(row: FeatureRow, metadataVersion: number): number {
   return row.levels.findLast((level) => level.defaultFrom <= metadataVersion)?.level ?? 0;
 }
+
+/**
+ * A broker registers with this feature if it tells its followers' written records from their flushed ones. The feature is
+ * never finalized, so any controller accepts and stores it.
+ */
+export const flushQuorumFeature = { name: 'millrace.flush.quorum', minSupportedVersion: 0, maxSupportedVersion: 1 };

@@ -48,6 +48,7 @@ interface PartitionResult {
   offset: bigint;
   leaderEpoch: number;
   uncleanEpochs?: ListOffsetsResult['uncleanEpochs'];
+  hasLostRecords?: true | undefined;
 }
 
 type Lookup = OwnerItem<ListOffsetsItem, ListOffsetsResult>;
@@ -124,7 +125,9 @@ function* lookupsOf(
         item: { row: place.row, topicGeneration: place.topicGeneration, currentLeaderEpoch, timestampMs },
         onResponse: (response) => {
           fill(result, response, version);
-          if (request.describeUncleanEpochs === true) result.uncleanEpochs = response?.uncleanEpochs;
+          if (request.describeUncleanEpochs !== true) return;
+          result.uncleanEpochs = response?.uncleanEpochs;
+          result.hasLostRecords = response?.hasLostRecords || undefined;
         },
       };
     }

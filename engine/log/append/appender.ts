@@ -31,6 +31,7 @@ class WriteGroup {
   readonly fromOffset: number;
   /** When the first batch was staged. Later batches reuse this time, because reading the clock is expensive. */
   readonly begunMs: TimestampMs;
+  defersFlush = false;
 
   constructor(fromOffset: number, begunMs: TimestampMs) {
     this.fromOffset = fromOffset;
@@ -112,7 +113,7 @@ export class Appender {
     state.check();
   }
 
-  write(done: Finished): void {
+  write(done: Finished, defersFlush: boolean): void {
     const state = this.#state;
     const group = this.#gathering;
     if (state.failure !== null) {
@@ -122,6 +123,7 @@ export class Appender {
       done(state.failure);
     } else if (group !== null) {
       group.waiting.push(done);
+      group.defersFlush = defersFlush;
       if (this.#inFlight === null) this.#startPendingWrite();
     } else if (this.#inFlight !== null) this.#inFlight.waiting.push(done);
     else if (this.#isFlushDue()) this.#flusher.flush(done);
@@ -244,7 +246,7 @@ export class Appender {
     );
     this.#inFlight = null;
     state.writes.release();
-    if (isDurable(state.config)) this.#durable.commit(group.fromOffset, group.writes);
+    if (isDurable(state.config) && !group.defersFlush) this.#durable.commit(group.fromOffset, group.writes);
     if (this.#isFlushDue()) this.#flusher.flush((error) => group.end(error));
     else {
       if (hasRolled) this.#flusher.flushSealed();

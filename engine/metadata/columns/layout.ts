@@ -64,25 +64,33 @@ export const runtimeColumn = {
   cleanedOffset: 14,
   /** Complement of the index of the log directory that has a future log, or 0. */
   futureDirectory: 16,
-  /** 1 if the future log has caught up, so its directory must be reported to the controller (KIP-858). */
-  isPromoting: 17,
+  /** The number of segments when the log was last closed. */
+  closedSegmentCount: 17,
   futureEndOffset: 18,
   futureSizeBytes: 20,
   futureRecoveryPoint: 22,
-  /** 1: the log could not be opened. The controller is told that the replica is lost, so that another one leads. */
-  isUnusable: 24,
-  /** The number of segments when the log was last closed. */
-  closedSegmentCount: 25,
+  /** The high watermark, as far as a durable log has flushed it. The checkpoint has this one. */
+  keptHighWatermark: 24,
   /** This column and the next two belong to `ListedOffsets`. */
   lastStableOffset: 26,
   /** The bitwise complement of the leader epoch in which the row was last listed; 0 if it never was. */
   listedEpoch: 28,
   /** The leader epoch of the record at the log start offset. */
   logStartEpoch: 29,
-  /** An `EndDoubt`, until the log has been compared with the other replicas. */
-  endDoubt: 30,
+  /** See `runtimeFlag`. */
+  flags: 30,
   /** In every 32nd row, one bit for each of the 32 rows from there that has ever had a log or a future log. */
   logBitmap: 31,
+} as const;
+
+/** The masks of a runtime row's flags. */
+export const runtimeFlag = {
+  /** An `EndDoubt`, until the log has been compared with the other replicas. */
+  endDoubt: 3,
+  /** The future log has caught up, so its directory must be reported to the controller (KIP-858). */
+  isPromoting: 4,
+  /** The log could not be opened. The controller is told that the replica is lost, so that another one leads. */
+  isUnusable: 8,
 } as const;
 
 /** An expansion row has no sequence, because only the shard that owns the partition reads it. */

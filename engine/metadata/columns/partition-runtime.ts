@@ -1,6 +1,6 @@
 import type { Offset, PartitionRow, TimestampMs } from '../../base/brands.ts';
 import { SharedTable, type TableDescription } from '../../ring/shared-columns.ts';
-import { runtimeColumn } from './layout.ts';
+import { runtimeColumn, runtimeFlag } from './layout.ts';
 import { ListedOffsets } from './listed-offsets.ts';
 
 /** The size of a log that was found on disk but has not been opened yet. */
@@ -62,6 +62,11 @@ export class PartitionRuntime {
     return this.table.readInt64(row, runtimeColumn.highWatermark);
   }
 
+  /** A durable log that ends below this offset after a system crash has lost flushed records. */
+  keptHighWatermark(row: PartitionRow): Offset {
+    return this.table.readInt64(row, runtimeColumn.keptHighWatermark);
+  }
+
   recoveryPoint(row: PartitionRow): Offset {
     return this.table.readInt64(row, runtimeColumn.recoveryPoint);
   }
@@ -90,7 +95,7 @@ export class PartitionRuntime {
   }
 
   isPromoting(row: PartitionRow): boolean {
-    return this.table.readInt32(row, runtimeColumn.isPromoting) !== 0;
+    return this.flags(row, runtimeFlag.isPromoting) !== 0;
   }
 
   futureEndOffset(row: PartitionRow): Offset {
@@ -107,11 +112,15 @@ export class PartitionRuntime {
 
   /** The log could not be opened. */
   isUnusable(row: PartitionRow): boolean {
-    return this.table.readInt32(row, runtimeColumn.isUnusable) !== 0;
+    return this.flags(row, runtimeFlag.isUnusable) !== 0;
   }
 
   endDoubt(row: PartitionRow): EndDoubt {
-    return this.table.readInt32(row, runtimeColumn.endDoubt) as EndDoubt;
+    return this.flags(row, runtimeFlag.endDoubt) as EndDoubt;
+  }
+
+  private flags(row: PartitionRow, mask: number): number {
+    return this.table.readInt32(row, runtimeColumn.flags) & mask;
   }
 
   /** Visits the rows from `first` to below `end` that have a log or a future log, or once had one. */
@@ -131,16 +140,26 @@ export class PartitionRuntime {
     this.table.setInt32(row, column, ~index);
   }
 
-  /** Publishes the log's end after an append. */
-  setEnd(row: PartitionRow, logEndOffset: Offset, highWatermark: Offset, sizeBytes: number): void {
-    const table = this.table;
-    table.setInt64(row, runtimeColumn.logEndOffset, logEndOffset);
-    table.setInt64(row, runtimeColumn.highWatermark, highWatermark);
-    table.setInt64(row, runtimeColumn.sizeBytes, sizeBytes);
+  private setFlags(row: PartitionRow, mask: number, bits: number): void {
+    this.table.setInt32(row, runtimeColumn.flags, this.flags(row, ~mask) | (bits & mask));
   }
 
-  setHighWatermark(row: PartitionRow, highWatermark: Offset): void {
+  /** Publishes the log's end after an append. */
+  setEnd(
+    row: PartitionRow,
+    logEndOffset: Offset,
+    highWatermark: Offset,
+    sizeBytes: number,
+    committable?: Offset,
+  ): void {
+    this.table.setInt64(row, runtimeColumn.logEndOffset, logEndOffset);
+    this.setHighWatermark(row, highWatermark, committable);
+    this.table.setInt64(row, runtimeColumn.sizeBytes, sizeBytes);
+  }
+
+  setHighWatermark(row: PartitionRow, highWatermark: Offset, committableOffset = highWatermark): void {
     this.table.setInt64(row, runtimeColumn.highWatermark, highWatermark);
+    this.table.setInt64(row, runtimeColumn.keptHighWatermark, Math.min(highWatermark, committableOffset));
   }
 
   /** After retention or DeleteRecords. */
@@ -172,11 +191,11 @@ export class PartitionRuntime {
   }
 
   setUnusable(row: PartitionRow, isUnusable: boolean): void {
-    this.table.setInt32(row, runtimeColumn.isUnusable, isUnusable ? 1 : 0);
+    this.setFlags(row, runtimeFlag.isUnusable, isUnusable ? -1 : 0);
   }
 
   setEndDoubt(row: PartitionRow, doubt: EndDoubt): void {
-    this.table.setInt32(row, runtimeColumn.endDoubt, doubt);
+    this.setFlags(row, runtimeFlag.endDoubt, doubt);
   }
 
   /** Publishes all columns when a log is opened. */
@@ -187,6 +206,7 @@ export class PartitionRuntime {
       logStartOffset: Offset;
       logEndOffset: Offset;
       highWatermark: Offset;
+      committableOffset?: Offset;
       recoveryPoint: Offset;
       sizeBytes: number;
     },
@@ -195,17 +215,17 @@ export class PartitionRuntime {
     this.setLogDirectory(row, log.logDirectory);
     table.setInt64(row, runtimeColumn.logStartOffset, log.logStartOffset);
     table.setInt64(row, runtimeColumn.logEndOffset, log.logEndOffset);
-    table.setInt64(row, runtimeColumn.highWatermark, log.highWatermark);
+    this.setHighWatermark(row, log.highWatermark, log.committableOffset);
     table.setInt64(row, runtimeColumn.recoveryPoint, log.recoveryPoint);
     table.setInt64(row, runtimeColumn.sizeBytes, log.sizeBytes);
-    table.setInt32(row, runtimeColumn.isUnusable, 0);
+    this.setUnusable(row, false);
   }
 
   /** Publishes a future log's progress. Directory -1 means that there is no future log. */
   setFuture(row: PartitionRow, future: FutureLogState): void {
     const table = this.table;
     this.setDirectory(row, runtimeColumn.futureDirectory, future.directory);
-    table.setInt32(row, runtimeColumn.isPromoting, future.isPromoting ? 1 : 0);
+    this.setFlags(row, runtimeFlag.isPromoting, future.isPromoting ? -1 : 0);
     table.setInt64(row, runtimeColumn.futureEndOffset, future.endOffset);
     table.setInt64(row, runtimeColumn.futureSizeBytes, future.sizeBytes);
     table.setInt64(row, runtimeColumn.futureRecoveryPoint, future.recoveryPoint);

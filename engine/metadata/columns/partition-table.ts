@@ -12,6 +12,7 @@ export interface PartitionLeaderAndIsr {
   readonly partitionEpoch: number;
   readonly replicas: readonly NodeId[];
   readonly addingReplicas: readonly NodeId[];
+  readonly removingReplicas: readonly NodeId[];
   readonly isr: readonly NodeId[];
   /** The leader was elected uncleanly, and no follower has joined it yet (KIP-704). */
   readonly isRecovering: boolean;
@@ -94,6 +95,7 @@ export class PartitionTable {
       partitionEpoch: words[partitionColumn.partitionEpoch],
       replicas: this.listAt(words[partitionColumn.replicas]),
       addingReplicas: this.listAt(words[partitionColumn.addingReplicas]),
+      removingReplicas: this.listAt(words[partitionColumn.removingReplicas]),
       isr: this.listAt(words[partitionColumn.isr]),
       isRecovering: words[partitionColumn.leaderRecoveryState] !== 0,
     };

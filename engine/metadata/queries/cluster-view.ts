@@ -1,3 +1,4 @@
+import { flushQuorumFeature } from '../../protocol/features.ts';
 import type { ClusterView } from '../delta.ts';
 import type { CommittedView } from '../image/image-view.ts';
 
@@ -10,6 +11,7 @@ export function clusterView(image: CommittedView, clusterId: string, kraftVersio
     rack: broker.rack,
     fenced: broker.fenced,
     inControlledShutdown: broker.inControlledShutdown,
+    countsFlushes: broker.features.some(({ name }) => name === flushQuorumFeature.name),
     logDirs: broker.logDirs,
     endpoints: broker.endpoints.map(({ name, host, port, securityProtocol }) => ({
       listener: name,

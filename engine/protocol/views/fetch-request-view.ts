@@ -8,6 +8,7 @@ const sessionsFrom = 7;
 const rackFrom = 11;
 /** The tags of the extensions, which are written and read without the generated codec. */
 export const awaitsCommitTag = 0x4d52;
+export const flushedOffsetTag = 0x4d46;
 export const detectsOverwritesTag = 0x4d52;
 
 const flexibleFrom = 12;
@@ -65,6 +66,8 @@ export class FetchRequestView {
   /** The follower's high watermark. It defaults to 2^63 - 1, clamped. */
   highWatermark: number = Number.MAX_SAFE_INTEGER;
   awaitsCommit = false;
+  /** Never above `fetchOffset`. */
+  flushedOffset = 0;
 
   readonly #reader = new Reader(emptyBytes);
   #version = 0;
@@ -129,6 +132,7 @@ export class FetchRequestView {
     this.replicaDirectoryIdStart = -1;
     this.highWatermark = Number.MAX_SAFE_INTEGER;
     this.awaitsCommit = false;
+    this.flushedOffset = this.fetchOffset;
     if (this.#compact) this.#partitionTags();
     return true;
   }
@@ -216,6 +220,9 @@ export class FetchRequestView {
       } else if (tag === 1) {
         if (this.#version < highWatermarkFrom) refuseTag('FetchPartition', tag, this.#version);
         this.highWatermark = reader.int64Clamped();
+        reader.closeTag(end);
+      } else if (tag === flushedOffsetTag) {
+        this.flushedOffset = Math.min(reader.int64Clamped(), this.fetchOffset);
         reader.closeTag(end);
       } else {
         this.awaitsCommit ||= tag === awaitsCommitTag;

@@ -1,4 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
+import { isDurable, type LogConfig } from '../../base/log-config.ts';
+
+/** Which records a broker may have lost since it was last in sync: unflushed ones in a system crash, any with a disk. */
+export type BrokerLoss = 'unflushed' | 'flushed';
 
 /** What a broker knows at startup about its last process. */
 export interface LastStop {
@@ -9,6 +13,7 @@ export interface LastStop {
   readonly metadataOffset: number;
   /** The log directories are not as that process left them, so they may lack records without showing it. */
   readonly isOutdated: boolean;
+  readonly loss?: BrokerLoss | undefined;
   /** How many of its journals were lost or damaged in a system crash. */
   readonly journalLosses?: number;
 }
@@ -23,6 +28,7 @@ export function isOutdated(epochOfDirectories: number, registeredEpoch: number |
 
 /** How this broker came back, which decides what its replicas may lack and which leaders they can trust. */
 export class BrokerRestart {
+  loss: BrokerLoss | undefined = undefined;
   private readonly clock: Clock;
   private readonly timeoutMs: () => number;
   private stoppedAtOffset = 0;
@@ -35,7 +41,8 @@ export class BrokerRestart {
     this.timeoutMs = timeoutMs;
   }
 
-  started({ metadataOffset, isOutdated: mayLackRecords }: LastStop): void {
+  started({ metadataOffset, isOutdated: mayLackRecords, loss }: LastStop): void {
+    this.loss = loss;
     this.stoppedAtOffset = metadataOffset;
     if (mayLackRecords) this.outdatedSinceMs = this.clock.monotonicMs();
   }
@@ -43,6 +50,11 @@ export class BrokerRestart {
   /** See `LastStop.isOutdated`. */
   get areDirectoriesOutdated(): boolean {
     return this.outdatedSinceMs > Number.NEGATIVE_INFINITY;
+  }
+
+  /** Whether only other replicas may have flushed what such a topic has committed, and it must not lose that. */
+  needsQuorum({ log, allowsUncleanElection }: { log: LogConfig; allowsUncleanElection?: boolean }): boolean {
+    return this.loss !== undefined && isDurable(log) && allowsUncleanElection !== true;
   }
 
   /** Whether a broker has been running since before this node stopped. Its epoch is the offset of its registration. */

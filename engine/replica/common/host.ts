@@ -81,6 +81,8 @@ export interface BrokerStates {
   activeEpoch(id: NodeId): number | undefined;
   /** Whether the broker is registered and not fenced. */
   isAlive(id: NodeId): boolean;
+  /** Whether the broker has registered with `flushQuorumFeature`. */
+  countsFlushes(id: NodeId): boolean;
   /** The broker's rack (see `rackHash`), 0 without one. */
   rackOf(id: NodeId): number;
 }

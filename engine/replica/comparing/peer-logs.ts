@@ -30,6 +30,8 @@ export interface PeerEnd {
   readonly offset: number;
   /** The leader epoch of the last batch; null if that cannot be read. */
   readonly epoch: number | null;
+  /** The peer may have lost records that it had reported as flushed. */
+  readonly hasLostRecords?: boolean | undefined;
 }
 
 /** The offsets on a peer's disk. */
@@ -60,6 +62,7 @@ export interface PeerOffset {
   readonly offset: number;
   /** Undefined after an error, and from Apache Kafka. */
   readonly uncleanEpochs?: UncleanEpochs | undefined;
+  readonly hasLostRecords?: boolean | undefined;
 }
 
 interface EndLookup extends Lookup {
@@ -87,6 +90,7 @@ export const retriableErrors: ReadonlySet<number> = new Set([
   errorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
 
+const unanswered: PeerOffset = { code: errorCode.NETWORK_EXCEPTION, offset: -1 };
 const latest = -1n;
 const earliestLocal = -4n;
 const fetchBytes = 1024 * 1024;
@@ -133,7 +137,7 @@ export class PeerLogs {
   /** Returns an error code if the end is not known. The epoch is read only for an end above `epochAbove`. */
   async endOf(node: NodeId, log: ComparedLog, own: EndLookup['end'], epochAbove: number): Promise<PeerEnd | number> {
     const peer = this.peerOf(node);
-    const { code, offset } = await this.listOffset(node, log, latest);
+    const { code, offset, hasLostRecords } = await this.listOffset(node, log, latest);
     if (code !== 0) return code;
     const needsEpoch = offset > epochAbove;
     // Most logs are equal, and one request confirms that for many of them.
@@ -143,8 +147,8 @@ export class PeerLogs {
     const last = !needsEpoch || isSame ? null : await this.read(node, log, offset - 1, -1, 1);
     if (last?.errorCode === errorCode.NETWORK_EXCEPTION) return last.errorCode;
     peer.respondedMs = this.clock.monotonicMs();
-    if (isSame) return own;
-    return { offset, epoch: firstIdentity(last?.bytes ?? emptyBytes)?.epoch ?? null };
+    const epoch = isSame ? own.epoch : (firstIdentity(last?.bytes ?? emptyBytes)?.epoch ?? null);
+    return { offset, epoch, ...(hasLostRecords && { hasLostRecords }) };
   }
 
   /** What the peer responds to a log that ends at this offset and epoch, without the records. */
@@ -200,7 +204,7 @@ export class PeerLogs {
 
   private async listOffset(node: NodeId, log: ComparedLog, timestamp: bigint, role: PeerRole = 'replica') {
     const listed = await this.peerOf(node).offsets[role].lookUp({ log, timestamp });
-    return listed ?? { code: errorCode.NETWORK_EXCEPTION, offset: -1 };
+    return listed ?? unanswered;
   }
 
   private fetch(node: NodeId, log: ComparedLog, replicaId: number, offset: number, epoch: number, maxBytes: number) {
@@ -272,8 +276,8 @@ function listOffsetsRequest(lookups: readonly OffsetLookup[], role: PeerRole): I
 function listedOffsets(lookups: readonly Lookup[], response: ListOffsetsResponse | null) {
   const byName = new Map<string, PeerOffset>();
   for (const { name, partitions } of response?.topics ?? []) {
-    for (const { partitionIndex, errorCode: code, offset, uncleanEpochs } of partitions)
-      byName.set(`${name}-${partitionIndex}`, { code, offset: Number(offset), uncleanEpochs });
+    for (const { partitionIndex, errorCode: code, offset, uncleanEpochs, hasLostRecords } of partitions)
+      byName.set(`${name}-${partitionIndex}`, { code, offset: Number(offset), uncleanEpochs, hasLostRecords });
   }
   return lookups.map(({ log }) => byName.get(log.partition.name));
 }

@@ -37,6 +37,7 @@ export class FollowedEntry {
   isInSession = false;
   /** The position that the leader's session has. */
   sentEndOffset = -1;
+  sentFlushedOffset = -1;
   sentLastEpoch = -1;
   sentLogStartOffset = -1;
   /** Set while the partition is not fetched. */
@@ -85,12 +86,13 @@ export class FetcherPartitions {
     return taken;
   }
 
-  add(followed: FollowedReplica): void {
+  add(followed: FollowedReplica): FollowedEntry {
     this.remove(followed.row);
     const entry = new FollowedEntry(followed);
     this.entries.set(followed.row, entry);
     followed.log.watch(() => this.markChanged(entry));
     this.markChanged(entry);
+    return entry;
   }
 
   remove(row: PartitionRow): void {

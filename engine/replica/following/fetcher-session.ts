@@ -1,7 +1,7 @@
 import type { NodeId, TopicId } from '../../base/brands.ts';
 import { TopicPartitionMap } from '../../base/topic-partition-map.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import { awaitsCommitTag, detectsOverwritesTag } from '../../protocol/views/fetch-request-view.ts';
+import { awaitsCommitTag, detectsOverwritesTag, flushedOffsetTag } from '../../protocol/views/fetch-request-view.ts';
 import { Writer } from '../../protocol/writer.ts';
 import type { FetcherSettings } from './fetcher-options.ts';
 import type { FetcherPartitions, FollowedEntry } from './fetcher-partitions.ts';
@@ -64,9 +64,12 @@ export class FetcherSession {
         maxWaitMs = 0;
         continue;
       }
-      if (this.isAtRequestedOffset(entry) && entry.sentLogStartOffset === log.logStartOffset) continue;
+      const isReported =
+        entry.sentLogStartOffset === log.logStartOffset && entry.sentFlushedOffset === log.flushedOffset;
+      if (isReported && this.isAtRequestedOffset(entry)) continue;
       entry.isInSession = true;
       entry.sentEndOffset = log.endOffset;
+      entry.sentFlushedOffset = log.flushedOffset;
       entry.sentLastEpoch = log.lastEpoch;
       entry.sentLogStartOffset = log.logStartOffset;
       // Do not wait for records, because further replicas are opened only after the leader's first response for this
@@ -190,7 +193,13 @@ function writePosition(writer: Writer, entry: FollowedEntry, { partitionMaxBytes
   writer.int64Number(entry.sentLogStartOffset);
   writer.int32(log.isPaused === true ? pausedMaxBytes : partitionMaxBytes);
   const awaitsCommit = log.hasConsumers === true;
-  writer.uvarint(awaitsCommit ? 1 : 0);
+  const isAhead = entry.sentFlushedOffset < entry.sentEndOffset;
+  writer.uvarint(Number(isAhead) + Number(awaitsCommit));
+  if (isAhead) {
+    const tag = writer.beginTag(flushedOffsetTag);
+    writer.int64Number(entry.sentFlushedOffset);
+    writer.endTag(tag);
+  }
   if (awaitsCommit) writer.endTag(writer.beginTag(awaitsCommitTag));
 }
 

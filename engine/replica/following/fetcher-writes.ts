@@ -11,6 +11,8 @@ interface WriteEvents {
   takeResponse(): (() => void) | undefined;
   /** Stalled logs need the shared buffer until the returned function is called. */
   keepResponse(): (() => void) | undefined;
+  /** A change of this entry's log has ended. */
+  applied(entry: FollowedEntry): void;
   /** The next request may be sent. */
   ended(): void;
   /** A stalled partition can be fetched again. */
@@ -62,6 +64,7 @@ export class FetcherWrites {
       const hasStalled = pending !== this.pending;
       if (hasStalled) this.partitions.resume(entry);
       done(outcome);
+      this.events.applied(entry);
       if (hasStalled) {
         if (pending.size === 0) {
           this.stalled.get(pending)?.();

@@ -7,6 +7,7 @@ import { RecentRate } from '../../base/recent-rate.ts';
 import { apiKey } from '../../protocol/generated/api-rows.js';
 import { ProtocolError } from '../../protocol/protocol-error.ts';
 import { emptyBytes } from '../../protocol/types.ts';
+import { FetcherFlushes } from './fetcher-flushes.ts';
 import type { FetcherOptions } from './fetcher-options.ts';
 import {
   FetcherPartitions,
@@ -48,6 +49,7 @@ export class Fetcher {
   private requestNumber = 0;
   private inFlight: 'nothing' | 'fetch' | 'offsets' | 'copying' = 'nothing';
   private readonly writes: FetcherWrites;
+  private readonly flushes: FetcherFlushes;
   private readonly results: FetcherResults;
   private failures = 0;
   /** When the first of `failures` happened. */
@@ -64,6 +66,11 @@ export class Fetcher {
     this.options = options;
     this.responses = new RecentRate(options.clock.monotonicMs());
     this.session = new FetcherSession(options.nodeId, this.partitions);
+    const report = (): void => {
+      if (this.inFlight === 'fetch' && !this.isClosed) options.connection.completeEarly?.();
+      this.pump();
+    };
+    this.flushes = new FetcherFlushes(options.clock, this.partitions, report);
     this.writes = new FetcherWrites(options.clock, this.partitions, {
       keepResponse: () => options.connection.keepResponse?.(),
       takeResponse: () => options.connection.takeResponse?.(),
@@ -71,10 +78,8 @@ export class Fetcher {
         this.inFlight = 'nothing';
         this.pump();
       },
-      resumed: () => {
-        if (this.inFlight === 'fetch' && !this.isClosed) options.connection.completeEarly?.();
-        this.pump();
-      },
+      applied: (entry) => this.flushes.track(entry),
+      resumed: report,
     });
     this.results = new FetcherResults(options, this.partitions, this.session, this.writes, () => this.changed());
   }
@@ -91,7 +96,7 @@ export class Fetcher {
   }
 
   add(followed: FollowedReplica): void {
-    this.partitions.add(followed);
+    this.flushes.track(this.partitions.add(followed));
   }
 
   remove(row: PartitionRow): void {
@@ -161,7 +166,7 @@ export class Fetcher {
 
   /** Sends the next request if nothing is in flight and there is something to send; otherwise sleeps until there is. */
   pump(): void {
-    if (this.isClosed || this.inFlight !== 'nothing') return;
+    if (this.isClosed || this.inFlight !== 'nothing' || this.flushes.holdsRequest()) return;
     this.timer?.cancel();
     this.timer = undefined;
     const nowMs = this.options.clock.monotonicMs();

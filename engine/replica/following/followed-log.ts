@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/brands.ts';
+import type { Finished } from '../../log/common/log-error.ts';
 import type { CompactionState, SourceCompaction } from '../../protocol/compaction-state.ts';
 import type { ComparedLog } from '../comparing/lookup-queue.ts';
 import type { Partition } from '../partition/partition.ts';
@@ -12,6 +13,8 @@ export type ReplicationOutcome = 'ok' | 'corrupt' | 'doubtful' | 'later' | 'fail
 /** The position of a follower's log, as it reports it to its leader. */
 export interface FollowerPosition {
   readonly endOffset: number;
+  /** Equal to `endOffset` if the topic uses write caching. */
+  readonly flushedOffset: number;
   /** The epoch of the last record, -1 if there is none. */
   readonly lastEpoch: number;
   readonly logStartOffset: number;
@@ -51,6 +54,10 @@ export interface FollowedLog extends FollowerPosition {
   readonly isPaused?: boolean;
   /** Consumers read this replica, so they wait for every new high watermark to reach it. */
   readonly hasConsumers?: boolean;
+  /** It has unflushed records, and is not catching up. Nobody waits for the flushes of a replica that is. */
+  readonly needsFlush: boolean;
+  /** Calls `done` when the present records are flushed, or the log has gone offline. */
+  flush(done: () => void): void;
   /**
    * Appends the leader's records unchanged, then takes over the leader's high watermark and log start. The bytes must
    * not change until `done`, but `records` itself may change when the call returns.
@@ -79,6 +86,8 @@ export interface FollowedLeader {
    * unclean election the ISR holds only the leader.
    */
   readonly mustHaveCommitted: boolean;
+  /** The leader tells written records from flushed ones. Any other takes a fetch for a flush. */
+  readonly countsFlushes: boolean;
   /** Called when a response of the leader shows that the replica lacks committed records. */
   readonly onLag?: (partition: Partition) => void;
 }
@@ -91,6 +100,8 @@ export interface FollowerLog extends FollowedLog, ComparedLog {
   /** The replica that this one copies from has reported its unclean epochs. */
   knowsUncleanEpochs: boolean;
   lacksSpace(bytes: number): boolean;
+  /** Writes the staged batches, and calls `done` when the next fetch may report them. `isBehind`: all are committed. */
+  write(isBehind: boolean, done: Finished): void;
   /** Empties the log, so that it is replicated again. */
   setAside(reason: string, done: (outcome: ReplicationOutcome) => void): void;
   takeOverCompaction(source: CompactionState, done: (outcome: ReplicationOutcome) => void): void;

@@ -106,7 +106,8 @@ export class FollowerAppends {
     const outcome = this.stage(records) ? 'ok' : records.mayBeOverwritten === true ? 'doubtful' : 'corrupt';
     if (outcome === 'corrupt') this.reportCorruption();
     partition.replicationBegan();
-    partition.log.submit((error) => {
+    const isBehind = this.leader !== undefined && partition.log.nextOffset < offsets.highWatermark;
+    this.follower.write(isBehind, (error) => {
       if (error !== null) partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
       else this.adoptOffsets(offsets, false);
       partition.replicationEnded();

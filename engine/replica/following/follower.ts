@@ -1,7 +1,9 @@
 import type { Checksum } from '../../base/codec.ts';
+import { flushesEveryAppend } from '../../base/log-config.ts';
 import type { Finished } from '../../log/common/log-error.ts';
 import type { StrayReason } from '../../log/recovery/stray-log.ts';
 import type { CompactionState } from '../../protocol/compaction-state.ts';
+import { errorCode } from '../../protocol/errors.ts';
 import { followerLacksSpace } from '../appending/disk-admission.ts';
 import { truncationOffsetFor } from '../common/replicated-batches.ts';
 import { setLogAside } from '../copying/old-copies.ts';
@@ -43,7 +45,7 @@ export class FollowedPartition implements FollowerLog {
   begin(ready: () => void): void {
     this.partition.whenReplicationIdle(() => {
       if (!this.isCurrent) return;
-      this.partition.log.submit(() => {
+      this.write(false, () => {
         if (!this.isCurrent) return;
         if (this.partition.log.epochs.latest >= 0) ready();
         // Without leader epochs the point of divergence cannot be found, so the log is truncated to the high watermark.
@@ -93,6 +95,31 @@ export class FollowedPartition implements FollowerLog {
 
   get endOffset(): number {
     return this.partition.log.logEndOffset;
+  }
+
+  get flushedOffset(): number {
+    return this.partition.log.committableOffset;
+  }
+
+  get needsFlush(): boolean {
+    return this.flushedOffset < this.endOffset && this.partition.replication.lag === 0;
+  }
+
+  flush(done: () => void): void {
+    const { partition } = this;
+    partition.log.whenCommittable((error) => {
+      if (error !== null) partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
+      else if (partition.isOnline) partition.logChanged('appended');
+      done();
+    });
+  }
+
+  /** No leader counts a replica that is behind its high watermark, so not even an older one is misled by such a fetch. */
+  write(isBehind: boolean, done: Finished): void {
+    const { log, logConfig } = this.partition;
+    const mayFetchAhead = isBehind || this.leader?.countsFlushes === true;
+    if (mayFetchAhead && !flushesEveryAppend(logConfig)) log.write(done, isBehind);
+    else log.submit(done);
   }
 
   get lastEpoch(): number {
@@ -227,7 +254,10 @@ export class FollowedPartition implements FollowerLog {
     };
     const { highWatermark } = partition.log;
     partition.replicationBegan();
-    task((error) => {
+    // A flush that ended after a truncation would vouch for the records that get these offsets next.
+    const afterFlushes: typeof task = (finished) =>
+      partition.log.whenCommittable((error) => (error === null ? task(finished) : finished(error)));
+    afterFlushes((error) => {
       partition.host.tier?.forget(partition);
       if (error !== null) {
         truncationFailed(partition, error);

@@ -4,11 +4,21 @@ import { type ConfiguredMinIsr, minIsr, pendingReplicas } from '../../base/min-i
 import type { SentExpansion } from '../../metadata/columns/sent-expansions.ts';
 import type { BrokerStates } from '../common/host.ts';
 import type { AlterPartitionResult, IsrMember, ProposedChange } from '../common/isr-change.ts';
+import { type AssignedReplicas, majorityOf, type QuorumSets, quorumOffset, quorumSetsOf } from './flush-quorum.ts';
+import {
+  beginEpoch,
+  type FollowerReport,
+  type FollowerState,
+  forgetPosition,
+  hasFlushedToJoin,
+  longAgo,
+  newFollower,
+  noteFetch,
+  shifted,
+} from './follower-state.ts';
 
 /** The committed metadata of a partition that this node leads. */
-export interface Assignment {
-  readonly replicas: readonly NodeId[];
-  readonly addingReplicas?: readonly NodeId[];
+export interface Assignment extends AssignedReplicas {
   readonly isr: readonly NodeId[];
   readonly leaderEpoch: number;
   readonly partitionEpoch: number;
@@ -16,20 +26,12 @@ export interface Assignment {
   readonly isRecovering?: boolean;
 }
 
-/** A follower's position, according to its last fetch (Kafka's ReplicaState). */
-export interface FollowerState {
-  readonly id: NodeId;
-  /** -1 before its first fetch. */
-  endOffset: number;
-  logStartOffset: number;
-  lastFetchLeaderEndOffset: number;
-  lastFetchMs: number;
-  lastCaughtUpMs: number;
-  /** -1 if the follower did not send it. */
-  brokerEpoch: number;
-  /** How often the controller has refused to add it to the ISR, and when the leader may ask again. */
-  rejectionCount: number;
-  nextExpansionMs: number;
+/** The offsets of the leader's own log. */
+export interface LeaderOffsets {
+  readonly logEndOffset: number;
+  /** What is flushed, or all that is written if the topic uses write caching. */
+  readonly committableOffset: number;
+  readonly highWatermark: number;
 }
 
 /** An ISR change that was requested and has no response yet, so it may already be in effect. */
@@ -41,11 +43,20 @@ type ProposedIsr =
 
 /** The leader's state, serialized for transfer between threads. */
 export interface LeadershipData
-  extends Pick<Leadership, 'leaderEpoch' | 'partitionEpoch' | 'epochStartOffset' | 'isr' | 'pendingReplicas'> {
+  extends Pick<
+    Leadership,
+    | 'leaderEpoch'
+    | 'partitionEpoch'
+    | 'epochStartOffset'
+    | 'isr'
+    | 'pendingReplicas'
+    | 'quorumSets'
+    | 'minorityOffset'
+    | 'reassignedOffset'
+  > {
   readonly followers: readonly FollowerState[];
 }
 
-const longAgo = Number.NEGATIVE_INFINITY;
 /** The controller rejects a follower for as long as its disk is full, so repeated requests back off. */
 const rejectionBackoff = { stepMs: 500, maxMs: 10_000 };
 /** The high watermark waits only this long for a follower that the controller has rejected. */
@@ -71,6 +82,12 @@ export class Leadership {
    * ISR again still counts towards the minimum, because the controller may have completed the reassignment meanwhile.
    */
   pendingReplicas: readonly NodeId[] = [];
+  /** During a reassignment, the first one is its target. */
+  quorumSets: QuorumSets = [];
+  /** Below this offset, records may have been committed although no majority had flushed them. */
+  minorityOffset = 0;
+  /** Below this offset, records may have been committed before the reassignment, and so without a quorum of its target. */
+  reassignedOffset = 0;
   private proposed: ProposedIsr | null = null;
   private readonly brokers: BrokerStates;
   private readonly lagTimeMaxMs: () => number;
@@ -100,8 +117,10 @@ export class Leadership {
   export(shiftMs: number): LeadershipData {
     assert(this.proposed === null, 'partition: a leader is exported while its ISR changes');
     const { leaderEpoch, partitionEpoch, epochStartOffset, isr, pendingReplicas } = this;
+    const { quorumSets, minorityOffset, reassignedOffset } = this;
     const followers = this.followers.map((follower) => shifted(follower, shiftMs));
-    return { leaderEpoch, partitionEpoch, epochStartOffset, isr, pendingReplicas, followers };
+    const flushes = { quorumSets, minorityOffset, reassignedOffset };
+    return { leaderEpoch, partitionEpoch, epochStartOffset, isr, pendingReplicas, ...flushes, followers };
   }
 
   import({ followers, ...fields }: LeadershipData, shiftMs: number): void {
@@ -126,8 +145,11 @@ export class Leadership {
     this.followers = assignment.replicas
       .filter((id) => id !== this.nodeId)
       .map((id) => this.stateOf(id) ?? newFollower(id));
+    const sets = quorumSetsOf(assignment);
+    if (isNewEpoch || String(sets[0]) !== String(this.quorumSets[0])) this.reassignedOffset = endOffset;
+    this.quorumSets = sets;
     if (isNewEpoch) {
-      this.epochStartOffset = endOffset;
+      this.epochStartOffset = this.minorityOffset = endOffset;
       for (const follower of this.followers) {
         const isInSync = assignment.isr.includes(follower.id);
         beginEpoch(follower, isNewLeader, isInSync ? nowMs : longAgo, endOffset);
@@ -164,28 +186,11 @@ export class Leadership {
     return this.isr.length > this.followers.length;
   }
 
-  /** Records a follower's fetch offset. Returns false if the broker is not a follower, or its broker epoch is stale. */
-  fetched(
-    id: NodeId,
-    offset: number,
-    logStartOffset: number,
-    brokerEpoch: number,
-    endOffset: number,
-    nowMs: number,
-  ): boolean {
+  /** Records a follower's fetch. Returns false if the broker is not a follower, or its broker epoch is stale. */
+  fetched(id: NodeId, report: FollowerReport, endOffset: number, nowMs: number): boolean {
     const follower = this.stateOf(id);
-    if (follower === undefined || !this.isCurrentEpoch(id, brokerEpoch)) return false;
-    if (offset >= endOffset) {
-      follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, nowMs);
-    } else if (offset >= follower.lastFetchLeaderEndOffset) {
-      // The follower has everything that the log contained at its previous fetch.
-      follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, follower.lastFetchMs);
-    }
-    follower.endOffset = offset;
-    follower.logStartOffset = logStartOffset;
-    follower.lastFetchLeaderEndOffset = Math.max(endOffset, follower.lastFetchLeaderEndOffset);
-    follower.lastFetchMs = nowMs;
-    follower.brokerEpoch = brokerEpoch;
+    if (follower === undefined || !this.isCurrentEpoch(id, report.brokerEpoch)) return false;
+    noteFetch(follower, report, endOffset, nowMs);
     return true;
   }
 
@@ -204,8 +209,10 @@ export class Leadership {
    */
   truncated(endOffset: number): void {
     this.epochStartOffset = Math.min(this.epochStartOffset, endOffset);
+    this.minorityOffset = Math.min(this.minorityOffset, endOffset);
+    this.reassignedOffset = Math.min(this.reassignedOffset, endOffset);
     for (const follower of this.followers) {
-      if (follower.endOffset > endOffset) follower.endOffset = -1;
+      if (follower.endOffset > endOffset) forgetPosition(follower);
       follower.lastFetchLeaderEndOffset = Math.min(follower.lastFetchLeaderEndOffset, endOffset);
     }
   }
@@ -241,17 +248,41 @@ export class Leadership {
   }
 
   /**
-   * The lowest log end offset among the replicas that are in sync, may be in sync, or are about to join the ISR. Never
-   * goes below `current`, and stays at `current` while the ISR is below its minimum size (KIP-966).
+   * Commits what the replicas have written that are in sync, may be in sync, or are about to join the ISR, as far as a
+   * quorum of them has flushed it. Returns the high watermark, which stays while the ISR is below its minimum (KIP-966).
    */
-  highWatermark(endOffset: number, current: number, minInsyncReplicas: ConfiguredMinIsr, nowMs: number): number {
-    if (this.isr.length < this.effectiveMinIsr(minInsyncReplicas)) return current;
-    let lowest = endOffset;
+  commit(log: LeaderOffsets, minInsyncReplicas: ConfiguredMinIsr, nowMs: number): number {
+    const { logEndOffset, committableOffset, highWatermark } = log;
+    if (this.isr.length < this.effectiveMinIsr(minInsyncReplicas)) return highWatermark;
+    let written = logEndOffset;
+    let flushed = committableOffset;
     for (const follower of this.followers) {
-      if (follower.endOffset >= lowest) continue;
-      if (this.mayBeInIsr(follower.id) || this.isJoining(follower, endOffset, nowMs)) lowest = follower.endOffset;
+      if (!this.isAwaited(follower, logEndOffset, nowMs)) continue;
+      written = Math.min(written, follower.endOffset);
+      flushed = Math.min(flushed, follower.flushedOffset);
     }
-    return Math.max(lowest, current);
+    if (written <= highWatermark) return highWatermark;
+    if (flushed >= written && this.isFullyReplicated) return written;
+    let committed = written;
+    let hasMajorities = true;
+    for (const set of this.quorumSets) {
+      const offsets = this.flushedOffsets(set, log, (follower) => this.isAwaited(follower, logEndOffset, nowMs));
+      committed = Math.min(committed, quorumOffset(set, offsets));
+      hasMajorities &&= offsets.length >= majorityOf(set);
+    }
+    if (!hasMajorities) this.minorityOffset = Math.max(this.minorityOffset, committed);
+    return Math.max(committed, highWatermark);
+  }
+
+  private isAwaited(follower: FollowerState, endOffset: number, nowMs: number): boolean {
+    return this.mayBeInIsr(follower.id) || this.isJoining(follower, endOffset, nowMs);
+  }
+
+  private flushedOffsets(set: readonly NodeId[], log: LeaderOffsets, counts: (follower: FollowerState) => boolean) {
+    const offsets = set.includes(this.nodeId) ? [log.committableOffset] : [];
+    for (const follower of this.followers)
+      if (set.includes(follower.id) && counts(follower)) offsets.push(follower.flushedOffset);
+    return offsets;
   }
 
   /**
@@ -266,13 +297,19 @@ export class Leadership {
     return lowest;
   }
 
+  /** Commits do not wait for the flush with which a follower ends its catching up, because that may be a large one. */
   private isJoining(follower: FollowerState, endOffset: number, nowMs: number): boolean {
+    if (!hasFlushedToJoin(follower)) return false;
     if (follower.rejectionCount > 0 && nowMs - follower.lastCaughtUpMs > rejectedLagMs) return false;
     return this.isCaughtUp(follower, endOffset, nowMs) && this.isEligible(follower);
   }
 
   private isCaughtUp(follower: FollowerState, endOffset: number, nowMs: number): boolean {
     return follower.endOffset === endOffset || nowMs - follower.lastCaughtUpMs <= this.lagTimeMaxMs();
+  }
+
+  private lagsInFlushing({ flushedOffset, flushTarget, flushTargetMs }: FollowerState, nowMs: number): boolean {
+    return flushedOffset < flushTarget && nowMs - flushTargetMs > this.lagTimeMaxMs();
   }
 
   /**
@@ -311,27 +348,47 @@ export class Leadership {
     return best?.id ?? -1;
   }
 
-  /** The ISR with the follower added, if it may join now. */
-  expansion(id: NodeId, highWatermark: number): ProposedChange | null {
-    if (this.isFullyReplicated) return null;
-    const follower = this.stateOf(id);
-    if (follower === undefined || this.proposed !== null || this.isr.includes(id)) return null;
-    const has = follower.endOffset >= highWatermark && follower.endOffset >= this.epochStartOffset;
-    if (!has || !this.isEligible(follower)) return null;
+  /** The ISR with the follower added, if it may join now. To be called after each of its fetches. */
+  expansion(id: NodeId, log: LeaderOffsets): ProposedChange | null {
+    const follower = this.isFullyReplicated ? undefined : this.stateOf(id);
+    if (follower === undefined || this.isr.includes(id)) return null;
+    const { endOffset, flushedOffset, lastFetchMs } = follower;
+    const isClose = endOffset >= log.highWatermark || this.isCaughtUp(follower, log.logEndOffset, lastFetchMs);
+    const keepsUp = isClose && !this.lagsInFlushing(follower, lastFetchMs);
+    follower.joinOffset = keepsUp ? Math.min(follower.joinOffset, log.highWatermark) : Number.POSITIVE_INFINITY;
+    if (this.proposed !== null || endOffset < log.highWatermark || !this.isEligible(follower)) return null;
+    // After a system crash, this replica may be the only one that a new leader asks for the commits of a small ISR.
+    if (!hasFlushedToJoin(follower) || flushedOffset < this.minorityOffset || !this.mayComplete(id, log)) return null;
     return this.proposeExpansion({ brokerId: id, brokerEpoch: this.knownEpoch(id) ?? -1 });
+  }
+
+  /** The controller removes the old replicas when the last new one joins, so the others must have flushed by then. */
+  private mayComplete(joining: NodeId, log: LeaderOffsets): boolean {
+    const [target, original] = this.quorumSets;
+    const isInSync = (id: NodeId) => id === joining || this.isr.includes(id);
+    if (original === undefined || !target.every((id) => original.includes(id) || isInSync(id))) return true;
+    const offsets = this.flushedOffsets(target, log, ({ id }) => isInSync(id));
+    return quorumOffset(target, offsets) >= Math.min(this.reassignedOffset, log.highWatermark);
   }
 
   private proposeExpansion(follower: IsrMember): ProposedChange {
     return this.propose({ kind: 'expansion', isr: [...this.isr, follower.brokerId], follower });
   }
 
-  /** The ISR without the replicas that have lagged for too long. */
-  shrinking(endOffset: number, nowMs: number): ProposedChange | null {
+  /**
+   * The ISR without the replicas that have lagged for too long. One that only flushes slowly stays while the minimum needs
+   * it, because slow commits are better than none.
+   */
+  shrinking(endOffset: number, minInsyncReplicas: ConfiguredMinIsr, nowMs: number): ProposedChange | null {
     if (this.proposed !== null || this.isr.length < 2) return null;
-    const isr = this.isr.filter((id) => {
+    let isr = this.isr.filter((id) => {
       const follower = this.stateOf(id);
       return id === this.nodeId || (follower !== undefined && this.isCaughtUp(follower, endOffset, nowMs));
     });
+    for (const follower of this.followers.toSorted((a, b) => a.flushedOffset - b.flushedOffset)) {
+      if (isr.length > this.effectiveMinIsr(minInsyncReplicas) && this.lagsInFlushing(follower, nowMs))
+        isr = isr.filter((id) => id !== follower.id);
+    }
     return isr.length === this.isr.length ? null : this.propose({ kind: 'shrink', isr });
   }
 
@@ -374,7 +431,11 @@ export class Leadership {
   private setIsr(isr: readonly NodeId[]): void {
     this.isr = isr;
     this.pendingReplicas = pendingReplicas(this.pendingReplicas, isr);
-    for (const follower of this.followers) if (isr.includes(follower.id)) follower.rejectionCount = 0;
+    for (const follower of this.followers) {
+      if (!isr.includes(follower.id)) continue;
+      follower.rejectionCount = 0;
+      follower.joinOffset = Number.POSITIVE_INFINITY;
+    }
   }
 
   /** The controller reports the state after the change. */
@@ -391,38 +452,4 @@ export class Leadership {
   isCurrentProposal({ leaderEpoch, partitionEpoch }: ProposedChange): boolean {
     return this.proposed !== null && this.leaderEpoch === leaderEpoch && this.partitionEpoch === partitionEpoch;
   }
-}
-
-function newFollower(id: NodeId): FollowerState {
-  return {
-    id,
-    endOffset: -1,
-    logStartOffset: -1,
-    lastFetchLeaderEndOffset: -1,
-    lastFetchMs: longAgo,
-    lastCaughtUpMs: longAgo,
-    brokerEpoch: -1,
-    rejectionCount: 0,
-    nextExpansionMs: longAgo,
-  };
-}
-
-function shifted(follower: FollowerState, byMs: number): FollowerState {
-  return {
-    ...follower,
-    lastFetchMs: follower.lastFetchMs + byMs,
-    lastCaughtUpMs: follower.lastCaughtUpMs + byMs,
-    nextExpansionMs: follower.nextExpansionMs + byMs,
-  };
-}
-
-function beginEpoch(follower: FollowerState, isNewLeader: boolean, inSyncMs: number, endOffset: number): void {
-  if (isNewLeader) {
-    follower.endOffset = -1;
-    follower.logStartOffset = -1;
-    follower.brokerEpoch = -1;
-  }
-  follower.lastFetchLeaderEndOffset = isNewLeader ? -1 : endOffset;
-  follower.lastFetchMs = inSyncMs;
-  follower.lastCaughtUpMs = inSyncMs;
 }

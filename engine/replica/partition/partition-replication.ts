@@ -1,9 +1,11 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brands.ts';
+import { flushesEveryAppend, type LogConfig } from '../../base/log-config.ts';
 import type { ConfiguredMinIsr } from '../../base/min-isr.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { Append } from '../appending/append.ts';
 import { submitAlterPartition } from '../leading/alter-partition.ts';
+import type { FollowerReport } from '../leading/follower-state.ts';
 import { type Assignment, Leadership } from '../leading/leadership.ts';
 import type { LeadingReplica } from '../leading/purge-holds.ts';
 import { PurgeHolds } from '../leading/purge-holds.ts';
@@ -22,6 +24,7 @@ const maxUnreadCommits = 16;
 /** What replication needs from its partition. */
 interface ReplicatedPartition extends LeadingReplica {
   readonly minInsyncReplicas: ConfiguredMinIsr;
+  readonly logConfig: LogConfig;
   readonly move: MovingLog | null;
   readonly waiters: FetchWaiters;
   readonly followerWaiters: FetchWaiters;
@@ -44,7 +47,8 @@ export interface InheritedState {
  * - The leader epoch never decreases.
  * - Once it has an epoch, it has a `leadership` only as the leader of a partition with other replicas.
  * - An append with acks=all succeeds only when the high watermark has passed it.
- * - With `flush.messages=1`, neither an acknowledgement nor the high watermark passes this replica's own flush.
+ * - The high watermark of a durable partition passes only what a quorum has flushed, which need not include this replica.
+ * - With `flush.messages=1`, neither an acknowledgement nor a leader's high watermark passes its own flush.
  */
 export class PartitionReplication {
   /** As a leader: a waiting follower serves consumers, and must learn of the next high watermark at once. */
@@ -198,24 +202,15 @@ export class PartitionReplication {
     partition.waiters.notify();
   }
 
-  /** A follower fetches from `offset` on. It is paused if its disk is full. Returns 0, or the error code to respond with. */
-  followerFetched(
-    id: NodeId,
-    offset: number,
-    logStartOffset: number,
-    brokerEpoch: number,
-    nowMs: number,
-    isPaused = false,
-  ): number {
+  /** A follower has fetched. It is paused if its disk is full. Returns 0, or the error code to respond with. */
+  followerFetched(id: NodeId, report: FollowerReport, nowMs: number, isPaused = false): number {
     const { followers } = this;
     const { log } = this.partition;
-    if (followers?.fetched(id, offset, logStartOffset, brokerEpoch, log.logEndOffset, nowMs) !== true) {
-      return errorCode.NOT_LEADER_OR_FOLLOWER;
-    }
+    if (followers?.fetched(id, report, log.logEndOffset, nowMs) !== true) return errorCode.NOT_LEADER_OR_FOLLOWER;
     // A follower with a full disk reaches the high watermark when records are deleted up to there. In the ISR it would
     // stop all commits, so it joins only if there are none without it.
     const mayJoin = !isPaused || followers.isr.length < followers.effectiveMinIsr(this.partition.minInsyncReplicas);
-    if (mayJoin && followers.expansion(id, log.highWatermark) !== null) this.submitAlterPartition();
+    if (mayJoin && followers.expansion(id, log) !== null) this.submitAlterPartition();
     if (isPaused) followers.paused(id);
     this.advanceHighWatermark(null);
     this.waitingDeletions.check();
@@ -240,7 +235,13 @@ export class PartitionReplication {
     if (followers === null || !partition.isOnline || this.currentRole !== 'leader' || partition.sleepState.isAsleep)
       return;
     partition.followerWaiters.watches.each((watch) => watch.creditFollower());
-    if (followers.shrinking(partition.log.logEndOffset, partition.host.clock.monotonicMs()) !== null)
+    if (
+      followers.shrinking(
+        partition.log.logEndOffset,
+        partition.minInsyncReplicas,
+        partition.host.clock.monotonicMs(),
+      ) !== null
+    )
       this.submitAlterPartition();
   }
 
@@ -263,10 +264,11 @@ export class PartitionReplication {
     }
     const { followers, partition } = this;
     if (followers === null) this.advanceHighWatermark('appended');
+    const { log } = partition;
     for (const append of appends) {
       const needsReplicas = followers !== null && append.acks === -1;
-      if (!needsReplicas && (append.acks === 0 || append.endOffset <= partition.log.committableOffset))
-        append.succeed();
+      const needsFlush = append.acks === -1 || (append.acks === 1 && flushesEveryAppend(partition.logConfig));
+      if (!needsReplicas && (!needsFlush || append.endOffset <= log.committableOffset)) append.succeed();
       // An offline partition serves no followers, so the batch would never be committed.
       else if (offlineCode !== 0) append.fail(offlineCode);
       else if (needsReplicas) this.unreplicated.add(append);
@@ -284,32 +286,35 @@ export class PartitionReplication {
     this.awaitFlush();
   }
 
-  /** With `flush.messages=1`, commits the written records once they are durable. Followers replicate them meanwhile. */
+  /** Counts this replica's own flush when it has ended. Followers replicate the records meanwhile. */
   awaitFlush(): void {
     const { partition } = this;
     const { log } = partition;
     if (log.committableOffset >= log.logEndOffset) return;
     log.whenCommittable((error) => {
       if (error !== null) partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
-      else if (this.currentRole === 'leader' && partition.isOnline) this.advanceHighWatermark(null);
+      else if (this.currentRole === 'leader' && partition.isOnline) this.advanceHighWatermark('appended');
     });
   }
 
   /**
-   * Commits the records that all in-sync replicas have; without other replicas, all written records. `change` is null if
-   * the log has not changed.
+   * Commits the records that all in-sync replicas have written and enough of them have flushed. `change` is null if the log
+   * has not changed.
    */
   advanceHighWatermark(change: LogChange | null = 'end'): void {
     const { followers, partition } = this;
     const { log } = partition;
     const before = log.highWatermark;
     let code = 0;
-    if (followers === null) log.setHighWatermark(log.logEndOffset);
+    if (followers === null) log.setHighWatermark(log.committableOffset);
     else {
       const { minInsyncReplicas } = partition;
       // The time matters only for a follower that is about to join the ISR.
       const nowMs = followers.isFullyReplicated ? 0 : partition.host.clock.monotonicMs();
-      log.setHighWatermark(followers.highWatermark(log.logEndOffset, before, minInsyncReplicas, nowMs));
+      const committed = followers.commit(log, minInsyncReplicas, nowMs);
+      log.setHighWatermark(
+        flushesEveryAppend(partition.logConfig) ? Math.min(committed, log.committableOffset) : committed,
+      );
       const isEnough = followers.maximalIsr.length >= followers.effectiveMinIsr(minInsyncReplicas);
       if (!isEnough) code = errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
     }

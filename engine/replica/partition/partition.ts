@@ -45,6 +45,8 @@ export interface PartitionRecovery {
   isComparing(partition: Partition): boolean;
   /** Whether a follower is about to lead, or may be a restored copy with records that the partition has replaced. */
   isUnconfirmed(partition: Partition): boolean;
+  /** Whether the replica may have lost records that it had reported as flushed. */
+  hasLostFlushedRecords(partition: Partition): boolean;
   /** The replica has joined the ISR of `leader`, or leads. */
   caughtUp(partition: Partition, leader?: NodeId): void;
 }

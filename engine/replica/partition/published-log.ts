@@ -104,14 +104,15 @@ export class PublishedLog {
     const { log, runtime, row } = this;
     if (!this.mayPublishOffsets) return;
     if (log.activity.removalCount !== this.measuredRemovalCount) this.end();
-    else if (log.logEndOffset === this.publishedEndOffset) runtime.setHighWatermark(row, log.highWatermark);
+    else if (log.logEndOffset === this.publishedEndOffset)
+      runtime.setHighWatermark(row, log.highWatermark, log.committableOffset);
     else this.setEnd(this.sizeBeforeAppends + log.activity.appendedBytes);
   }
 
   private setEnd(sizeBytes: number): void {
     const { log } = this;
     this.publishedEndOffset = log.logEndOffset;
-    this.runtime.setEnd(this.row, log.logEndOffset, log.highWatermark, sizeBytes);
+    this.runtime.setEnd(this.row, log.logEndOffset, log.highWatermark, sizeBytes, log.committableOffset);
   }
 
   /** Returns the size of the log. */
@@ -157,12 +158,13 @@ export class PublishedLog {
   /** Publishes the log's directory and all its offsets. */
   all(logDirectory: number): void {
     if (this.isForgotten) return;
-    const { logStartOffset, logEndOffset, highWatermark, recoveryPoint, sizeBytes } = this.log;
+    const { logStartOffset, logEndOffset, highWatermark, committableOffset, recoveryPoint, sizeBytes } = this.log;
     this.runtime.open(this.row, {
       logDirectory,
       logStartOffset,
       logEndOffset,
       highWatermark,
+      committableOffset,
       recoveryPoint,
       sizeBytes,
     });

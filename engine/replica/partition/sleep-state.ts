@@ -118,14 +118,14 @@ export class SleepState {
     this.fetchedMs = nowMs;
   }
 
-  /** Whether every in-sync replica has reached both the log end offset and the log start offset of this leader. */
+  /** Whether every in-sync replica has flushed this leader's log, and has reached its log start offset. */
   get areFollowersCaughtUp(): boolean {
     const { leadership, log } = this.partition;
     if (leadership === null || log.highWatermark < log.nextOffset) return false;
     return leadership.maximalIsr.every((id) => {
       const follower = leadership.stateOf(id);
       if (follower === undefined) return id === leadership.nodeId;
-      return follower.endOffset === log.logEndOffset && follower.logStartOffset >= log.logStartOffset;
+      return follower.flushedOffset === log.logEndOffset && follower.logStartOffset >= log.logStartOffset;
     });
   }
 

@@ -50,7 +50,7 @@ export const fetchEntry = {
   watchId: 32,
   /** 1 if the follower's watch must also fire when the high watermark advances. */
   awaitsCommit: 33,
-  /** Result: 1 if the remaining words hold a `SourceCompaction`. */
+  /** Result: 1 if the words up to `logBytes` hold a `SourceCompaction`. */
   hasCompaction: 34,
   generation: 35,
   purgedTombstoneOffset: 36,
@@ -62,9 +62,11 @@ export const fetchEntry = {
   retainedOffset: 47,
   /** -1 if it is not given. */
   logBytes: 49,
+  /** How far the follower has flushed its log. */
+  flushedOffset: 51,
 } as const;
 
-export const fetchEntryWords = 51;
+export const fetchEntryWords = 53;
 
 export function putCompaction(words: Int32Array, at: number, compaction: SourceCompaction): void {
   words[at + fetchEntry.hasCompaction] = 1;

@@ -222,14 +222,13 @@ export class FetchGroup {
     const { replicaId, brokerEpoch } = this.reader;
     const fetchOffset = getWide(words, at + fetchEntry.fetchOffset);
     const logStartOffset = getWide(words, at + fetchEntry.followerLogStartOffset);
+    const flushedOffset = getWide(words, at + fetchEntry.flushedOffset);
     // Completing an append may cause another, which must fire the watch.
     watch?.arm(partition);
     if (this.reportedMs < 0) this.reportedMs = Math.floor(partition.host.clock.monotonicMs());
     const refused = partition.replication.followerFetched(
       replicaId,
-      fetchOffset,
-      logStartOffset,
-      brokerEpoch,
+      { endOffset: fetchOffset, flushedOffset, logStartOffset, brokerEpoch },
       this.reportedMs,
       words[at + fetchEntry.maxBytes] === pausedMaxBytes,
     );

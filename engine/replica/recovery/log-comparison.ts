@@ -8,6 +8,7 @@ import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.t
 import type { ComparedLog } from '../comparing/lookup-queue.ts';
 import type { PeerEnd, PeerLogs, PeerRecords } from '../comparing/peer-logs.ts';
 import { FollowedPartition } from '../following/follower.ts';
+import { meetsEveryMajority, type QuorumSets } from '../leading/flush-quorum.ts';
 import type { Partition } from '../partition/partition.ts';
 import { SourceComparison } from './source-comparison.ts';
 
@@ -17,6 +18,11 @@ export interface ComparisonOptions {
   readonly others: readonly NodeId[];
   /** After a clean election, only a longer log can be more recent. */
   readonly isUnclean: boolean;
+  /**
+   * Set if this replica may not have flushed every committed record. It then waits without a timeout until it has compared
+   * one replica of every majority. `countsSelf` is false if it may have lost flushed records too.
+   */
+  readonly quorum: { readonly sets: QuorumSets; readonly countsSelf: boolean } | null;
   readonly peers: PeerLogs;
   /** How long an unfenced broker is waited for, counted from its last progress. */
   readonly timeoutMs: number;
@@ -234,6 +240,15 @@ export class LogComparison implements ComparedLog {
     return 2 * (current.length + 1) > others.length + 1;
   }
 
+  /** An ISR that was smaller than a majority may have committed records, and this replica stands for that ISR. */
+  private get hasQuorum(): boolean {
+    const { quorum, others } = this.options;
+    const { unknown } = this;
+    if (quorum === null || unknown.length === 0) return true;
+    const intact = others.filter((node) => !unknown.includes(node) && this.ends.get(node)?.hasLostRecords !== true);
+    return quorum.countsSelf && meetsEveryMajority(quorum.sets, [this.partition.host.replication.nodeId, ...intact]);
+  }
+
   private isAwaited(node: NodeId): boolean {
     const { peers, timeoutMs, absentUntilMs, restartMs } = this.options;
     const { clock, replication } = this.partition.host;
@@ -259,7 +274,9 @@ export class LogComparison implements ComparedLog {
     const mayGiveUp = this.isWaitEnded || host.settingsOf(identity.topicRow).allowsUncleanElection === true;
     if (log.logEndOffset >= nextOffset || unknown.length === 0 || mayGiveUp) {
       this.missing = null;
-      return awaited.length === 0;
+      if (mayGiveUp || this.hasQuorum) return awaited.length === 0;
+      if (!isQuiet) this.absent = unknown.filter((node) => !awaited.includes(node) || this.absent.includes(node));
+      return false;
     }
     if (awaited.length > 0 && this.missing === null) return false;
     this.absent = unknown;

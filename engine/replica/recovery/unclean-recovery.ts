@@ -9,6 +9,7 @@ import { type PeerCalls, PeerLogs } from '../comparing/peer-logs.ts';
 import { confirmEnd } from '../copying/confirm-end.ts';
 import type { FollowedPartition } from '../following/follower.ts';
 import { raiseUncleanEpochs } from '../following/unclean-history.ts';
+import { quorumSetsOf } from '../leading/flush-quorum.ts';
 import type { Assignment } from '../leading/leadership.ts';
 import type { Partition, PartitionRecovery } from '../partition/partition.ts';
 import { EpochRaises } from './epoch-raises.ts';
@@ -128,20 +129,30 @@ export class UncleanRecovery implements PartitionRecovery {
     return false;
   }
 
-  private compares(partition: Partition, { leaderEpoch, replicas, isRecovering }: Assignment): boolean {
+  hasLostFlushedRecords({ log }: Partition): boolean {
+    return this.restart.loss === 'flushed' || log.evidence.expectedEnd?.loss === 'evident';
+  }
+
+  private compares(partition: Partition, assignment: Assignment): boolean {
+    const { leaderEpoch, replicas, isRecovering } = assignment;
     const { log, host } = partition;
     const noteUncompared = () =>
       raiseUncleanEpochs(partition, leaderEpoch, { [this.kindOfDoubt(partition, isRecovering === true)]: leaderEpoch });
     const isInDoubt = log.evidence.expectedEnd !== null || (isRecovering === true && log.epochs.latest < leaderEpoch);
     if (!isInDoubt || !partition.isOnline || this.comparedEpochs.get(partition) === leaderEpoch) return false;
     const timeoutMs = this.options.timeoutMs();
-    if (replicas.length === 1 || (timeoutMs === 0 && log.evidence.expectedEnd?.loss !== 'evident')) {
+    // A log that has been in sync since the restart lacks nothing. An empty one cannot show that.
+    const mayLackCommits = log.evidence.expectedEnd !== null || log.logEndOffset === 0;
+    const needsQuorum = mayLackCommits && this.restart.needsQuorum(host.settingsOf(partition.identity.topicRow));
+    if (replicas.length === 1 || (timeoutMs === 0 && !needsQuorum && log.evidence.expectedEnd?.loss !== 'evident')) {
       if (replicas.length > 1) void noteUncompared();
       confirmEnd(partition);
       return false;
     }
     partition.follow(leaderEpoch);
     if (this.isComparing(partition)) return true;
+    // The comparison may be interrupted when it has copied some records, and the next one needs the quorum too.
+    if (needsQuorum) log.evidence.doubtEnd();
     const others = replicas.filter((id) => id !== host.replication.nodeId);
     const absentUntilMs = this.absentUntilMs(partition, timeoutMs);
     const comparison = new LogComparison({
@@ -149,6 +160,9 @@ export class UncleanRecovery implements PartitionRecovery {
       leaderEpoch,
       others,
       isUnclean: isRecovering === true,
+      quorum: needsQuorum
+        ? { sets: quorumSetsOf(assignment), countsSelf: !this.hasLostFlushedRecords(partition) }
+        : null,
       peers: this.peers,
       timeoutMs,
       absentUntilMs,

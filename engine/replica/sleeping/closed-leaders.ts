@@ -97,9 +97,8 @@ export class ClosedLeaders {
     const own = partition.readError(leaderEpoch) === 0 ? summaryOf(partition) : null;
     if (own === null || !hasAllOf(theirs, own)) return differs;
     const nowMs = this.host.clock.monotonicMs();
-    return partition.replication.followerFetched(follower, logEndOffset, logStartOffset, brokerEpoch, nowMs) === 0
-      ? same
-      : later;
+    const report = { endOffset: logEndOffset, flushedOffset: logEndOffset, logStartOffset, brokerEpoch };
+    return partition.replication.followerFetched(follower, report, nowMs) === 0 ? same : later;
   }
 
   /** Notes that the follower has the same log. Returns whether this leader is known to lack nothing. */

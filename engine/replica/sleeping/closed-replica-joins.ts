@@ -2,6 +2,7 @@ import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
 import { type IsrPartition, submitAlterPartition } from '../leading/alter-partition.ts';
+import { type AssignedReplicas, meetsEveryMajority, quorumSetsOf } from '../leading/flush-quorum.ts';
 import { Leadership } from '../leading/leadership.ts';
 import type { Partition, PartitionHost } from '../partition/partition.ts';
 
@@ -57,14 +58,17 @@ export class ClosedReplicaJoins {
     const term = partitions.leaderAndIsrOf(row);
     this.check(row);
     if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
-    if (term.isRecovering && !this.areAllEmpty(row, term.replicas, follower)) return;
+    if (term.isRecovering && !this.areAllEmpty(row, term, follower)) return;
     // The number is limited, because other ISR changes queue behind these at the controller.
     if (this.joining.size >= sleepLimits.joinsAtOnce) return;
     const leadership = new Leadership(nodeId, brokers, lagTimeMaxMs);
     const nowMs = this.host.clock.monotonicMs();
     leadership.assign(term, logEndOffset, nowMs);
-    if (!leadership.fetched(follower, logEndOffset, logStartOffset, brokerEpoch, logEndOffset, nowMs)) return;
-    if (!leadership.resume(expansions.of(row), nowMs) && leadership.expansion(follower, logEndOffset) === null) return;
+    // A closed log is flushed.
+    const report = { endOffset: logEndOffset, flushedOffset: logEndOffset, logStartOffset, brokerEpoch };
+    const own = { logEndOffset, committableOffset: logEndOffset, highWatermark: logEndOffset };
+    if (!leadership.fetched(follower, report, logEndOffset, nowMs)) return;
+    if (!leadership.resume(expansions.of(row), nowMs) && leadership.expansion(follower, own) === null) return;
     const joining = new JoiningPartition(this.metadata, row, leadership);
     this.joining.set(row, joining);
     submitAlterPartition(joining, this.host, () => {
@@ -78,13 +82,17 @@ export class ClosedReplicaJoins {
    * A change of the ISR ends the recovery of an uncleanly elected leader, which must first copy the records that any
    * replica has. Such a replica does not ask to join but fetches, which opens the partition.
    */
-  private areAllEmpty(row: PartitionRow, replicas: readonly NodeId[], follower: NodeId): boolean {
+  private areAllEmpty(row: PartitionRow, assigned: AssignedReplicas, follower: NodeId): boolean {
     const { nodeId, brokers } = this.host.replication;
     const known = this.knownEmpty.get(row) ?? [nodeId];
     const empty = known.includes(follower) ? known : [...known, follower];
     this.knownEmpty.set(row, empty);
-    const awaitsAbsent = this.host.uncleanRecovery?.restart.awaitsAbsentBrokers === true;
-    return replicas.every((id) => empty.includes(id) || !(awaitsAbsent || brokers.isAlive(id)));
+    const restart = this.host.uncleanRecovery?.restart;
+    const settings = this.host.settingsOf(this.metadata.partitions.topicRow(row));
+    const hasQuorum = restart?.loss !== 'flushed' && meetsEveryMajority(quorumSetsOf(assigned), empty);
+    const awaitsAbsent =
+      restart?.awaitsAbsentBrokers === true || (!hasQuorum && restart?.needsQuorum(settings) === true);
+    return assigned.replicas.every((id) => empty.includes(id) || !(awaitsAbsent || brokers.isAlive(id)));
   }
 
   /** The partition's leader or ISR has changed. */

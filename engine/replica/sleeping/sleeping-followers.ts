@@ -4,9 +4,8 @@ import { isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
 import type { PartitionLeaderAndIsr } from '../../metadata/columns/partition-table.ts';
 import { summaryFlag } from '../../metadata/columns/summary-table.ts';
 import type { EmptyReplicaJoin, WakeListPartition } from '../../protocol/wake-list.ts';
-import type { ReplicaHost } from '../common/host.ts';
 import { stalledAfterMs } from '../following/fetcher.ts';
-import type { Partition } from '../partition/partition.ts';
+import type { Partition, PartitionHost } from '../partition/partition.ts';
 import type { ReplicaTable } from '../storage/replica-table.ts';
 import { ClosedFollowers } from './closed-followers.ts';
 import { OpenQueue } from './open-queue.ts';
@@ -39,7 +38,7 @@ export class SleepingFollowers {
   readonly closed: ClosedFollowers;
   private readonly replicas: ReplicaTable;
   private readonly waker: ReplicaWaker;
-  private readonly host: ReplicaHost;
+  private readonly host: PartitionHost;
   private readonly options: SleepOptions;
   private readonly nodeId: NodeId;
   private readonly leaders = new Map<NodeId, Leader>();
@@ -60,7 +59,7 @@ export class SleepingFollowers {
   constructor(
     replicas: ReplicaTable,
     waker: ReplicaWaker,
-    host: ReplicaHost,
+    host: PartitionHost,
     options: SleepOptions,
     check: (partition: Partition) => void,
   ) {
@@ -264,6 +263,10 @@ export class SleepingFollowers {
   private isEmptyReplica(row: PartitionRow): boolean {
     const { partitions, runtime } = this.replicas.metadata;
     if (runtime.logDirectory(row) !== -1) return false;
+    // A recovering leader would conclude that no record was ever flushed here. If it is opened, it asks, and learns better.
+    const restart = this.host.uncleanRecovery?.restart;
+    const isUnreliable = restart?.loss === 'flushed' && partitions.leaderRecoveryState(row) !== 0;
+    if (isUnreliable && restart.needsQuorum(this.host.settingsOf(partitions.topicRow(row)))) return false;
     const { ids } = this.replicas.choice;
     return ids.length === 0 || !isDirectoryGone(partitions, row, this.nodeId, ids);
   }

@@ -115,8 +115,9 @@ export class DamagedLogs {
     const { metadata, host } = this.options;
     const committedOffset = metadata.runtime.highWatermark(partition.identity.row);
     // The checkpoint is seconds old, so even a file that was cut after the death of the process leaves no evidence.
-    if (crash !== undefined || host.uncleanRecovery?.restart.areDirectoriesOutdated === true) log.evidence.doubtEnd();
-    if (crash === 'system') host.uncleanRecovery?.restart.recoveredAfterCrash();
+    const restart = host.uncleanRecovery?.restart;
+    if (crash !== undefined || restart?.areDirectoriesOutdated || restart?.loss !== undefined) log.evidence.doubtEnd();
+    if (crash === 'system') restart?.recoveredAfterCrash();
     const missing = describeLoss(log, committedOffset);
     if (missing === null) return done(null);
     if (crash === 'process' || log.evidence.durability === 'durable') {

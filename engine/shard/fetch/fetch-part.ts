@@ -61,6 +61,7 @@ export function writeEntry(words: Int32Array, at: number, target: FetchPartition
   putWide(words, at + fetchEntry.fetchOffset, target.readOffset);
   words[at + fetchEntry.maxBytes] = target.maxBytes;
   putWide(words, at + fetchEntry.followerLogStartOffset, target.followerLogStartOffset);
+  putWide(words, at + fetchEntry.flushedOffset, target.flushedOffset);
   words[at + fetchEntry.errorCode] = 0;
   words[at + fetchEntry.readable] = 0;
   words[at + fetchEntry.preferredReplica] = -1;

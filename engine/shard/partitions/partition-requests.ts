@@ -259,7 +259,8 @@ function lookUpOffset(
       return;
     }
     const latest = { errorCode: 0, offset: bound, timestampMs: -1, leaderEpoch: epochFor(partition.leaderEpoch) };
-    done(isConsumer ? latest : { ...latest, uncleanEpochs: log.evidence.uncleanEpochs });
+    const hasLostRecords = partition.host.uncleanRecovery?.hasLostFlushedRecords(partition) === true;
+    done(isConsumer ? latest : { ...latest, uncleanEpochs: log.evidence.uncleanEpochs, hasLostRecords });
     return;
   }
   findOffset(partition, item.timestampMs, request.timeoutMs ?? 0, (found) => {

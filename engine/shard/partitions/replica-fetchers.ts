@@ -47,7 +47,7 @@ interface FollowedAssignment {
  * A shard's fetchers: one or more for each broker that it replicates from. A fetcher sends its next request after
  * appending the response, unless a write stalls. Out-of-sync replicas therefore get separate fetchers, so that acks=all producers do not
  * wait while they catch up, as in a reassignment. So does each log directory, so that a slow disk does not delay the
- * others, and so do topics with `flush.messages=1`, which wait for the disk.
+ * others, and so do durable topics, whose fetchers may wait for the disk.
  */
 export class ReplicaFetchers implements Followers {
   private readonly options: ReplicaFetchersOptions;
@@ -126,6 +126,7 @@ export class ReplicaFetchers implements Followers {
     const log = new FollowedPartition(partition, leaderEpoch, this.options.checksum, {
       id: leader,
       mustHaveCommitted,
+      countsFlushes: partition.host.replication.brokers.countsFlushes(leader),
       onLag: this.onLag,
     });
     log.hasRefusedTruncation = hasRefused;
@@ -170,7 +171,7 @@ export class ReplicaFetchers implements Followers {
     this.scheduleWake(fetcherKey);
   }
 
-  /** Moves a partition to another fetcher if the number of fetchers or its topic's `flush.messages` has changed. */
+  /** Moves a partition to another fetcher if the number of fetchers or its topic's durability has changed. */
   configChanged(partition: Partition): void {
     const known = this.following.get(partition.identity.row);
     if (known?.log.partition === partition) this.follow(partition, known.leader, known.isInIsr);

@@ -59,6 +59,10 @@ class ClusterBrokers implements BrokerStates {
     return this.alive.has(id);
   }
 
+  countsFlushes(id: NodeId): boolean {
+    return this.cluster().brokers.some((broker) => broker.id === id && broker.countsFlushes);
+  }
+
   rackOf(id: NodeId): number {
     this.refresh();
     return this.racks.get(id) ?? 0;
@@ -155,7 +159,8 @@ export class ShardReplication {
           1,
           Math.ceil(config.number('num.replica.fetchers') / parts.shard.replicas.metadata.placement.homeShards),
         ),
-      canInterruptFetch: (id) => parts.shard.replicas.sleepManager?.followers.isListeningTo(id) === true,
+      canInterruptFetch: (id) =>
+        this.host.brokers.countsFlushes(id) || parts.shard.replicas.sleepManager?.followers.isListeningTo(id) === true,
     });
     this.sleep = {
       slices: () => parts.shard.slices,

@@ -9,7 +9,7 @@ export const noQuota: ReplicationQuota = { isExceeded: () => false, record: () =
 /** The replication host of a single-node cluster. */
 export const lonelyReplication: ReplicationHost = {
   nodeId: 1,
-  brokers: { activeEpoch: () => undefined, isAlive: () => false, rackOf: () => 0 },
+  brokers: { activeEpoch: () => undefined, isAlive: () => false, countsFlushes: () => false, rackOf: () => 0 },
   leaderQuota: noQuota,
   followerQuota: noQuota,
   lagTimeMaxMs: () => 30_000,

@@ -214,6 +214,7 @@ export class SimulatedNode {
     this.broker = new BrokerPart({
       ...shared,
       isController: this.#setup.voters.includes(this.id),
+      countsFlushes: this.#setup.isDurable === true && this.#setup.olderBroker !== this.id,
       imageOffset: () => (data?.isPublishing === true ? data.publisher.publishedOffset : quorum.image.committed.offset),
       heartbeatIntervalMs: this.#setup.hosts?.heartbeatIntervalMs,
       silentHosts: () => hosts?.reportableTo(quorum.image.committed.controllers.get(quorum.driver.leaderId())) ?? [],

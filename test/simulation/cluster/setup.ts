@@ -61,8 +61,14 @@ export interface Setup {
   readonly disks?: { readonly areOnlyFault: boolean };
   /** Brokers have several shards, which hand partitions to each other (../handoffs). */
   readonly handoffs?: { readonly everyMs: number; readonly isFaultless: boolean; readonly killsShards: boolean };
-  /** All topics with records have `flush.messages=1`, and brokers have journals (../durability). */
+  /** All topics with records are durable, and brokers have journals (../durability). */
   readonly isDurable?: boolean;
+  /** The config that makes them so, if the brokers' own does not. */
+  readonly durableConfig?: { readonly name: string; readonly value: string } | undefined;
+  /** The only faults are those of ../durability/faults.ts, so that most of them meet a cluster that commits records. */
+  readonly hasOnlyOutages?: boolean;
+  /** A broker that does not announce that it counts flushes. */
+  readonly olderBroker?: number;
   /** Whether a single shard's checkpoint requests are written to disk, as they always are with several shards. */
   readonly writesCheckpoints?: boolean;
   /** Broker properties. */

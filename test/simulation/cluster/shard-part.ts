@@ -12,6 +12,7 @@ import { LogCheckpoints } from '#engine/coordinator/log-checkpoints.ts';
 import { markCleanShutdown, type NodeDirectory, removeCleanShutdown } from '#engine/coordinator/log-directories.ts';
 import { LogFinder } from '#engine/coordinator/log-finder.ts';
 import { intactEpochOf } from '#engine/coordinator/log-summaries.ts';
+import { markLoss, unmarkLossWhenInSync } from '#engine/coordinator/loss-marker.ts';
 import { StaleCheckpoints } from '#engine/coordinator/stale-checkpoints.ts';
 import { SharedMetadata, SharedMetadataWriter } from '#engine/metadata/columns/shared-metadata.ts';
 import type { ImageChanges } from '#engine/metadata/image/states.ts';
@@ -106,6 +107,10 @@ export class ShardPart {
     this.publisher.start();
     await published;
     if (this.#journals !== undefined) await this.#journals.recover();
+    const knowsStop = this.#environment.directory !== undefined && this.#journals !== undefined;
+    const loss = knowsStop
+      ? await markLoss([this.#directory], [directoryIdOf(nodeId)], this.registrations!)
+      : undefined;
     if (this.#environment.directory !== undefined) await removeCleanShutdown(this.#directory);
     let next = 0;
     const hex = (): string => String(next++).padStart(32, '0');
@@ -126,7 +131,7 @@ export class ShardPart {
     await finder.find();
     const { reporter, directory } = this.#environment;
     const isOld = directory !== undefined && isOutdated(directory.previousBrokerEpoch, this.registrations?.formerEpoch);
-    const lastStop = { metadataOffset: this.#environment.quorum.driver.inheritedEndOffset, isOutdated: isOld };
+    const lastStop = { metadataOffset: this.#environment.quorum.driver.inheritedEndOffset, isOutdated: isOld, loss };
     if (reporter === undefined) this.threads.recover([], lastStop);
     else {
       const directoryIds = [directoryIdOf(nodeId)];
@@ -137,6 +142,9 @@ export class ShardPart {
     await finder.removeDeleted();
     this.threads.serve();
     this.#scheduleCheckpoint(1);
+    if (knowsStop) await this.#checkpoints.write(['highWatermark']);
+    const watch = { nodeId, metadata: this.columns, clock, isClosed: () => false };
+    if (loss !== undefined) unmarkLossWhenInSync([this.#directory], watch).catch(this.#environment.failed);
   }
 
   #scheduleCheckpoint(number: number): void {

@@ -8,13 +8,17 @@ import type { SimulatedNode } from '../cluster/node.ts';
 import type { Setup } from '../cluster/setup.ts';
 import type { Coverage } from '../coverage.ts';
 
-const brokerKey = 'log.flush.interval.messages';
+const noCaching = { name: 'millrace.write.caching', value: 'false' };
+const flushingAll = { name: 'flush.messages', value: '1' };
 /** A journal rarely fills up, so half of the seeds have the smallest one. */
 const journalSizes = [32_768, 65_536, 131_072, 32_768];
 
 export const durablePaths = [
   'power failure',
   'power failure of all',
+  'power failure with late boots',
+  'a disk is emptied',
+  'slow flushes',
   'a power failure leaves a journal',
   'a journal is checkpointed',
   'a journal overflows',
@@ -26,16 +30,26 @@ export function withDurability(setup: Setup, random: SeededRandom): Setup {
   const properties = new Map([
     ...setup.properties,
     ['millrace.journal.bytes', String(journalSizes[random.below(journalSizes.length)])],
-    ['millrace.unclean.recovery.timeout.ms', String([0, 1_000, 10_000][random.below(3)])],
+    ['millrace.unclean.recovery.timeout.ms', String([0, 1_000, 4_000][random.below(3)])],
   ]);
   // Otherwise only the workload's topics set it, and the internal topics must follow.
-  if (random.oneIn(4)) properties.set(brokerKey, '1');
-  return { ...setup, isDurable: true, writesCheckpoints: true, properties };
+  const isOfBrokers = random.oneIn(4);
+  if (isOfBrokers) properties.set(noCaching.name, noCaching.value);
+  return {
+    ...setup,
+    isDurable: true,
+    durableConfig: isOfBrokers ? undefined : random.oneIn(5) ? flushingAll : noCaching,
+    olderBroker: random.oneIn(5) ? 1 + random.below(3) : -1,
+    losses: { checkpointMs: 500 + random.below(3_000), fullCheckpointEvery: 1 + random.below(3) },
+    hasOnlyOutages: random.oneIn(2),
+    writesCheckpoints: true,
+    properties,
+  };
 }
 
 /** The configs that a topic of the workload needs to be durable. */
-export function durableConfigs({ isDurable, properties }: Setup): { name: string; value: string }[] {
-  return isDurable === true && !properties.has(brokerKey) ? [{ name: 'flush.messages', value: '1' }] : [];
+export function durableConfigs({ durableConfig }: Setup): { name: string; value: string }[] {
+  return durableConfig === undefined ? [] : [durableConfig];
 }
 
 /** Counts what the journals of a node have been through, before it loses power. */
@@ -48,23 +62,26 @@ export function countJournalPaths({ data, disk }: SimulatedNode, coverage: Cover
 }
 
 /**
- * Whatever is committed must be on disk on the leader and on every in-sync follower. A power failure reveals a breach
+ * What a leader commits must be flushed by a majority of the replicas, or by the whole ISR. A power failure reveals a breach
  * only if it comes during the sync, so this is checked after every event.
  */
 export function checkCommittedIsDurable({ brokers }: Cluster): void {
   const replicas = brokers.flatMap(({ data }) => data?.live() ?? []).filter(({ isOnline }) => isOnline);
-  for (const leader of replicas) {
-    if (leader.role !== 'leader') continue;
-    const { highWatermark, logStartOffset } = leader.log;
+  for (const { role, name, log, leadership, leaderEpoch, host } of replicas) {
+    if (role !== 'leader') continue;
+    const { highWatermark, logStartOffset } = log;
     // The high watermark of a new leader comes from an earlier ISR.
-    if (highWatermark <= Math.max(logStartOffset, leader.leadership?.epochStartOffset ?? 0)) continue;
-    for (const { name, log, leaderEpoch, host } of replicas) {
-      const isInSync = leader.leadership?.isr.includes(host.replication.nodeId) ?? host === leader.host;
-      if (name !== leader.name || leaderEpoch !== leader.leaderEpoch || !isInSync) continue;
-      // A replica that has restarted may have lost records, and is about to leave the ISR.
-      if (log.flushedOffset >= Math.min(highWatermark, log.logEndOffset)) continue;
-      const detail = `${name} is committed up to ${highWatermark}, and flushed up to ${log.flushedOffset} on ${host.replication.nodeId}`;
-      throw new InvariantViolated('committed records are durable', detail);
-    }
+    if (highWatermark <= Math.max(logStartOffset, leadership?.epochStartOffset ?? 0)) continue;
+    // A replica that has restarted may have lost records, and is about to leave the ISR.
+    const unflushed = replicas
+      .filter((each) => each.name === name && each.leaderEpoch === leaderEpoch)
+      .filter((each) => each.log.flushedOffset < Math.min(highWatermark, each.log.logEndOffset))
+      .map((each) => each.host.replication.nodeId);
+    const isr = leadership?.isr ?? [host.replication.nodeId];
+    if (!isr.some((id) => unflushed.includes(id))) continue;
+    const replicaCount = 1 + (leadership?.followers.length ?? 0);
+    if (2 * (replicaCount - unflushed.length) > replicaCount) continue;
+    const detail = `${name} is committed up to ${highWatermark}, which ${unflushed.join(' and ')} have not flushed`;
+    throw new InvariantViolated('committed records are durable', detail);
   }
 }

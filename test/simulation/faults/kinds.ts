@@ -1,6 +1,7 @@
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
+import { durabilityFaults } from '../durability/faults.ts';
 
 type HealFault = () => void;
 type InjectFault = (cluster: Cluster, random: SeededRandom) => HealFault | null;
@@ -220,12 +221,12 @@ function swizzle(cluster: Cluster, random: SeededRandom): HealFault {
   };
 }
 
-export type FaultKind = keyof typeof begins;
+export type FaultKind = keyof typeof begins | keyof typeof durabilityFaults;
 
 export const faultKinds = Object.keys(begins) as readonly FaultKind[];
 
 /** @returns a function that ends the fault, or null if it could not be injected. */
 export function beginFault(kind: FaultKind, cluster: Cluster, pick: number): HealFault | null {
-  const begin: InjectFault = begins[kind];
+  const begin: InjectFault = { ...begins, ...durabilityFaults }[kind];
   return begin(cluster, new SeededRandom(pick));
 }

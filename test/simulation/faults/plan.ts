@@ -1,6 +1,7 @@
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Setup } from '../cluster/setup.ts';
+import { durabilityFaults } from '../durability/faults.ts';
 import { beginFault, type FaultKind, faultKinds } from './kinds.ts';
 
 /** One fault of a run. `pick` seeds the choice of its target at injection time. */
@@ -31,6 +32,7 @@ export function drawPlan(random: SeededRandom, setup: Setup): Fault[] {
   return faults;
 }
 
+const outages = Object.keys(durabilityFaults) as readonly FaultKind[];
 const powerFailures: readonly FaultKind[] = ['power failure of all', 'power failure'];
 /** Faults that end a process but preserve its unflushed data. */
 const endings: readonly FaultKind[] = ['kill', 'stop', 'disk full', 'disk error'];
@@ -38,10 +40,13 @@ const endings: readonly FaultKind[] = ['kill', 'stop', 'disk full', 'disk error'
 /**
  * Records are acknowledged before they are flushed. With min.insync.replicas=2, one replica at a time may lose
  * unflushed data, provided that no other fails meanwhile (KIP-966). Anything more can legitimately lose records,
- * unless the topics are durable: then a third of all faults are power failures.
+ * unless the topics are durable: then about a third of all faults are power failures and slow flushes.
  */
-function boundedLoss(kinds: readonly FaultKind[], { hasDamage, isDurable }: Setup): readonly FaultKind[] {
-  if (isDurable === true) return [...kinds, ...kinds.flatMap((_, index) => powerFailures[index % 4] ?? [])];
+function boundedLoss(
+  kinds: readonly FaultKind[],
+  { hasDamage, isDurable, hasOnlyOutages }: Setup,
+): readonly FaultKind[] {
+  if (isDurable === true) return hasOnlyOutages === true ? outages : [...kinds, ...powerFailures, ...outages];
   if (hasDamage === true) return kinds.filter((kind) => kind !== 'power failure' && !endings.includes(kind));
   return kinds.includes('power failure') ? kinds.filter((kind) => !endings.includes(kind)) : kinds;
 }

@@ -43,6 +43,8 @@ export class MachineDisk {
   /** The number of upcoming reads that return a flipped bit. */
   bitFlipsDue = 0;
   slowness = 1;
+  /** How much longer the flushes of replicas take. */
+  flushMs = 0;
   /** The running process's directory health, if it is monitored. */
   health: DirectoryHealth | undefined;
   /** Called just before and just after each operation that may destroy data. */
@@ -232,6 +234,7 @@ export class MachineDisk {
     this.errorsDue = 0;
     this.bitFlipsDue = 0;
     this.slowness = 1;
+    this.flushMs = 0;
     this.#replicaMs = 0;
   }
 
@@ -245,6 +248,8 @@ export class MachineDisk {
     const durable = kind === 'sync' || kind === 'replaceFile' || kind === 'rename' || kind === 'makeDirectory';
     const typicalMs = (durable ? syncMs : operationMs) * this.slowness;
     const ms = typicalMs * (0.2 + this.#random.below(1000) / 500);
+    const isFlush = kind === 'sync' || path.startsWith('millrace-journal-');
+    if (this.flushMs > 0 && isFlush && isReplicaPath(path)) return ms + this.flushMs;
     if (this.#replicaMs === 0 || !isReplicaPath(path)) return ms;
     return ms + (this.#random.below(1000) / 1000) * this.#replicaMs * (this.#random.oneIn(20) ? 20 : 1);
   }

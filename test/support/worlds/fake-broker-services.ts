@@ -70,6 +70,7 @@ export function brokerView(id: number, overrides: Partial<BrokerView> = {}): Bro
     rack: null,
     fenced: false,
     inControlledShutdown: false,
+    countsFlushes: true,
     logDirs: [],
     endpoints: [endpoint],
     ...overrides,

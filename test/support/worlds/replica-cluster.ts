@@ -101,6 +101,8 @@ export class ReplicaCluster {
   lastCrash: 'process' | 'system' | undefined;
   /** While this is an array, it collects the AlterPartition requests, each as a function that delivers it. */
   heldRequests: (() => void)[] | null = null;
+  /** These brokers do not announce that they count flushes. */
+  readonly olderBrokers = new Set<number>();
   readonly #options: Required<ReplicaClusterOptions>;
   readonly #clients = new Map<number, RpcClient>();
   #deferred: (() => void)[] = [];
@@ -171,6 +173,18 @@ export class ReplicaCluster {
     this.disks.set(id, disk);
   }
 
+  /** No flush of a segment begins on the node until the returned function is called. Writes go on meanwhile. */
+  holdFlushes(id: number): () => void {
+    const disk = this.disks.get(id)!;
+    const { sync } = disk;
+    const held: Parameters<typeof sync>[] = [];
+    disk.sync = (...call) => void held.push(call);
+    return () => {
+      disk.sync = sync;
+      for (const call of held) disk.sync(...call);
+    };
+  }
+
   #operationMs(): number {
     const { diskMs } = this.#options;
     return (this.#diskRandom.below(1000) / 1000) * diskMs * (this.#diskRandom.oneIn(20) ? 20 : 1);
@@ -227,6 +241,7 @@ export class ReplicaCluster {
       fenced,
       rack: `rack-${id}`,
       inControlledShutdown: false,
+      countsFlushes: !this.olderBrokers.has(id),
       logDirs: [],
       endpoints: [{ listener: 'PLAINTEXT', host: String(id), port: 9092, securityProtocol: 0 }],
     }));

@@ -12,6 +12,7 @@ function cache(slots: number, shard = 0, shards = 1): FetchSessionCache {
 
 const position = {
   fetchOffset: 0,
+  flushedOffset: 0,
   partitionMaxBytes: 1,
   currentLeaderEpoch: -1,
   lastFetchedEpoch: -1,

@@ -144,7 +144,12 @@ function changesOf(world: World, random: SeededRandom): Record<string, () => unk
   };
   const replicate = (): void => {
     const { replication, log, leadership } = world.partition;
-    if (leadership !== null) replication.followerFetched(2, log.logEndOffset, 0, -1, world.group.clock.monotonicMs());
+    if (leadership !== null)
+      replication.followerFetched(
+        2,
+        { endOffset: log.logEndOffset, flushedOffset: log.logEndOffset, logStartOffset: 0, brokerEpoch: -1 },
+        world.group.clock.monotonicMs(),
+      );
   };
   return {
     append: () => world.append(),

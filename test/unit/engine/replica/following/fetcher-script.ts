@@ -36,6 +36,27 @@ export class ScriptedLog implements FollowedLog {
   /** Completes the pending start after the tiered segments. */
   endTierStart: (outcome: ReplicationOutcome) => void = () => {};
 
+  /** How many of the last records are not flushed. They are until `endFlush`. */
+  unflushedCount = 0;
+  private readonly flushing: (() => void)[] = [];
+
+  get flushedOffset(): number {
+    return this.endOffset - this.unflushedCount;
+  }
+
+  get needsFlush(): boolean {
+    return this.unflushedCount > 0;
+  }
+
+  flush(done: () => void): void {
+    this.flushing.push(done);
+  }
+
+  endFlush(): void {
+    this.unflushedCount = 0;
+    for (const done of this.flushing.splice(0)) done();
+  }
+
   beginAfterTier(start: TierStart, _isWanted: () => boolean, done: (outcome: ReplicationOutcome) => void): void {
     this.done.push(`behind the tier at ${start.offset} after epoch ${start.epoch}, from ${start.logStartOffset}`);
     this.endTierStart = (outcome) => {
@@ -88,6 +109,7 @@ export class Script {
   readonly clock = new SteppedClock();
   readonly fetcher: Fetcher;
   interrupts = 0;
+  earlyCompletions = 0;
   keptResponses = 0;
   /** The responses whose arena memory the fetcher holds; undefined: responses use the heap. */
   takenResponses: number | undefined;
@@ -123,7 +145,10 @@ export class Script {
           assert.equal(this.sent, undefined, 'one request at a time');
           this.sent = { key, body, onResponse };
         },
-        completeEarly: () => this.canInterruptFetch,
+        completeEarly: () => {
+          this.earlyCompletions += 1;
+          return this.canInterruptFetch;
+        },
         keepResponse: () => {
           this.keptResponses += 1;
           return () => (this.keptResponses -= 1);
@@ -150,7 +175,7 @@ export class Script {
     return decodeFetchRequest(new Reader(this.sent!.body), fetchVersion).detectsOverwrites === true;
   }
 
-  /** A summary of the fetch: the session ID and epoch, `partition@offset`, and `-partition` for forgotten ones. */
+  /** A summary of the fetch: the session ID and epoch, `partition@offset/flushed`, and `-partition` for forgotten ones. */
   asked(): string {
     assert.equal(this.sent?.key, apiKey.Fetch);
     const { sessionId, sessionEpoch, topics, forgottenTopicsData, replicaState } = decodeFetchRequest(
@@ -158,7 +183,12 @@ export class Script {
       fetchVersion,
     );
     assert.deepEqual([replicaState.replicaId, replicaState.replicaEpoch], [2, 77n]);
-    const named = topics.flatMap(({ partitions }) => partitions.map((each) => `${each.partition}@${each.fetchOffset}`));
+    const named = topics.flatMap(({ partitions }) =>
+      partitions.map(
+        (each) =>
+          `${each.partition}@${each.fetchOffset}${each.flushedOffset === undefined ? '' : `/${each.flushedOffset}`}`,
+      ),
+    );
     const forgotten = forgottenTopicsData.flatMap(({ partitions }) => partitions.map((each) => `-${each}`));
     return [`${sessionId}/${sessionEpoch}`, ...named, ...forgotten].join(' ');
   }

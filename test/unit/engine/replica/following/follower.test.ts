@@ -94,7 +94,11 @@ test('a pending truncation is dropped when another fetcher takes over the partit
 });
 
 function following(partition: Partition, isInIsr: boolean): FollowedPartition {
-  return new FollowedPartition(partition, partition.leaderEpoch, checksum, { id: 1, mustHaveCommitted: isInIsr });
+  return new FollowedPartition(partition, partition.leaderEpoch, checksum, {
+    id: 1,
+    mustHaveCommitted: isInIsr,
+    countsFlushes: false,
+  });
 }
 
 /** Passes a response with one batch, or with none, to a follower whose log then reaches the leader's high watermark. */
@@ -241,7 +245,11 @@ test('a follower stops before a batch with a flipped bit in its offset or its re
   cluster.network.cut('1', '2');
   const partition = cluster.nodes.get(2)!.partition(clusterTopic, 0);
   await cluster.until(() => partition.isOpen, 'the log is open');
-  const followed = new FollowedPartition(partition, 0, checksum, { id: 1, mustHaveCommitted: false });
+  const followed = new FollowedPartition(partition, 0, checksum, {
+    id: 1,
+    mustHaveCommitted: false,
+    countsFlushes: false,
+  });
   const batchesAt = (...offsets: number[]) =>
     Buffer.concat(offsets.map((baseOffset) => testBatch({ baseOffset, partitionLeaderEpoch: 0 })));
   const append = async (records: Uint8Array) => [

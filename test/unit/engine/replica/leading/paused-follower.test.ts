@@ -18,7 +18,17 @@ async function isrAfterFetch(isPaused: boolean, minInsyncReplicas: number): Prom
   await cluster.run(100);
   const { log, replication, host } = cluster.nodes.get(1)!.partition(clusterTopic, 0);
   const { epoch } = cluster.controller.brokers.get(3)!;
-  replication.followerFetched(3, log.highWatermark, log.highWatermark, epoch, host.clock.monotonicMs(), isPaused);
+  replication.followerFetched(
+    3,
+    {
+      endOffset: log.highWatermark,
+      flushedOffset: log.highWatermark,
+      logStartOffset: log.highWatermark,
+      brokerEpoch: epoch,
+    },
+    host.clock.monotonicMs(),
+    isPaused,
+  );
   await cluster.run(200);
   return cluster.state(0).isr;
 }

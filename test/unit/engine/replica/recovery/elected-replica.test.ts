@@ -60,8 +60,16 @@ test('a replica in doubt leads at once if it is the only one, or its loss is onl
     const epochs = { uncleanEpochs: noUncleanEpochs, setUncleanEpochs() {} };
     const evidence = { strays: [], ...epochs, expectedEnd: { loss }, confirmEnd: () => (isConfirmed = true) };
     const log = { evidence, epochs: { forOffset: () => 0 } };
+    const host = { settingsOf: () => ({}) };
     const published = { endConfirmed: () => {} };
-    const partition = { isOnline: true, log, published, follow: () => assert.fail(comparison) } as unknown as Partition;
+    const partition = {
+      isOnline: true,
+      identity: {},
+      host,
+      log,
+      published,
+      follow: () => assert.fail(comparison),
+    } as unknown as Partition;
     const recovery = new UncleanRecovery({ timeoutMs: () => timeoutMs } as UncleanRecoveryOptions);
     try {
       return !recovery.defers(partition, { ...assignment, replicas }) && isConfirmed;

@@ -56,13 +56,9 @@ class Replicated {
 
   /** Lets the other replica catch up. */
   async copied(): Promise<void> {
-    this.partition.replication.followerFetched(
-      2,
-      this.partition.log.logEndOffset,
-      0,
-      -1,
-      this.partition.host.clock.monotonicMs(),
-    );
+    const { replication, log, host } = this.partition;
+    const report = { endOffset: log.logEndOffset, flushedOffset: log.logEndOffset, logStartOffset: 0, brokerEpoch: -1 };
+    replication.followerFetched(2, report, host.clock.monotonicMs());
     await this.group.settle();
   }
 

@@ -110,7 +110,16 @@ test('records are cleaned when the high watermark advances late, even without fu
   await runCleanerCheck(group);
   assert.equal(cleanings, 0);
   const [partition] = [...group.shards[0]!.replicas.table.live()];
-  partition!.replication.followerFetched(2, partition!.log.logEndOffset, 0, -1, partition!.host.clock.monotonicMs());
+  partition!.replication.followerFetched(
+    2,
+    {
+      endOffset: partition!.log.logEndOffset,
+      flushedOffset: partition!.log.logEndOffset,
+      logStartOffset: 0,
+      brokerEpoch: -1,
+    },
+    partition!.host.clock.monotonicMs(),
+  );
   assert.equal(partition!.log.highWatermark, partition!.log.logEndOffset);
   await runCleanerCheck(group);
   assert.equal(cleanings, 1);

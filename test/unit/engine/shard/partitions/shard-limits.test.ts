@@ -135,7 +135,14 @@ test('a handoff waits for pending acks=all requests, and counts as failed if the
   handoffs.begin(owner, 1 - owner, [slot], () => {});
   await pass(20, 10);
   assert.deepEqual(codes, []);
-  assert.equal(partitionOf(0).replication.followerFetched(2, 1, 0, -1, partitionOf(0).host.clock.monotonicMs()), 0);
+  assert.equal(
+    partitionOf(0).replication.followerFetched(
+      2,
+      { endOffset: 1, flushedOffset: 1, logStartOffset: 0, brokerEpoch: -1 },
+      partitionOf(0).host.clock.monotonicMs(),
+    ),
+    0,
+  );
   await pass(2, 10);
   assert.deepEqual([placement.settledOwnerOf(slot), placement.handoffs, placement.failedHandoffs], [1 - owner, 1, 1]);
   assert.deepEqual(codes, [0]);

@@ -54,6 +54,7 @@ test('markers that an unresponsive broker has not acknowledged go to the new lea
     rack: null,
     fenced: false,
     inControlledShutdown: false,
+    countsFlushes: true,
     logDirs: [],
     endpoints: [{ listener: 'PLAINTEXT', host: `broker-${id}`, port: 9092, securityProtocol: 0 }],
   }));

@@ -1,0 +1,130 @@
+/** Durable partitions on three nodes whose disks flush late, or not before the power fails. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorCode } from '#engine/protocol/errors.ts';
+import type { BrokerLoss } from '#engine/replica/common/broker-restart.ts';
+import { testBatch } from '../../../support/worlds/log-fixture.ts';
+import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
+
+const timeoutMs = 200;
+
+/** Node 1 leads, and all nodes have flushed one record. */
+async function durableCluster(configs: Record<string, string> = {}) {
+  const cluster = await ReplicaCluster.start({
+    partitions: 1,
+    shards: 1,
+    topicConfigs: new Map(Object.entries({ 'millrace.write.caching': 'false', ...configs })),
+    properties: new Map([
+      ['millrace.unclean.recovery.timeout.ms', String(timeoutMs)],
+      ['replica.fetch.wait.max.ms', '50'],
+      ['replica.fetch.backoff.ms', '50'],
+    ]),
+  });
+  const replica = (id: number) => cluster.nodes.get(id)!.partition(clusterTopic, 0);
+  const produce = async (acks = -1) =>
+    (await cluster.produceAndWait(1, 0, testBatch(), { acks, timeoutMs: 300, client: cluster.newClient(1) }))
+      ?.errorCode;
+  assert.equal(await produce(), 0);
+  await cluster.run(100);
+  return { cluster, replica, produce };
+}
+
+for (const slow of [1, 3]) {
+  test(`records are committed while node ${slow} does not flush, and its checkpoint stays at its flushed records`, async () => {
+    const { cluster, replica, produce } = await durableCluster();
+    const release = cluster.holdFlushes(slow);
+    for (let count = 0; count < 5; count++) assert.equal(await produce(), 0);
+    await cluster.until(() => replica(slow).log.highWatermark === 6, 'the slow node learns of the commits');
+    const { runtime } = cluster.nodes.get(slow)!.metadata;
+    const { row } = replica(slow).identity;
+    assert.deepEqual([replica(slow).log.flushedOffset, runtime.keptHighWatermark(row)], [1, 1]);
+    release();
+    await cluster.until(() => runtime.keptHighWatermark(row) === 6, 'the flush is published');
+  });
+}
+
+test('with two slow disks nothing is committed, but acks=1 does not wait', async () => {
+  const { cluster, replica, produce } = await durableCluster();
+  const [, release] = [1, 2].map((id) => cluster.holdFlushes(id));
+  assert.deepEqual([await produce(), await produce(1)], [errorCode.REQUEST_TIMED_OUT, 0]);
+  assert.equal(replica(1).log.highWatermark, 1);
+  release();
+  await cluster.until(() => replica(1).log.highWatermark === 3, 'the records are committed');
+});
+
+for (const slow of [1, 3]) {
+  test(`flush.messages=1 waits for the flush of node ${slow} too`, async () => {
+    const { cluster, produce } = await durableCluster({ 'flush.messages': '1' });
+    cluster.holdFlushes(slow);
+    assert.equal(await produce(), errorCode.REQUEST_TIMED_OUT);
+  });
+}
+
+test('a follower flushes before it fetches from a leader that has not announced that it counts flushes', async () => {
+  const { cluster, replica, produce } = await durableCluster();
+  cluster.olderBrokers.add(1);
+  cluster.controller.electRecovering(1);
+  cluster.publish();
+  await cluster.until(() => replica(3).leaderEpoch > 0 && cluster.state(0).isr.length === 3, 'the next epoch begins');
+  await cluster.run(20);
+  cluster.holdFlushes(3);
+  assert.equal(await produce(), errorCode.REQUEST_TIMED_OUT);
+});
+
+/** Node 1 has not flushed the second record when all nodes lose power, and is elected afterwards. */
+async function afterPowerFailure(configs: Record<string, string> = {}) {
+  const { cluster, replica, produce } = await durableCluster(configs);
+  cluster.holdFlushes(1);
+  assert.equal(await produce(), 0);
+  for (const id of [3, 2, 1]) {
+    cluster.kill(id, { survives: () => false });
+    cluster.controller.fence(id);
+  }
+  cluster.lastCrash = 'system';
+  const boot = async (id: number, loss: BrokerLoss = 'unflushed') => {
+    cluster.controller.register(id);
+    await cluster.startNode(id, undefined, { metadataOffset: 0, isOutdated: true, loss });
+    cluster.controller.unfence(id);
+    cluster.publish();
+  };
+  /** The end of its log, or null if it does not lead long after the timeout. */
+  const ledEnd = async () => {
+    await cluster.run(15 * timeoutMs, 10);
+    return replica(1).role === 'leader' ? replica(1).log.logEndOffset : null;
+  };
+  return { cluster, boot, ledEnd, recovery: () => cluster.nodes.get(1)!.shards[0].replicas.uncleanRecovery! };
+}
+
+test('after a power failure, a replica waits beyond the timeout for a second one, but not for a third', async () => {
+  const { boot, ledEnd, recovery } = await afterPowerFailure();
+  await boot(1);
+  assert.equal(await ledEnd(), null);
+  assert.deepEqual(recovery().waits().brokers, [2, 3]);
+  await boot(3);
+  assert.equal(await ledEnd(), 2);
+});
+
+for (const emptied of [1, 2]) {
+  test(`node ${emptied} does not count for the quorum if it may have lost flushed records`, async () => {
+    const { boot, ledEnd, recovery } = await afterPowerFailure();
+    for (const id of [1, 2]) await boot(id, id === emptied ? 'flushed' : 'unflushed');
+    assert.equal(await ledEnd(), null);
+    assert.deepEqual(recovery().waits().brokers, [3]);
+    await boot(3);
+    assert.equal(await ledEnd(), 2);
+  });
+}
+
+test('an operator ends the wait for a quorum', async () => {
+  const { boot, ledEnd, recovery } = await afterPowerFailure();
+  await boot(1);
+  assert.equal(await ledEnd(), null);
+  recovery().endWaits();
+  assert.equal(await ledEnd(), 1);
+});
+
+test('a topic that allows unclean elections waits only for the timeout', async () => {
+  const { boot, ledEnd } = await afterPowerFailure({ 'unclean.leader.election.enable': 'true' });
+  await boot(1);
+  assert.equal(await ledEnd(), 1);
+});

@@ -35,7 +35,7 @@ for (const slow of [1, 3]) {
     const release = cluster.holdFlushes(slow);
     for (let count = 0; count < 5; count++) assert.equal(await produce(), 0);
     await cluster.until(() => replica(slow).log.highWatermark === 6, 'the slow node learns of the commits');
-    const { runtime } = cluster.nodes.get(slow)!.metadata;
+    const { runtime } = cluster.nodes.get(slow)!.shards[0].replicas.metadata;
     const { row } = replica(slow).identity;
     assert.deepEqual([replica(slow).log.flushedOffset, runtime.keptHighWatermark(row)], [1, 1]);
     release();

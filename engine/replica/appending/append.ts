@@ -66,6 +66,8 @@ export class Append {
   transactionVersion = 0;
   /** The batch arrived so soon after the restart of its shard that its client may not know of lost batches yet. */
   mayFollowLostBatch = false;
+  /** False: with acks=all, it is enough that the in-sync replicas have written the batch. */
+  awaitsFlush = true;
   /** Set when the batch first waits for an unknown schema. */
   schemaWaitEndMs: number | undefined = undefined;
   private isWritten = false;

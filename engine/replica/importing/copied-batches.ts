@@ -56,13 +56,13 @@ export function truncateLeader(
 }
 
 /**
- * Checks the followers' offsets. The high watermark cannot be used after a truncation, since it moves with the leader's
- * log.
+ * Whether every in-sync replica has these records, on disk if the topic is durable. The high watermark cannot be used after
+ * a truncation, since it moves with the leader's log.
  */
-export function isReplicated({ leadership, sleepState }: Partition, endOffset: number): boolean {
+export function isReplicated({ log, leadership, sleepState }: Partition, endOffset: number): boolean {
   sleepState.wake();
-  const isBehind = (id: number): boolean => (leadership?.stateOf(id)?.endOffset ?? endOffset) < endOffset;
-  return leadership?.maximalIsr.some(isBehind) !== true;
+  const isBehind = (id: number) => (leadership?.stateOf(id)?.flushedOffset ?? log.committableOffset) < endOffset;
+  return log.committableOffset >= endOffset && leadership?.maximalIsr.some(isBehind) !== true;
 }
 
 /** The leader's own epoch always begins at the end of the log, so that followers find their truncation point. */

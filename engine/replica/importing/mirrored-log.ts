@@ -198,5 +198,5 @@ function stop(partition: Partition, timeoutMs: number, done: Done): void {
 function write(partition: Partition, done: (code: number) => void): void {
   const sink = { written: () => {}, completed: (_tag: number, code: number) => done(code) };
   const wait = new Append(emptyBytes, 0, 0, 1, sink, 0);
-  partition.log.submit((error) => partition.written([wait], error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR));
+  partition.log.write((error) => partition.written([wait], error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR));
 }

@@ -14,12 +14,16 @@ import { isReplicated, stageCopies, truncateLeader, validationError } from './co
 
 type Done = (response: RestoreBatchesResponse) => void;
 
-/** Responds when the in-sync replicas have the whole log, whether this step has added to it or not. */
+/**
+ * Responds when the in-sync replicas have the whole log. Only a step without batches waits for their disks, because a restore
+ * ends with one, and resumes from the end of the log after a crash.
+ */
 export function restoreStep(partition: Partition, step: RestoreBatchesRequest, done: Done): void {
   const completed = (_tag: number, code: number): void =>
     done(code === 0 ? responseOf(partition, wait.endOffset) : restoreError(code));
   const wait = new Append(emptyBytes, 0, 0, -1, { written: () => {}, completed }, 0, Math.max(step.timeoutMs, 0));
   wait.origin = 'replication';
+  wait.awaitsFlush = step.batches.length === 0;
   const error = validateRequest(partition, step, wait);
   if (error !== null) {
     done(error);
@@ -43,7 +47,7 @@ export function restoreStep(partition: Partition, step: RestoreBatchesRequest, d
     stageCopies(partition, step.batches);
   }
   wait.endOffset = log.nextOffset;
-  log.submit((error) => partition.written([wait], error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR));
+  log.write((error) => partition.written([wait], error === null ? 0 : errorCode.KAFKA_STORAGE_ERROR));
 }
 
 function responseOf(partition: Partition, endOffset: number): RestoreBatchesResponse {

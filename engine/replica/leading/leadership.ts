@@ -274,6 +274,11 @@ export class Leadership {
     return Math.max(committed, highWatermark);
   }
 
+  /** What all replicas have written that may be in the ISR. `endOffset` is the leader's. */
+  writtenOffset(endOffset: number): number {
+    return Math.min(...this.maximalIsr.map((id) => this.stateOf(id)?.endOffset ?? endOffset));
+  }
+
   private isAwaited(follower: FollowerState, endOffset: number, nowMs: number): boolean {
     return this.mayBeInIsr(follower.id) || this.isJoining(follower, endOffset, nowMs);
   }

@@ -59,6 +59,8 @@ export class PartitionReplication {
   private readonly unreplicated: WaitingAppends;
   /** Appends that wait only for this replica's flush. Created for the first one. */
   private unflushed: WaitingAppends | undefined;
+  /** Appends that wait only until the in-sync replicas have written them. Created for the first one. */
+  private unwritten: WaitingAppends | undefined;
   private readonly waitingDeletions: WaitingDeletions;
   private currentRole: ReplicaRole = 'follower';
   private epoch = -1;
@@ -134,7 +136,8 @@ export class PartitionReplication {
   }
 
   get hasWaitingRequests(): boolean {
-    return !this.unreplicated.isEmpty || this.unflushed?.isEmpty === false || !this.waitingDeletions.isEmpty;
+    const hasOthers = this.unflushed?.isEmpty === false || this.unwritten?.isEmpty === false;
+    return !this.unreplicated.isEmpty || hasOthers || !this.waitingDeletions.isEmpty;
   }
 
   /** Returns whether the role or the epoch is new. `beginLeaderEpoch` follows as soon as the log is open. */
@@ -183,6 +186,7 @@ export class PartitionReplication {
     this.lagCount = 0;
     this.unreplicated.failAll(code);
     this.unflushed?.failAll(code);
+    this.unwritten?.failAll(code);
     this.waitingDeletions.failAll(code);
   }
 
@@ -267,12 +271,16 @@ export class PartitionReplication {
     const { log } = partition;
     for (const append of appends) {
       const needsReplicas = followers !== null && append.acks === -1;
-      const needsFlush = append.acks === -1 || (append.acks === 1 && flushesEveryAppend(partition.logConfig));
+      const needsFlush =
+        append.acks !== 0 && ((append.acks === -1 && append.awaitsFlush) || flushesEveryAppend(partition.logConfig));
       if (!needsReplicas && (!needsFlush || append.endOffset <= log.committableOffset)) append.succeed();
       // An offline partition serves no followers, so the batch would never be committed.
       else if (offlineCode !== 0) append.fail(offlineCode);
-      else if (needsReplicas) this.unreplicated.add(append);
-      else {
+      else if (needsReplicas && needsFlush) this.unreplicated.add(append);
+      else if (needsReplicas) {
+        this.unwritten ??= new WaitingAppends(partition.host.clock);
+        this.unwritten.add(append);
+      } else {
         // As in Apache Kafka, the timeout of a request covers only replication.
         append.timeoutMs = Number.POSITIVE_INFINITY;
         this.unflushed ??= new WaitingAppends(partition.host.clock);
@@ -324,6 +332,7 @@ export class PartitionReplication {
     if (hasAdvanced) partition.waiters.fireWatches();
     if (!this.unreplicated.isEmpty) this.unreplicated.reached(log.highWatermark, code);
     this.unflushed?.reached(log.committableOffset, 0);
+    this.unwritten?.reached(followers?.writtenOffset(log.logEndOffset) ?? log.logEndOffset, code);
     if (!hasAdvanced) return;
     partition.waiters.notify();
     if (!this.isCommitAwaited) return;

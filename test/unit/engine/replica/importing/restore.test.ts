@@ -39,6 +39,15 @@ test('restored batches keep their offsets and epochs on every replica, and a rep
   assert.deepEqual(partition.log.epochs.entries.at(-1), { epoch: 9, startOffset: 7 });
 });
 
+test('only the last step of a restore waits for the disks', async () => {
+  const { step, cluster } = await restoring({ nodes: 2, topicConfigs: new Map([['millrace.write.caching', 'false']]) });
+  const releases = [1, 2].map((id) => cluster.holdFlushes(id));
+  assert.deepEqual(await step({ batches: batchAt(0) }), { ...restored(2), isReplicated: false });
+  assert.equal((await step({ afterOffset: -1, timeoutMs: 50 })).errorCode, errorCode.REQUEST_TIMED_OUT);
+  for (const release of releases) release();
+  assert.deepEqual(await step({ afterOffset: -1 }), restored(2));
+});
+
 test('only an empty log moves to the offset at which the backup begins', async () => {
   const { step, partition, cluster, replicas } = await restoring({ nodes: 2 });
   assert.equal((await step({ beginOffset: 100, batches: batchAt(99) })).errorCode, errorCode.INVALID_RECORD);

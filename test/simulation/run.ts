@@ -26,7 +26,7 @@ Scenarios (default: only the quorum):
   --disks         disks fill up and hang; alone or with --groups, --transactions or --handoffs
   --flips         bits are flipped in the files of stopped nodes; alone or with --data, --delays or --groups
   --sendfile      leaders overwrite records that are still in a socket; alone or with --handoffs
-  --durable       topics have flush.messages=1, and all nodes lose power; alone or with a workload or --handoffs
+  --durable       topics are durable, flushes are slow, all nodes lose power; alone or with a workload or --handoffs
   --losses        disks lose pages and files, and all nodes stop or crash together; alone
   --restarts      nodes are killed or stopped, or one loses power, and none may warn about records; alone
   --summaries     sleeping logs are removed, truncated, restored and forked while their node is down; alone

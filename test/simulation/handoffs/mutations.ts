@@ -6,8 +6,7 @@ export const handoffMutations: readonly Mutation[] = [
     file: 'engine/shard/handoff/slot-release.ts',
     from: "readiness === 'ready' && this.behindBarrier === 0 &&",
     to: "readiness === 'ready' &&",
-    firstSeed: 105,
-    seeds: 300,
+    seeds: 50,
     withHandoffs: true,
   },
   {

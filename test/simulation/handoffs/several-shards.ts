@@ -4,6 +4,7 @@ import { Handoffs } from '#engine/coordinator/handoff.ts';
 import type { ShardPlacement } from '#engine/metadata/columns/shard-placement.ts';
 import type { PublisherMessage } from '#engine/metadata/delta.ts';
 import { ConnectionCounts } from '#engine/net/connection-counts.ts';
+import type { LastStop } from '#engine/replica/common/broker-restart.ts';
 import type { CheckpointFiles } from '#engine/replica/common/host.ts';
 import type { HandoffCommand, HandoffReport } from '#engine/shard/handoff/handoff-messages.ts';
 import { CleanerSlots } from '#engine/shard/partitions/cleaner-slots.ts';
@@ -37,7 +38,11 @@ type Command =
   | HandoffCommand
   | { readonly kind: 'checkpointed'; readonly which: CheckpointFiles }
   | { readonly kind: 'renewLink'; readonly link: LinkDescription }
-  | { readonly kind: 'recover'; readonly directoryIds: readonly DirectoryId[] };
+  | {
+      readonly kind: 'recover';
+      readonly directoryIds: readonly DirectoryId[];
+      readonly lastStop: LastStop | undefined;
+    };
 
 type Report =
   | HandoffReport
@@ -85,6 +90,8 @@ export class SeveralShards implements ShardThreads {
   onReport: (report: HandoffReport) => void = () => {};
   /** How many threads have died. */
   deaths = 0;
+  /** The thread that is suspended now. Each suspension has its own object. */
+  stalled: { readonly index: number } | undefined;
   #isServing = false;
   readonly #coordinator: Coordinator;
   readonly #options: ThreadOptions;
@@ -92,6 +99,7 @@ export class SeveralShards implements ShardThreads {
   /** A dead thread stays here until the coordinator has noticed its death. */
   readonly #threads: (Thread | undefined)[] = [];
   #directoryIds: readonly DirectoryId[] = [];
+  #lastStop: LastStop | undefined;
 
   constructor(coordinator: Coordinator, options: ThreadOptions) {
     this.#coordinator = coordinator;
@@ -127,9 +135,11 @@ export class SeveralShards implements ShardThreads {
     this.#post(shard, copy);
   }
 
-  recover(directoryIds: readonly DirectoryId[]): void {
+  recover(directoryIds: readonly DirectoryId[], lastStop: LastStop): void {
+    // Only runs in which a node knows how it last stopped have a loss.
+    this.#lastStop = lastStop.loss && lastStop;
     this.#directoryIds = directoryIds;
-    for (const { commands } of this.#alive) commands.post({ kind: 'recover', directoryIds });
+    for (const { commands } of this.#alive) commands.post({ kind: 'recover', directoryIds, lastStop: this.#lastStop });
   }
 
   serve(): void {
@@ -157,7 +167,11 @@ export class SeveralShards implements ShardThreads {
     const life = this.#threads[index]?.life;
     if (life === undefined || this.#alive.length < 2 || this.#alive.some((each) => each.life.isPaused)) return;
     life.pause();
-    this.#coordinator.environment.clock.schedule(ms, () => life.resume());
+    this.stalled = { index };
+    this.#coordinator.environment.clock.schedule(ms, () => {
+      this.stalled = undefined;
+      life.resume();
+    });
   }
 
   /** Returns false if the shard is already dead. */
@@ -250,7 +264,7 @@ export class SeveralShards implements ShardThreads {
         shard.checkpointed(command.which);
         break;
       case 'recover':
-        shard.recover(command.directoryIds);
+        shard.recover(command.directoryIds, command.lastStop);
         break;
       default:
         shard.handoffs.handleCommand(command, (report) => reports.post(structuredClone(report)));
@@ -292,7 +306,7 @@ export class SeveralShards implements ShardThreads {
     for (let peer = 0; peer < this.#options.maxShards; peer++) {
       if (peer !== index) this.#post(peer, { kind: 'renewLink', link: memory.link(peer, index) });
     }
-    this.#post(index, { kind: 'recover', directoryIds: this.#directoryIds });
+    this.#post(index, { kind: 'recover', directoryIds: this.#directoryIds, lastStop: this.#lastStop });
     this.handoffs.restarted(index);
   }
 }

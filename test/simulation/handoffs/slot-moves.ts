@@ -178,9 +178,21 @@ export class SlotMoves {
     const from = placement.ownerOf(pick(random, wanted));
     const slots = [...new Set(wanted)].filter((slot) => placement.ownerOf(slot) === from);
     const beganMs = scheduler.nowMs;
+    const { stalled } = threads;
+    const stalledShard = stalled && threads.shardAt(stalled.index);
     let released = 0;
     threads.onReport = (report) => {
       if (report.kind === 'slotsReleased') {
+        // A real thread can be suspended between looking up the owner and sending its write, which a simulated one cannot.
+        if (
+          stalledShard !== undefined &&
+          threads.stalled === stalled &&
+          threads.shardAt(stalled!.index) === stalledShard
+        )
+          throw new InvariantViolated(
+            'every shard has run before a slot is released',
+            `shard ${stalled!.index} of ${node.id}`,
+          );
         released += report.slots.length;
         this.countReleased(node, report.replicas);
       } else if (report.kind === 'releaseEnded' && released < slots.length) {

@@ -18,15 +18,7 @@ const run = fileURLToPath(new URL('../run.ts', import.meta.url));
 /** Runs seeds against the mutated code in a child process until one fails. Throws if they cannot run at all. */
 export async function findMutation(mutation: Mutation): Promise<MutationResult> {
   const kind = kindOf(mutation);
-  const parameters = [
-    '--import',
-    register,
-    run,
-    '--first',
-    ...kind,
-    '--seeds',
-    `${mutation.firstSeed ?? 1}..${mutation.seeds}`,
-  ];
+  const parameters = ['--import', register, run, '--first', ...kind, '--seeds', `1..${mutation.seeds}`];
   const child = spawn(process.execPath, parameters, { env: { ...process.env, MILLRACE_MUTATION: mutation.name } });
   let output = '';
   let errors = '';

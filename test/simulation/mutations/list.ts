@@ -15,8 +15,6 @@ export interface Mutation {
   readonly to: string;
   /** The number of seeds within which the mutation must be detected. */
   readonly seeds: number;
-  /** The search begins here instead of at 1, if the earlier seeds are known to miss the mutation. */
-  readonly firstSeed?: number;
   /** Uses seeds with complete brokers. */
   readonly withData?: boolean;
   /** Uses only those broker seeds that have consumer groups. */

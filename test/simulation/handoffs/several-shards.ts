@@ -91,7 +91,7 @@ export class SeveralShards implements ShardThreads {
   /** How many threads have died. */
   deaths = 0;
   /** The thread that is suspended now. Each suspension has its own object. */
-  stalled: { readonly index: number } | undefined;
+  stalled: Pick<Thread, 'index' | 'life'> | undefined;
   #isServing = false;
   readonly #coordinator: Coordinator;
   readonly #options: ThreadOptions;
@@ -167,9 +167,9 @@ export class SeveralShards implements ShardThreads {
     const life = this.#threads[index]?.life;
     if (life === undefined || this.#alive.length < 2 || this.#alive.some((each) => each.life.isPaused)) return;
     life.pause();
-    this.stalled = { index };
+    this.stalled = { index, life };
     this.#coordinator.environment.clock.schedule(ms, () => {
-      this.stalled = undefined;
+      if (this.stalled?.life === life) this.stalled = undefined;
       life.resume();
     });
   }

@@ -179,19 +179,14 @@ export class SlotMoves {
     const slots = [...new Set(wanted)].filter((slot) => placement.ownerOf(slot) === from);
     const beganMs = scheduler.nowMs;
     const { stalled } = threads;
-    const stalledShard = stalled && threads.shardAt(stalled.index);
     let released = 0;
     threads.onReport = (report) => {
       if (report.kind === 'slotsReleased') {
         // A real thread can be suspended between looking up the owner and sending its write, which a simulated one cannot.
-        if (
-          stalledShard !== undefined &&
-          threads.stalled === stalled &&
-          threads.shardAt(stalled!.index) === stalledShard
-        )
+        if (stalled?.life.isAlive === true && threads.stalled === stalled)
           throw new InvariantViolated(
             'every shard has run before a slot is released',
-            `shard ${stalled!.index} of ${node.id}`,
+            `${stalled.index} of ${node.id}`,
           );
         released += report.slots.length;
         this.countReleased(node, report.replicas);

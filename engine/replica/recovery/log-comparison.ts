@@ -5,6 +5,7 @@ import type { LogDurability } from '../../log/api/log-evidence.ts';
 import type { OffsetSpan } from '../../log/segments/corrupt-ranges.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type Corruption, missingEndDetail } from '../../protocol/scrub-report.ts';
+import { truncationOffsetFor } from '../common/replicated-batches.ts';
 import type { ComparedLog } from '../comparing/lookup-queue.ts';
 import type { PeerEnd, PeerLogs, PeerRecords } from '../comparing/peer-logs.ts';
 import { FollowedPartition } from '../following/follower.ts';
@@ -65,7 +66,7 @@ export class LogComparison implements ComparedLog {
   private readonly lastAliveMs = new Map<NodeId, number>();
   /** When a peer first reported its end, or last extended this log beyond `copiedOffset`. */
   private readonly progressedMs = new Map<NodeId, number>();
-  /** The peers whose logs are from another history. They set their records aside when they follow. */
+  /** The peers whose logs do not continue this one. They give up their other records when they follow. */
   private readonly forked = new Set<NodeId>();
   private copiedOffset = 0;
   private missing: MissingEnd | null = null;
@@ -205,6 +206,7 @@ export class LogComparison implements ComparedLog {
     } else if (read.errorCode !== 0) return false;
     else if (diverging === null)
       await new Promise((done) => follower.append({ ...read, recordsStart: 0, recordsEnd: bytes.length }, done, node));
+    else if (this.hasOnlyUncommitted(read)) this.forked.add(node);
     else if (!this.hasLaterEpoch(node))
       await new Promise((done) => follower.truncateTo(diverging.epoch, diverging.endOffset, done));
     const { logEndOffset } = partition.log;
@@ -214,6 +216,16 @@ export class LogComparison implements ComparedLog {
       this.noteProgress(node);
     }
     return logEndOffset !== offset;
+  }
+
+  /**
+   * A leader also commits records of earlier epochs, so a later epoch does not prove that a diverging log is the better one.
+   * This replica was in sync, and has therefore written every committed record and truncated whatever contradicts one. Only
+   * a restored copy has not, which the peer's high watermark then shows.
+   */
+  private hasOnlyUncommitted({ diverging, highWatermark }: PeerRecords): boolean {
+    const sharedOffset = truncationOffsetFor(this.partition.log, diverging!.epoch, diverging!.endOffset);
+    return this.options.quorum?.countsSelf === true && highWatermark <= sharedOffset;
   }
 
   /** The peers that have not responded, or whose records could not be copied. */

@@ -49,6 +49,7 @@ export class PartitionChangeCache {
 function sameTarget(a: PartitionTarget, b: PartitionTarget): boolean {
   return (
     a.election === b.election &&
+    a.isFromLeader === b.isFromLeader &&
     a.leaderRecoveryState === b.leaderRecoveryState &&
     a.uncleanBroker === b.uncleanBroker &&
     a.directory?.broker === b.directory?.broker &&

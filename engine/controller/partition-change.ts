@@ -24,6 +24,8 @@ export interface PartitionTarget {
   /** A broker whose log may lack acknowledged records, so that it is no longer an eligible leader. */
   readonly uncleanBroker?: NodeId | undefined;
   readonly election?: Election;
+  /** The leader asks for this ISR. */
+  readonly isFromLeader?: boolean;
   /** The last ISR of a leaderless partition, if all of its members crashed together. */
   readonly crashedIsr?: readonly NodeId[];
 }
@@ -47,6 +49,8 @@ export interface PartitionRules {
   isUnwritable?(id: NodeId): boolean;
   /** The directory that a broker uses for a new replica. */
   defaultDirectory(id: NodeId): DirectoryId;
+  /** Any of these replicas, as the leader, tells when those that remain after a reassignment have flushed. */
+  confirmsRemovals?(replicas: readonly NodeId[]): boolean;
   readonly elrEnabled: boolean;
   /** The ISR size below which nothing is committed while the partition has these replicas. */
   minIsr(lists: ReplicaSets): number;
@@ -75,7 +79,7 @@ export function changePartition(
   target: PartitionTarget,
   rules: PartitionRules,
 ): PartitionChange | null {
-  const lists = targetLists(partition, target);
+  const lists = targetLists(partition, target, rules);
   lists.elr = eligibleLeaders(partition, lists, target, rules);
   const change: Mutable<PartitionChange> = {};
   const elected = elect(partition, lists, target, rules);
@@ -108,7 +112,7 @@ export function directoryOf(partition: PartitionState, id: NodeId): DirectoryId 
   return partition.directories[partition.replicas.indexOf(id)] ?? directoryId.migrating;
 }
 
-function targetLists(partition: PartitionState, target: PartitionTarget): ReplicaLists {
+function targetLists(partition: PartitionState, target: PartitionTarget, rules: PartitionRules): ReplicaLists {
   const lists = {
     replicas: target.replicas ?? partition.replicas,
     isr: target.isr ?? partition.isr,
@@ -116,7 +120,10 @@ function targetLists(partition: PartitionState, target: PartitionTarget): Replic
     removingReplicas: target.removingReplicas ?? partition.removingReplicas,
     addingReplicas: target.addingReplicas ?? partition.addingReplicas,
   };
-  const completed = completedReassignment(lists);
+  // The replicas that are removed may be the only ones that have flushed the last committed records.
+  const awaitsLeader =
+    lists.removingReplicas.length > 0 && !target.isFromLeader && rules.confirmsRemovals?.(lists.replicas);
+  const completed = awaitsLeader ? null : completedReassignment(lists);
   return completed === null ? lists : { ...lists, ...completed, removingReplicas: [], addingReplicas: [] };
 }
 

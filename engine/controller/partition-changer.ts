@@ -11,7 +11,7 @@ import {
   partitionRecordVersion,
   shrinkRaisesLeaderEpoch,
 } from '../metadata/record-versions.ts';
-import { metadataVersionFeature } from '../protocol/features.ts';
+import { flushQuorumFeature, metadataVersionFeature } from '../protocol/features.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import type { DecisionContext } from './decision.ts';
 import { ignoresDelays, topicConfigsOf } from './delayed-topics.ts';
@@ -145,6 +145,7 @@ export class PartitionChanger {
           ignoresDelays(this.context, topicConfigsOf(this.context, image.topicById(topicId)?.name ?? ''), id)),
       isUnwritable: (id) => isUnwritable(replicaCondition(this.context, topicId, partition, id)),
       defaultDirectory: (id) => defaultDirectory(image.broker(id)),
+      confirmsRemovals: (replicas) => replicas.every((id) => this.#supports(id, flushQuorumFeature)),
       elrEnabled: this.hasEligibleLeaders,
       minIsr: (lists) => this.guaranteedMinIsr(topicId, lists),
       hasDirectories: hasDirectoryAssignment(this.#metadataVersion),
@@ -167,8 +168,11 @@ export class PartitionChanger {
     return configured ?? (partition.replicas.every(this.#appliesDefaultMinIsr) ? minIsrOf(null, partition) : 1);
   }
 
-  readonly #appliesDefaultMinIsr = (id: NodeId): boolean =>
-    this.context.image.broker(id)?.features.some(({ name }) => name === defaultMinIsrFeature.name) === true;
+  readonly #appliesDefaultMinIsr = (id: NodeId): boolean => this.#supports(id, defaultMinIsrFeature);
+
+  #supports(id: NodeId, feature: { readonly name: string }): boolean {
+    return this.context.image.broker(id)?.features.some(({ name }) => name === feature.name) === true;
+  }
 
   /** The topic's min.insync.replicas, capped at the replica count of its first partition. */
   #configuredMinIsr(topicId: TopicId): ConfiguredMinIsr {

@@ -58,7 +58,8 @@ function alterOne(
   const after =
     logEpoch > partition.leaderEpoch
       ? changer.raiseLeaderEpoch(topicId, partitionIndex, partition, logEpoch + 1)
-      : (changer.change(topicId, partitionIndex, { isr, leaderRecoveryState, election }) ?? partition);
+      : (changer.change(topicId, partitionIndex, { isr, leaderRecoveryState, election, isFromLeader: true }) ??
+        partition);
   // The change may complete a reassignment that moves leadership away from the requesting broker.
   if (after.leader !== brokerId) return refuse(errorCode.NEW_LEADER_ELECTED);
   return {

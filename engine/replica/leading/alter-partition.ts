@@ -1,6 +1,6 @@
-import type { PartitionRow } from '../../base/brands.ts';
+import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { errorCode } from '../../protocol/errors.ts';
-import type { ReplicaHost } from '../common/host.ts';
+import type { ReplicaHost, ReplicationHost } from '../common/host.ts';
 import type { AlterPartitionResult, IsrChange } from '../common/isr-change.ts';
 import type { Leadership } from './leadership.ts';
 
@@ -49,11 +49,7 @@ function onResponse(
   const before = leadership.isr;
   if (result.errorCode === 0) {
     if (!leadership.altered(asked, result)) return;
-    replication.countIsrChange(result.isr.length < before.length ? 'shrinks' : 'expands');
-    const lines = (result.isr.length > before.length && replication.expansionLines) || replication.lines;
-    // Partitions whose ISRs differ only in their order share a line.
-    const [from, to] = [before, result.isr].map((isr) => isr.toSorted((a, b) => a - b));
-    lines.info(name, { from, to }, 'the ISR has changed');
+    if (result.isr.length !== before.length) reportChange(name, replication, before, result.isr);
     changed();
     return;
   }
@@ -68,4 +64,17 @@ function onResponse(
     replication.expansions.set(identity.row, { partitionEpoch: asked.partitionEpoch, follower: null });
   leadership.withdraw(asked);
   changed();
+}
+
+function reportChange(
+  name: string,
+  replication: ReplicationHost,
+  before: readonly NodeId[],
+  after: readonly NodeId[],
+): void {
+  const hasGrown = after.length > before.length;
+  replication.countIsrChange(hasGrown ? 'expands' : 'shrinks');
+  // Partitions whose ISRs differ only in their order share a line.
+  const [from, to] = [before, after].map((isr) => isr.toSorted((a, b) => a - b));
+  ((hasGrown && replication.expansionLines) || replication.lines).info(name, { from, to }, 'the ISR has changed');
 }

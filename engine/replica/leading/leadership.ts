@@ -88,6 +88,8 @@ export class Leadership {
   minorityOffset = 0;
   /** Below this offset, records may have been committed before the reassignment, and so without a quorum of its target. */
   reassignedOffset = 0;
+  /** The partition epoch in which `confirmRemoval` has proposed. */
+  private confirmedEpoch = -1;
   private proposed: ProposedIsr | null = null;
   private readonly brokers: BrokerStates;
   private readonly lagTimeMaxMs: () => number;
@@ -363,17 +365,33 @@ export class Leadership {
     follower.joinOffset = keepsUp ? Math.min(follower.joinOffset, log.highWatermark) : Number.POSITIVE_INFINITY;
     if (this.proposed !== null || endOffset < log.highWatermark || !this.isEligible(follower)) return null;
     // After a system crash, this replica may be the only one that a new leader asks for the commits of a small ISR.
-    if (!hasFlushedToJoin(follower) || flushedOffset < this.minorityOffset || !this.mayComplete(id, log)) return null;
+    if (!hasFlushedToJoin(follower) || flushedOffset < this.minorityOffset) return null;
+    if (this.removalWith([...this.isr, id], log) === 'early') return null;
     return this.proposeExpansion({ brokerId: id, brokerEpoch: this.knownEpoch(id) ?? -1 });
   }
 
-  /** The controller removes the old replicas when the last new one joins, so the others must have flushed by then. */
-  private mayComplete(joining: NodeId, log: LeaderOffsets): boolean {
+  /**
+   * The controller completes a reassignment with any request in which all new replicas are in sync. It then removes the old
+   * ones, so a quorum of the target must have flushed by then.
+   */
+  private removalWith(isr: readonly NodeId[], log: LeaderOffsets): 'none' | 'early' | 'safe' {
     const [target, original] = this.quorumSets;
-    const isInSync = (id: NodeId) => id === joining || this.isr.includes(id);
-    if (original === undefined || !target.every((id) => original.includes(id) || isInSync(id))) return true;
-    const offsets = this.flushedOffsets(target, log, ({ id }) => isInSync(id));
-    return quorumOffset(target, offsets) >= Math.min(this.reassignedOffset, log.highWatermark);
+    if (original === undefined || !target.every((id) => original.includes(id) || isr.includes(id))) return 'none';
+    const flushed = quorumOffset(
+      target,
+      this.flushedOffsets(target, log, ({ id }) => isr.includes(id)),
+    );
+    return Math.max(flushed, 0) >= Math.min(this.reassignedOffset, log.highWatermark) ? 'safe' : 'early';
+  }
+
+  /** Repeats the ISR, once, if a reassignment waits for no replica but only for this leader's word. */
+  confirmRemoval(log: LeaderOffsets): 'none' | 'early' | 'proposed' {
+    if (this.proposed !== null || this.confirmedEpoch === this.partitionEpoch) return 'none';
+    const removal = this.removalWith(this.isr, log);
+    if (removal !== 'safe') return removal;
+    this.confirmedEpoch = this.partitionEpoch;
+    this.propose({ kind: 'shrink', isr: this.isr });
+    return 'proposed';
   }
 
   private proposeExpansion(follower: IsrMember): ProposedChange {
@@ -431,6 +449,7 @@ export class Leadership {
       follower.nextExpansionMs = follower.lastFetchMs + backoffMs;
     }
     this.proposed = null;
+    this.confirmedEpoch = -1;
   }
 
   private setIsr(isr: readonly NodeId[]): void {

@@ -29,7 +29,7 @@ interface ReplicatedPartition extends LeadingReplica {
   readonly waiters: FetchWaiters;
   readonly followerWaiters: FetchWaiters;
   readonly published: Pick<PublishedLog, 'unlist'>;
-  readonly sleepState: Pick<SleepState, 'isAsleep' | 'caughtUpIn'>;
+  readonly sleepState: Pick<SleepState, 'isAsleep' | 'caughtUpIn' | 'wake'>;
   logChanged(reason: LogChange): void;
   goOffline(code: number): void;
 }
@@ -323,6 +323,7 @@ export class PartitionReplication {
       log.setHighWatermark(
         flushesEveryAppend(partition.logConfig) ? Math.min(committed, log.committableOffset) : committed,
       );
+      if (followers.quorumSets.length > 1) this.confirmRemoval(followers);
       const isEnough = followers.maximalIsr.length >= followers.effectiveMinIsr(minInsyncReplicas);
       if (!isEnough) code = errorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
     }
@@ -338,6 +339,13 @@ export class PartitionReplication {
     if (!this.isCommitAwaited) return;
     this.isCommitAwaited = false;
     partition.followerWaiters.fireWatches();
+  }
+
+  /** A sleeping leader does not know what its followers have flushed. */
+  private confirmRemoval(followers: Leadership): void {
+    const removal = followers.confirmRemoval(this.partition.log);
+    if (removal === 'proposed') this.submitAlterPartition();
+    else if (removal === 'early') this.partition.sleepState.wake();
   }
 
   /** The lowest log start offset of the live replicas and of any future log. */

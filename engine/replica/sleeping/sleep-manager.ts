@@ -100,6 +100,11 @@ export class SleepManager implements SleepStateHost {
 
   imageChanged(row: PartitionRow): void {
     this.joins.imageChanged(row);
+    // Only an open leader confirms that a reassignment may remove replicas.
+    const { partitions } = this.parts.metadata;
+    const isClosedLeader = partitions.leader(row) === this.host.replication.nodeId && !this.replicas.isLive(row);
+    if (!isClosedLeader || partitions.removingReplicas(row).length === 0) return;
+    if (partitions.addingReplicas(row).every((id) => partitions.isInSync(row, id))) this.followers.openLater(row);
   }
 
   /** This node leads the partition. If it was awake as a follower, it stays awake and wakes the other replicas. */

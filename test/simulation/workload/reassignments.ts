@@ -49,6 +49,9 @@ export class PartitionMoves {
   #others(replicas: readonly number[]): number[] {
     const ids = this.#cluster.brokers.map(({ id }) => id);
     const from = this.#random.below(ids.length);
-    return replicas.map((_, index) => ids[(from + index) % ids.length]!);
+    // The way back from four replicas only removes one, which may be among the few that have flushed.
+    const isResized = this.#cluster.setup.isDurable === true && ids.length > 3 && this.#random.oneIn(2);
+    if (isResized && replicas.length > 3) return replicas.toSpliced(from % replicas.length, 1);
+    return Array.from({ length: isResized ? 4 : replicas.length }, (_, index) => ids[(from + index) % ids.length]!);
   }
 }

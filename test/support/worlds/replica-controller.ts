@@ -86,6 +86,11 @@ export class ReplicaController {
     this.change(topic, partition, { replicas, isr, leader });
   }
 
+  /** Begins a reassignment of the first partition that only removes this replica. */
+  beginRemoval(id: number): void {
+    this.change(this.topics[0]!, 0, { removingReplicas: [id] });
+  }
+
   /** Moves leadership to another in-sync replica. */
   moveLeader(topic: ModelTopic, partition: number): void {
     const state = topic.partitions[partition]!;

@@ -9,13 +9,14 @@ import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cl
 const timeoutMs = 200;
 
 /** Node 1 leads, and all nodes have flushed one record. */
-async function durableCluster(configs: Record<string, string> = {}) {
+async function durableCluster(configs: Record<string, string> = {}, idleMs = 60_000) {
   const cluster = await ReplicaCluster.start({
     partitions: 1,
     shards: 1,
     topicConfigs: new Map(Object.entries({ 'millrace.write.caching': 'false', ...configs })),
     properties: new Map([
       ['millrace.unclean.recovery.timeout.ms', String(timeoutMs)],
+      ['millrace.partition.idle.ms', String(idleMs)],
       ['replica.fetch.wait.max.ms', '50'],
       ['replica.fetch.backoff.ms', '50'],
     ]),
@@ -71,22 +72,45 @@ test('a follower flushes before it fetches from a leader that has not announced 
   assert.equal(await produce(), errorCode.REQUEST_TIMED_OUT);
 });
 
+for (const state of ['open', 'closed']) {
+  test(`a leader that is ${state} confirms the removal of a replica when the others have flushed`, async () => {
+    const { cluster, produce } = await durableCluster({}, state === 'closed' ? 100 : 60_000);
+    const release = cluster.holdFlushes(3);
+    if (state === 'open') assert.equal(await produce(), 0);
+    else await cluster.until(() => cluster.nodes.get(1)!.shards[0].replicas.table.liveCount === 0, 'the log is closed');
+    const requests: (() => void)[] = [];
+    cluster.heldRequests = requests;
+    cluster.controller.beginRemoval(2);
+    cluster.publish();
+    if (state === 'open') await cluster.run(300);
+    assert.equal(requests.length, 0);
+    release();
+    await cluster.until(() => requests.length > 0, 'the leader asks the controller');
+  });
+}
+
+/** The last of the nodes stays in the ISR. Returns a function that starts one again. */
+function cutPower(cluster: ReplicaCluster, ids: readonly number[]) {
+  for (const id of ids) {
+    cluster.kill(id, { survives: () => false });
+    cluster.controller.fence(id);
+  }
+  cluster.lastCrash = 'system';
+  return async (id: number, loss: BrokerLoss = 'unflushed', elect = () => {}) => {
+    cluster.controller.register(id);
+    await cluster.startNode(id, undefined, { metadataOffset: 0, isOutdated: true, loss });
+    cluster.controller.unfence(id);
+    elect();
+    cluster.publish();
+  };
+}
+
 /** Node 1 has not flushed the second record when all nodes lose power, and is elected afterwards. */
 async function afterPowerFailure(configs: Record<string, string> = {}) {
   const { cluster, replica, produce } = await durableCluster(configs);
   cluster.holdFlushes(1);
   assert.equal(await produce(), 0);
-  for (const id of [3, 2, 1]) {
-    cluster.kill(id, { survives: () => false });
-    cluster.controller.fence(id);
-  }
-  cluster.lastCrash = 'system';
-  const boot = async (id: number, loss: BrokerLoss = 'unflushed') => {
-    cluster.controller.register(id);
-    await cluster.startNode(id, undefined, { metadataOffset: 0, isOutdated: true, loss });
-    cluster.controller.unfence(id);
-    cluster.publish();
-  };
+  const boot = cutPower(cluster, [3, 2, 1]);
   /** The end of its log, or null if it does not lead long after the timeout. */
   const ledEnd = async () => {
     await cluster.run(15 * timeoutMs, 10);
@@ -114,6 +138,35 @@ for (const emptied of [1, 2]) {
     assert.equal(await ledEnd(), 2);
   });
 }
+
+test('a record that was committed in a later epoch than its own beats an uncommitted one of an epoch between', async () => {
+  const { cluster, replica, produce } = await durableCluster();
+  const { controller } = cluster;
+  const leadAlone = async (id: number, former: number) => {
+    cluster.kill(former);
+    controller.fence(former);
+    controller.elect(id);
+    await cluster.startNode(id);
+    await cluster.run(20);
+  };
+  cluster.kill(3);
+  assert.equal(await produce(1), 0);
+  await cluster.until(() => replica(2).log.flushedOffset === 2, 'node 2 has the record');
+  cluster.kill(2);
+  await leadAlone(3, 1);
+  assert.equal((await cluster.produceAndWait(3, 0, testBatch(), { acks: 1 }))?.baseOffset, 1);
+  await leadAlone(2, 3);
+  await cluster.restart(1);
+  await cluster.until(() => replica(2).log.highWatermark === 2 && cluster.state(0).isr.length === 2, 'it is committed');
+  const boot = cutPower(cluster, [1, 2]);
+  for (const id of [3, 1]) await boot(id);
+  await boot(2, 'unflushed', () => controller.electRecovering(2));
+  await cluster.until(() => cluster.state(0).isr.length === 3, 'all replicas are in sync');
+  assert.deepEqual(
+    [1, 2, 3].map((id) => replica(id).log.epochs.forOffset(1)),
+    [0, 0, 0],
+  );
+});
 
 test('an operator ends the wait for a quorum', async () => {
   const { boot, ledEnd, recovery } = await afterPowerFailure();

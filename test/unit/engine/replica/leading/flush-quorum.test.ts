@@ -106,6 +106,20 @@ test('the last new replica joins only when a majority of the remaining ones has 
   assert.equal(admits(6, 10), true);
 });
 
+test('a leader confirms a removal once, when a majority of the remaining replicas has flushed', () => {
+  const { leadership, fetch } = leaderOf(three);
+  const confirm = () => leadership.confirmRemoval(offsetsOf(10, 10));
+  assert.equal(confirm(), 'none');
+  leadership.assign({ ...three, removingReplicas: [2], leaderEpoch: 0, partitionEpoch: 1 }, 10, 0);
+  fetch(2, 10, 10);
+  fetch(3, 10, 9);
+  assert.equal(confirm(), 'early');
+  fetch(3, 10, 10);
+  assert.equal(confirm(), 'proposed');
+  leadership.altered(leadership.proposal()!, { errorCode: 0, isr: three.isr, leaderEpoch: 0, partitionEpoch: 1 });
+  assert.equal(confirm(), 'none');
+});
+
 test('in random histories, every quorum that an ISR member may compare has flushed all that is committed', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const random = new SeededRandom(seed);

@@ -146,9 +146,7 @@ async function misreadCells(t: TestContext, cluster: TestCluster): Promise<strin
   for (const [at, cell] of cells.entries()) {
     const read = await records.consume(clients[Math.max(1, states[at]!.leaderId) - 1]!.wire, cell);
     const committed = records.committedRecords(cell.topic);
-    // Only a scrub finds that a transaction index lacks entries, and until then their aborted records are visible.
-    const checked = cell.file.ending === '.txnindex' ? read.filter((record) => committed.includes(record)) : read;
-    if (!isDeepStrictEqual(checked, committed.slice(0, checked.length))) misread.push(`${titleOf(cell)}: ${read}`);
+    if (!isDeepStrictEqual(read, committed.slice(0, read.length))) misread.push(`${titleOf(cell)}: ${read}`);
   }
   return misread;
 }

@@ -58,6 +58,8 @@ export class ManifestFile {
   readonly #log: DescribedLog;
   readonly #writes = new TaskQueue();
   #isQueued = false;
+  /** The offset with which the last flush has stored the manifest, so that the close need not; -1 if a doubt has changed since. */
+  #closedOffset = -1;
   /** What the file says about the segments, until they have been compared with it. */
   #unchecked: SegmentLayout | null | undefined;
 
@@ -138,11 +140,13 @@ export class ManifestFile {
    * The checkpointed high watermark records the end of a closed log. It does not show uncommitted records or the length of
    * the transaction index, so the manifest lists the active segment of a log with either. The caller syncs the names.
    */
-  storeForClose(flushedOffset: number, done: Finished): void {
+  storeForClose(flushedOffset: number, done: Finished) {
     const { segments, offsets } = this.#log;
+    if (flushedOffset === this.#closedOffset && this.storedSum >= 0) return this.whenIdle(() => done(null));
+    this.#closedOffset = flushedOffset;
     const needsEnd = offsets.logEndOffset > offsets.highWatermark || segments.at(-1)!.indexState.mayHaveAborts;
     if (needsEnd && flushedOffset === offsets.logEndOffset) this.recordedOffset = flushedOffset;
-    this.#writes.runUntilDone((finish) => this.#write('closing', finish), done);
+    return this.#writes.runUntilDone((finish) => this.#write('closing', finish), done);
   }
 
   /**
@@ -196,11 +200,13 @@ export class ManifestFile {
   confirmEnd(): boolean {
     const isStored = this.expectedEnd?.loss === 'evident';
     this.expectedEnd = null;
+    this.#closedOffset = -1;
     return isStored;
   }
 
   adoptUncleanEpochs(epochs: UncleanEpochs): void {
     this.uncleanEpochs = epochs;
+    this.#closedOffset = -1;
   }
 
   /** A future log takes over the doubts of the log that it replaces. No checkpoint has had its own offsets as committed. */

@@ -375,7 +375,8 @@ export class LogLoader {
     // Without its topic's ID, the directory could pass for that of a later topic with the same name.
     else if (isShort || manifest.storedSum < 0) manifest.store(done);
     else {
-      manifest.storeLater();
+      // The manifest of a log that is as its close has left it is up to date.
+      if (!state.end.isAsClosed || !this.#required.isEndExact || this.#check.suspects.length > 0) manifest.storeLater();
       done(null);
     }
   }

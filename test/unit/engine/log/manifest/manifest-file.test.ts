@@ -3,8 +3,10 @@ import { test } from 'node:test';
 import { completed, promised } from '#engine/base/promised.ts';
 import { allUncleanEpochs, noUncleanEpochs } from '#engine/log/manifest/manifest.ts';
 import type { PartitionLog } from '#engine/log/partition-log.ts';
+import type { LogState } from '#engine/log/state/log-state.ts';
 import { manifestIn, withManifest } from '../../../../support/samples/manifests.ts';
 import { appendTo, logFixture, openTestLog, readFrom, testMarker } from '../../../../support/worlds/log-fixture.ts';
+import { privateField } from '../../../../support/worlds/private-field.ts';
 import { SimulatedDisk, type SimulatedDiskOptions } from '../../../../support/worlds/simulated-disk.ts';
 import { batchBytes, type Files, openStored, pathOf, smallSegments, storedLog, without } from '../stored-log.ts';
 
@@ -63,6 +65,20 @@ test('a log with one committed segment writes its manifest only once, and a log 
   for (const recoveryPoint of [0, 9])
     await close((await openStored(await storedLog(), { recoveryPoint }, { fault })).log);
   assert.equal(writeCount, 1);
+});
+
+test('a log that is opened and closed formats its manifest once, and again only for a doubt that has changed', async (t) => {
+  const { mock } = t.mock.method(JSON, 'stringify');
+  for (const unclean of [-1, 3]) {
+    const files = await storedLog();
+    mock.resetCalls();
+    const { log, disk } = await openStored(files);
+    await completed((done) => log.flushForClose(done));
+    if (unclean >= 0) privateField<LogState>(log, 'state').manifest.adoptUncleanEpochs({ unclean, unverified: -1 });
+    await completed((done) => log.close(done));
+    const formatCount = mock.calls.filter(({ arguments: [value] }) => value?.layout !== undefined).length;
+    assert.deepEqual([formatCount, manifestIn(disk.contents())!.uncleanEpochs.unclean], [unclean < 0 ? 1 : 2, unclean]);
+  }
 });
 
 test('a segment that has vanished with all its files is missed at every start, also in a compacted log', async () => {

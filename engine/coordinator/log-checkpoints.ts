@@ -10,6 +10,7 @@ import {
   OffsetCheckpoint,
   readOffsetCheckpoint,
 } from '../log/files/checkpoints.ts';
+import { hasFile } from '../log/files/disk-promises.ts';
 import { partitionDirectoryName } from '../log/files/file-names.ts';
 import type { SegmentMessage, SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
@@ -208,7 +209,7 @@ export class LogCheckpoints {
   ): Promise<{ offsets: Map<string, number>; origin: CheckpointOrigin }> {
     const offsets = new Map<string, number>();
     const file = checkpointFileNames[name];
-    if ((await promised<number>((done) => directory.disk.size(file, done))) < 0) return { offsets, origin: 'empty' };
+    if (!(await hasFile(directory.disk, file))) return { offsets, origin: 'empty' };
     const bytes = await nullIfBadSector(
       promised<Uint8Array>((done) => directory.disk.readFile(file, checkpointMaxBytes, done)),
     );

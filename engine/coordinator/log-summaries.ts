@@ -1,12 +1,12 @@
 /** Takes over the summaries that the last process has left in a log directory (docs/internals/summaries.md). */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { DirectoryId, NodeId, PartitionRow } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
-import { DiskError } from '../base/disk.ts';
 import { joinedBytes } from '../base/joined-bytes.ts';
 import type { Logger } from '../base/logger.ts';
-import { completed, promised } from '../base/promised.ts';
-import { isUnusableFile } from '../log/common/log-error.ts';
+import { completed } from '../base/promised.ts';
+import { readIfUsable } from '../log/files/disk-promises.ts';
 import {
   decodeSummaryEntry,
   decodeSummaryHeader,
@@ -88,12 +88,7 @@ export async function flushSummaries({ disk, logsWord }: NodeDirectory): Promise
 async function readIfValid({ disk, path, logsWord }: NodeDirectory, directoryId: DirectoryId, reading: SummaryReading) {
   const { intactEpoch, checksum, logger } = reading;
   const none = new Uint8Array(0);
-  const bytes = await promised<Uint8Array>((done) => disk.readFile(summaryFileName, maxFileBytes, done)).catch(
-    (error: unknown) => {
-      if (error instanceof DiskError && isUnusableFile(error)) return none;
-      throw error;
-    },
-  );
+  const bytes = (await readIfUsable(disk, summaryFileName, maxFileBytes)) ?? none;
   const header = decodeSummaryHeader(bytes.subarray(0, slotBytes), checksum);
   if (header?.directoryId === directoryId && header.brokerEpoch === intactEpoch && intactEpoch >= 0) return bytes;
   if (Atomics.load(new Int32Array(logsWord), directoryWord.logs) > 0) {

@@ -4,13 +4,13 @@
  * boot ID and the identity of the mount. A broker that finds a marker from the current boot and mount registers as after
  * a clean shutdown (KIP-966): it may lead immediately, and none of its partitions changes. Its logs are still recovered.
  */
+
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { DiskError } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
 import { promised } from '../base/promised.ts';
 import { mountIdentityOf } from '../io/disk/mount-identity.ts';
-import { isUnusableFile } from '../log/common/log-error.ts';
+import { readIfUsable } from '../log/files/disk-promises.ts';
 import { metaPropertiesFileName } from '../quorum/meta-properties.ts';
 import { failDirectory, type NodeDirectory } from './log-directories.ts';
 
@@ -19,18 +19,15 @@ const markerMaxBytes = 1024;
 /** Linux generates a new ID at each boot. Other systems have none, so a kill counts as an unclean shutdown there. */
 const bootIdPath = '/proc/sys/kernel/random/boot_id';
 
-interface Marker {
-  readonly version: 0;
-  readonly brokerEpoch: number;
-  readonly place: string;
+function markerText(brokerEpoch: number, place: string): string {
+  return `${JSON.stringify({ version: 0, brokerEpoch, place })}\n`;
 }
 
 /** To be called before anything is acknowledged under the epoch. */
 export async function markRunning({ disk, path }: NodeDirectory, brokerEpoch: number): Promise<void> {
   const place = fingerprintOf(path);
   if (place === undefined || !disk.isOnline()) return;
-  const marker: Marker = { version: 0, brokerEpoch, place };
-  const bytes = new TextEncoder().encode(`${JSON.stringify(marker)}\n`);
+  const bytes = new TextEncoder().encode(markerText(brokerEpoch, place));
   await promised<void>((done) => disk.replaceFile(runningMarkerName, bytes, done)).catch((error: unknown) =>
     failDirectory(disk, error),
   );
@@ -40,14 +37,10 @@ export async function markRunning({ disk, path }: NodeDirectory, brokerEpoch: nu
 export async function epochOfKilledProcess({ disk, path }: NodeDirectory): Promise<number> {
   const place = fingerprintOf(path);
   if (place === undefined) return -1;
-  try {
-    const bytes = await promised<Uint8Array>((done) => disk.readFile(runningMarkerName, markerMaxBytes, done));
-    const marker = markerOf(new TextDecoder().decode(bytes));
-    return marker?.place === place ? marker.brokerEpoch : -1;
-  } catch (error) {
-    if (error instanceof DiskError && isUnusableFile(error)) return -1;
-    throw error;
-  }
+  const bytes = await readIfUsable(disk, runningMarkerName, markerMaxBytes);
+  const text = bytes === null ? '' : new TextDecoder().decode(bytes);
+  const brokerEpoch = Number(/"brokerEpoch":(\d+)/.exec(text)?.[1] ?? -1);
+  return text === markerText(brokerEpoch, place) ? brokerEpoch : -1;
 }
 
 /**
@@ -61,17 +54,6 @@ export function removeRunningMarker({ path }: NodeDirectory, logger: Logger): vo
     // The path is not a directory.
     if ((error as NodeJS.ErrnoException).code === 'ENOTDIR') return;
     logger.warn({ err: error, directory: path }, `${runningMarkerName} could not be removed; remove it by hand`);
-  }
-}
-
-function markerOf(text: string): Marker | undefined {
-  try {
-    const { version, brokerEpoch, place } = (JSON.parse(text) ?? {}) as Partial<Marker>;
-    const isMarker = version === 0 && Number.isSafeInteger(brokerEpoch) && typeof place === 'string';
-    return isMarker ? { version, brokerEpoch: brokerEpoch!, place } : undefined;
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
   }
 }
 

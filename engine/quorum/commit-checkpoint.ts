@@ -2,13 +2,13 @@
  * `commit-checkpoint`: the offset after the last committed record that a running cluster would not write again by
  * itself, such as a topic or an ACL. A leader that lacks that record was rolled back.
  */
+
 import type { Offset } from '../base/brands.ts';
 import type { Clock, Timer } from '../base/clock.ts';
-import { type Disk, DiskError } from '../base/disk.ts';
+import type { Disk } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
-import { promised } from '../base/promised.ts';
 import { textHash } from '../base/text-hash.ts';
-import { isUnusableFile } from '../log/common/log-error.ts';
+import { readIfUsable } from '../log/files/disk-promises.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import { recordKey } from '../protocol/record-keys.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
@@ -57,13 +57,8 @@ export function decodeCommitCheckpoint(bytes: Uint8Array): KnownCommit {
 
 /** Throws DiskError. */
 export async function readCommitCheckpoint(disk: Disk, directory: string): Promise<KnownCommit> {
-  const path = `${directory}/${commitCheckpointFileName}`;
-  try {
-    return decodeCommitCheckpoint(await promised<Uint8Array>((done) => disk.readFile(path, maxFileBytes, done)));
-  } catch (error) {
-    if (error instanceof DiskError && isUnusableFile(error)) return noCommit;
-    throw error;
-  }
+  const bytes = await readIfUsable(disk, `${directory}/${commitCheckpointFileName}`, maxFileBytes);
+  return bytes === null ? noCommit : decodeCommitCheckpoint(bytes);
 }
 
 export interface CommitCheckpointOptions {

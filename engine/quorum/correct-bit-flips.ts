@@ -2,18 +2,20 @@
  * Corrects flipped bits in the metadata directory before it is opened (docs/decisions/0056). Otherwise recovery would
  * mistake such a batch for a torn write and truncate committed records, or trust a wrong leader epoch.
  */
+
 import { eachFlip } from '../base/bit-flips.ts';
 import type { Checksum } from '../base/codec.ts';
-import { type DirectoryEntry, type Disk, DiskError, type DiskFile } from '../base/disk.ts';
+import { type Disk, DiskError, type DiskFile } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import { completed, promised } from '../base/promised.ts';
 import { type EpochStart, parseEpochs } from '../log/epochs/epoch-checkpoint.ts';
+import { entriesOf, nullIfMissing, sizeOf, withFile } from '../log/files/disk-promises.ts';
 import { leaderEpochFileName } from '../log/files/file-names.ts';
 import { suspectBits } from '../log/scrub/suspect-bits.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from '../log/segments/batch-scanner.ts';
-import { nullIfMissing, readFromDisk } from '../log/segments/segment-window.ts';
+import { readFromDisk } from '../log/segments/segment-window.ts';
 import { batchLayout } from '../protocol/batch-layout.ts';
 import * as view from '../protocol/records/batch-view.ts';
 import { writeInt32 } from '../protocol/records/big-endian.ts';
@@ -37,9 +39,7 @@ interface Context {
 /** Other damage is left to the code that opens each file. Throws MetadataCorruptError, QuorumStateError or DiskError. */
 export async function correctBitFlips(context: Context): Promise<void> {
   const { disk } = context;
-  const entries = await nullIfMissing(
-    promised<readonly DirectoryEntry[]>((done) => disk.list(metadataLogDirectory, done)),
-  );
+  const entries = await nullIfMissing(entriesOf(disk, metadataLogDirectory));
   const paths = (entries ?? []).map(({ name }) => `${metadataLogDirectory}/${name}`).sort();
   await correctQuorumState(context);
   const election = await readQuorumState(disk, metadataLogDirectory);
@@ -92,7 +92,7 @@ async function readEpochs(disk: Disk): Promise<EpochStart[]> {
 /** `epochs` is null for a snapshot. Returns whether the file is intact now. */
 async function correctBatches(context: Context, file: DiskFile, baseOffset: number, epochs: EpochCheck | null) {
   const { disk, checksum } = context;
-  const sizeBytes = await promised<number>((done) => disk.size(file.path, done));
+  const sizeBytes = await sizeOf(disk, file.path);
   let nextOffset = baseOffset;
   const visit: BatchVisitor = (bytes, at, _length, positionBytes, isWhole) => {
     if (view.batchBaseOffset(bytes, at) !== nextOffset) return false;
@@ -157,16 +157,7 @@ async function overwrite({ disk, logger }: Context, file: DiskFile, positionByte
 
 /** Empty if the file is missing or exceeds `maxBytes`. */
 async function readSmallFile(disk: Disk, path: string, maxBytes: number): Promise<Uint8Array> {
-  const sizeBytes = await promised<number>((done) => disk.size(path, done));
+  const sizeBytes = await sizeOf(disk, path);
   if (sizeBytes < 0 || sizeBytes > maxBytes) return new Uint8Array(0);
   return promised<Uint8Array>((done) => disk.readFile(path, maxBytes, done));
-}
-
-async function withFile<T>(disk: Disk, path: string, use: (file: DiskFile) => Promise<T>): Promise<T> {
-  const file = disk.file(path);
-  try {
-    return await use(file);
-  } finally {
-    await completed((done) => disk.close(file, done));
-  }
 }

@@ -2,12 +2,13 @@
  * `metadata-flush-checkpoint`: an end up to which the metadata log was durable. It tells lost records from a torn
  * write. It lies beside the log's directory, so that it also reveals the loss of all of it.
  */
+
 import type { Clock } from '../base/clock.ts';
-import { type Disk, DiskError, type DiskFile } from '../base/disk.ts';
+import type { Disk, DiskError, DiskFile } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
-import { completed, promised } from '../base/promised.ts';
+import { completed } from '../base/promised.ts';
 import { textHash } from '../base/text-hash.ts';
-import { isBadSector } from '../log/common/log-error.ts';
+import { readIfUsable } from '../log/files/disk-promises.ts';
 import { decodeUtf8 } from '../protocol/utf8.ts';
 import { utf8 } from '../protocol/utf8-bytes.ts';
 import { isBehind } from '../raft/loss-states.ts';
@@ -34,15 +35,10 @@ function encode({ offset, epoch, isClosed }: FlushedEnd): Uint8Array {
 
 /** Null if the file is missing or corrupt. Throws DiskError. */
 export async function readFlushCheckpoint(disk: Disk): Promise<FlushedEnd | null> {
-  try {
-    const bytes = await promised<Uint8Array>((done) => disk.readFile(flushCheckpointFileName, maxFileBytes, done));
-    const match = /^((\d{20}) (\d{10}) ([01])) (\d{10})\n$/.exec(decodeUtf8(bytes, 0, bytes.length));
-    if (match === null || textHash(match[1]) !== Number(match[5])) return null;
-    return { offset: Number(match[2]), epoch: Number(match[3]), isClosed: match[4] === '1' };
-  } catch (error) {
-    if (isBadSector(error) || (error instanceof DiskError && ['ENOENT', 'EFBIG'].includes(error.code))) return null;
-    throw error;
-  }
+  const bytes = await readIfUsable(disk, flushCheckpointFileName, maxFileBytes);
+  const match = bytes && /^((\d{20}) (\d{10}) ([01])) (\d{10})\n$/.exec(decodeUtf8(bytes, 0, bytes.length));
+  if (match === null || textHash(match[1]) !== Number(match[5])) return null;
+  return { offset: Number(match[2]), epoch: Number(match[3]), isClosed: match[4] === '1' };
 }
 
 /** Writes the checkpoint. No commit waits for it. */

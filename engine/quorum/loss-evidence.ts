@@ -1,13 +1,12 @@
 /** Decides from the files of a metadata directory whether the node has lost records or its vote. */
+
 import type { Uuid } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
-import { type Disk, DiskError } from '../base/disk.ts';
-import { logLimits } from '../base/limits.ts';
-import { promised } from '../base/promised.ts';
+import type { Disk } from '../base/disk.ts';
 import { isBadSector } from '../log/common/log-error.ts';
 import { cleanShutdownFileName } from '../log/files/checkpoints.ts';
-import { partitionMetadataFileName } from '../log/files/file-names.ts';
-import { parsePartitionMetadata } from '../log/files/partition-metadata.ts';
+import { hasFile } from '../log/files/disk-promises.ts';
+import { readPartitionMetadata } from '../log/files/partition-metadata.ts';
 import { parseManifest } from '../log/manifest/manifest.ts';
 import { verdictAtEnd } from '../log/manifest/verdict.ts';
 import {
@@ -23,7 +22,7 @@ import type { ElectionState, OffsetAndEpoch } from '../raft/types.ts';
 import { type FlushedEnd, readFlushCheckpoint } from './flush-checkpoint.ts';
 import type { MetadataSurvey } from './metadata-survey.ts';
 import { QuorumStateError, readQuorumState, readQuorumStateCopy } from './quorum-state-file.ts';
-import { hasFile, metadataLogDirectory } from './raft-startup.ts';
+import { metadataLogDirectory } from './raft-startup.ts';
 
 export interface LossEvidence {
   readonly survey: MetadataSurvey;
@@ -173,8 +172,7 @@ async function showsLongerLog(
   // A node with an empty disk learns of a leader some seconds before it may fetch.
   if (lastOffset === 0 && typeof election !== 'string' && election.loss?.cause.kind === 'empty-disk') return false;
   if (lastOffset === 0 && (isClean || (typeof election !== 'string' && election.leaderId >= 0))) return true;
-  const bytes = await readSmallFile(disk, partitionMetadataFileName);
-  const metadata = typeof bytes === 'string' ? null : parsePartitionMetadata(bytes);
+  const metadata = await readPartitionMetadata(disk, metadataLogDirectory);
   const endOffset = (metadata && parseManifest(metadata.rest, checksum))?.layout?.segments.at(-1)?.endOffset ?? 0;
   return verdictAtEnd({ logStartOffset: 0, endOffset, isEndExact: false }, lastOffset).kind === 'lacks';
 }
@@ -184,17 +182,6 @@ async function readElection(disk: Disk): Promise<LossEvidence['election']> {
     return (await readQuorumState(disk, metadataLogDirectory)) ?? 'missing';
   } catch (error) {
     if (error instanceof QuorumStateError || isBadSector(error)) return 'corrupt';
-    throw error;
-  }
-}
-
-export async function readSmallFile(disk: Disk, name: string): Promise<Uint8Array | 'missing' | 'unreadable'> {
-  try {
-    const path = `${metadataLogDirectory}/${name}`;
-    return await promised<Uint8Array>((done) => disk.readFile(path, logLimits.epochFileBytes, done));
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOENT') return 'missing';
-    if (isBadSector(error) || (error instanceof DiskError && error.code === 'EFBIG')) return 'unreadable';
     throw error;
   }
 }

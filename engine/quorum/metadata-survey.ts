@@ -1,12 +1,14 @@
 /** Reads the snapshots and segments of the metadata directory, and finds out which of them can be used. */
+
 import type { Checksum } from '../base/codec.ts';
-import type { DirectoryEntry, Disk, DiskFile } from '../base/disk.ts';
+import type { Disk, DiskFile } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
-import { completed, promised } from '../base/promised.ts';
+import { promised } from '../base/promised.ts';
 import { isBadSector } from '../log/common/log-error.ts';
+import { entriesOf, nullIfMissing, sizeOf, withFile } from '../log/files/disk-promises.ts';
 import { fileSuffix, parseOffsetFileName } from '../log/files/file-names.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from '../log/segments/batch-scanner.ts';
-import { nullIfMissing, readFromDisk } from '../log/segments/segment-window.ts';
+import { readFromDisk } from '../log/segments/segment-window.ts';
 import { batchHeaderBytes } from '../protocol/batch-layout.ts';
 import * as view from '../protocol/records/batch-view.ts';
 import { laterEnd } from '../raft/loss-states.ts';
@@ -62,8 +64,7 @@ export class MetadataSurvey {
 
   static async #attempt(disk: Disk, checksum: Checksum, trustsLog: boolean): Promise<MetadataSurvey> {
     const survey = new MetadataSurvey(disk, checksum);
-    const list = promised<readonly DirectoryEntry[]>((done) => disk.list(metadataLogDirectory, done));
-    const entries = await nullIfMissing(list);
+    const entries = await nullIfMissing(entriesOf(disk, metadataLogDirectory));
     if (entries === null) return survey;
     survey.names = entries.map(({ name }) => name);
     const snapshots = await SnapshotStore.open(disk, metadataLogDirectory);
@@ -110,18 +111,14 @@ export class MetadataSurvey {
         this.cut ??= { segments: segments.slice(index), keptBytes };
       };
       if (!trustsLog || (index === 0 ? baseOffset > this.snapshot.offset : baseOffset !== nextOffset)) cutAt(0);
-      const file = this.#disk.file(`${metadataLogDirectory}/${name}`);
-      try {
-        nextOffset = await this.#readSegment(file, baseOffset, cutAt);
-      } finally {
-        await completed((done) => this.#disk.close(file, done));
-      }
+      const path = `${metadataLogDirectory}/${name}`;
+      nextOffset = await withFile(this.#disk, path, (file) => this.#readSegment(file, baseOffset, cutAt));
     }
   }
 
   /** Returns the offset after the segment's last intact batch. */
   async #readSegment(file: DiskFile, baseOffset: number, cutAt: (keptBytes: number) => void): Promise<number> {
-    const sizeBytes = await promised<number>((done) => this.#disk.size(file.path, done));
+    const sizeBytes = await sizeOf(this.#disk, file.path);
     const segment = { file, sizeBytes, baseOffset };
     let nextOffset = baseOffset;
     let endBytes = 0;

@@ -4,6 +4,7 @@ import type { Disk } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
 import { completed, promised } from '../base/promised.ts';
+import { hasFile } from '../log/files/disk-promises.ts';
 import {
   batchBaseOffset,
   batchIdentity,
@@ -86,11 +87,6 @@ export async function openRaftStorage(
     kraftVersionsInLog: control.kraftVersions,
     clean: (settings, sum, nowMs) => cleanStorage(log, snapshots, settings, sum, nowMs),
   };
-}
-
-/** Throws DiskError. */
-export async function hasFile(disk: Disk, path: string): Promise<boolean> {
-  return (await promised<number>((done) => disk.size(path, done))) >= 0;
 }
 
 /** A checkpoint beyond the end of the log would otherwise be taken to cover the records that are fetched next. */

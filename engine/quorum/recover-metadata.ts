@@ -5,11 +5,12 @@
 
 import type { NodeId, Uuid } from '../base/brands.ts';
 import type { Checksum } from '../base/codec.ts';
-import type { DirectoryEntry, Disk } from '../base/disk.ts';
+import type { Disk, DiskFile } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
 import type { Logger } from '../base/logger.ts';
 import { completed, promised } from '../base/promised.ts';
 import { isBadSector } from '../log/common/log-error.ts';
+import { entriesOf, hasFile, readIfUsable, withFile } from '../log/files/disk-promises.ts';
 import { fileSuffix, leaderEpochFileName, partitionMetadataFileName } from '../log/files/file-names.ts';
 import { emptyBytes } from '../protocol/types.ts';
 import { combinedLoss, emptyDisk, type LogLoss, mayLackRecords } from '../raft/loss-states.ts';
@@ -17,7 +18,7 @@ import type { ElectionState } from '../raft/types.ts';
 import { commitCheckpointFileName, encodeCommitCheckpoint, readCommitCheckpoint } from './commit-checkpoint.ts';
 import { correctBitFlips } from './correct-bit-flips.ts';
 import { flushCheckpointFileName } from './flush-checkpoint.ts';
-import { findEvidence, type LossEvidence, lossOf, readSmallFile, withoutBadRecords } from './loss-evidence.ts';
+import { findEvidence, type LossEvidence, lossOf, withoutBadRecords } from './loss-evidence.ts';
 import { lossConsentPath, lossMarkerBytes } from './loss-monitor.ts';
 import { badRecordsAdvice } from './loss-texts.ts';
 import { type LogCut, MetadataSurvey } from './metadata-survey.ts';
@@ -30,7 +31,7 @@ import {
 } from './quorum-state-file.ts';
 import { MetadataCorruptError } from './raft-records.ts';
 import { snapshotFileName } from './raft-snapshots.ts';
-import { conflictMarkerName, hasFile, lossMarkerName, metadataLogDirectory } from './raft-startup.ts';
+import { conflictMarkerName, lossMarkerName, metadataLogDirectory } from './raft-startup.ts';
 
 export interface MetadataRecovery {
   readonly disk: Disk;
@@ -74,7 +75,7 @@ async function moveOldConflictMark(disk: Disk): Promise<void> {
 /** The operator has chosen the quorum's metadata over this node's, which conflicts with it. */
 async function setAllAside(context: MetadataRecovery): Promise<void> {
   const { disk, logger } = context;
-  const entries = await promised<readonly DirectoryEntry[]>((done) => disk.list(metadataLogDirectory, done));
+  const entries = await entriesOf(disk, metadataLogDirectory);
   const kept = [quorumStateFileName, snapshotFileName({ offset: 0, epoch: 0 })];
   const files = entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name);
   const names = files.filter((name) => !kept.includes(name) && `${metadataLogDirectory}/${name}` !== lossConsentPath);
@@ -111,7 +112,9 @@ async function repair(context: MetadataRecovery, survey: MetadataSurvey, damage:
   const cut = lacksRecords || survey.hasBatchAfterCut || survey.hasReadError ? survey.cut : null;
   const names = [...survey.damagedSnapshots.map(snapshotFileName), ...(cut?.segments.toReversed() ?? [])];
   for (const name of [leaderEpochFileName, partitionMetadataFileName]) {
-    if ((await readSmallFile(disk, name)) === 'unreadable') names.push(name);
+    const path = `${metadataLogDirectory}/${name}`;
+    if (survey.names.includes(name) && (await readIfUsable(disk, path, logLimits.epochFileBytes)) === null)
+      names.push(name);
   }
   const directory = `${disk.root}/${metadataLogDirectory}`;
   if (loss !== undefined) {
@@ -189,15 +192,13 @@ async function setAside(disk: Disk, existing: readonly string[], names: readonly
 
 async function copyStart(disk: Disk, from: string, to: string, sizeBytes: number): Promise<void> {
   await completed((done) => disk.remove(to, done));
-  const [source, target] = [disk.file(from), disk.file(to)];
-  try {
+  const copy = async (source: DiskFile, target: DiskFile): Promise<void> => {
     for (let at = 0; at < sizeBytes; at += logLimits.recoveryChunkBytes) {
       const bytes = new Uint8Array(Math.min(logLimits.recoveryChunkBytes, sizeBytes - at));
       await promised<number>((done) => disk.read(source, at, bytes, false, done));
       await promised<number>((done) => disk.write(target, at, [bytes], done));
     }
     await completed((done) => disk.sync(target, done));
-  } finally {
-    for (const file of [source, target]) await completed((done) => disk.close(file, done));
-  }
+  };
+  await withFile(disk, from, (source) => withFile(disk, to, (target) => copy(source, target)));
 }

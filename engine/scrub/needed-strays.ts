@@ -3,10 +3,10 @@
 import type { NodeId } from '../base/brands.ts';
 import type { Disk } from '../base/disk.ts';
 import { parseDirectoryName } from '../log/files/file-names.ts';
+import { readPartitionMetadata } from '../log/files/partition-metadata.ts';
 import { endDoubt } from '../metadata/columns/partition-runtime.ts';
 import type { SharedMetadata } from '../metadata/columns/shared-metadata.ts';
 import type { LocalLogs, LogName } from './local-logs.ts';
-import { strayTopicId } from './stray-logs.ts';
 
 export interface StrayUsers {
   readonly nodeId: NodeId;
@@ -21,7 +21,7 @@ export async function neededBecause(users: StrayUsers, disk: Disk, name: string)
   const { topics, partitions, runtime } = users.metadata;
   const { topic, partition } = parseDirectoryName(name);
   // The name may be that of an earlier topic, or a shortened one, so it counts only if the ID is unreadable.
-  const topicId = await strayTopicId(disk, name);
+  const topicId = (await readPartitionMetadata(disk, name))?.topicId;
   const topicRow = topicId === undefined ? topics.findByNameString(topic) : topics.findByIdUuid(topicId);
   const row = topicRow < 0 ? -1 : topics.partitionRow(topicRow, partition);
   if (row < 0) return null;

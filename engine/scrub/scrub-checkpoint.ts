@@ -3,7 +3,7 @@ import { type Disk, DiskError } from '../base/disk.ts';
 import * as shape from '../base/json-shapes.ts';
 import type { Logger } from '../base/logger.ts';
 import { completed, promised } from '../base/promised.ts';
-import { nullIfMissing } from '../log/segments/segment-window.ts';
+import { nullIfMissing } from '../log/files/disk-promises.ts';
 import { readJson } from '../protocol/extension-codec.ts';
 import { ProtocolError } from '../protocol/protocol-error.ts';
 import { Reader } from '../protocol/reader.ts';

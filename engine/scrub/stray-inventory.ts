@@ -1,10 +1,10 @@
 /** Lists and removes the stray logs of a broker. Their directories are the only record of them. */
 
 import type { Clock } from '../base/clock.ts';
-import { type DirectoryEntry, type Disk, DiskError } from '../base/disk.ts';
+import { type Disk, DiskError } from '../base/disk.ts';
 import type { Logger } from '../base/logger.ts';
-import { promised } from '../base/promised.ts';
 import { Semaphore } from '../base/semaphore.ts';
+import { entriesOf, nullIfMissing, sizeOf } from '../log/files/disk-promises.ts';
 import { deleteStrayLog } from '../log/scrub/redundant-strays.ts';
 import {
   type DescribedStrayLog,
@@ -124,7 +124,7 @@ export class StrayInventory {
 
   private async list(disk: Disk, after: string, maxCount: number): Promise<Listing> {
     const strayCount = disk.health?.strayCount;
-    const entries = await promised<readonly DirectoryEntry[]>((done) => disk.list('', done));
+    const entries = await entriesOf(disk, '');
     const strays = entries.filter(({ name, isDirectory }) => isDirectory && name > after && isStrayLogName(name));
     const names = strays.map(({ name }) => name).sort();
     const untilMs = this.options.clock.monotonicMs() + keptMsPerEntry * entries.length;
@@ -136,7 +136,7 @@ export class StrayInventory {
     const logs: DescribedStrayLog[] = [];
     for (const name of names) {
       const known = settled.get(name);
-      const isThere = known !== undefined && (await this.filesOf(disk, name)) !== null;
+      const isThere = known !== undefined && (await nullIfMissing(entriesOf(disk, name))) !== null;
       const found = isThere ? known : await this.measure(disk, name);
       if (found === null) continue;
       const { sizeBytes, sinceMs, keptBecause } = found;
@@ -149,22 +149,14 @@ export class StrayInventory {
 
   /** Null: there is no such directory. */
   private async measure(disk: Disk, name: string): Promise<Measured | null> {
-    const files = await this.filesOf(disk, name);
+    const files = await nullIfMissing(entriesOf(disk, name));
     if (files === null) return null;
     let sizeBytes = 0;
-    for (const file of files) {
-      sizeBytes += Math.max(0, await promised<number>((done) => disk.size(`${name}/${file.name}`, done)));
-    }
+    for (const file of files) sizeBytes += Math.max(0, await sizeOf(disk, `${name}/${file.name}`));
     const changedMs = (await this.options.changedMs?.(`${disk.root}/${name}`)) ?? null;
     // A removal would follow the link, and delete files outside the log directory.
     if (changedMs === 'link') return { sizeBytes, sinceMs: null, keptBecause: 'it is a symbolic link' };
     return { sizeBytes, sinceMs: changedMs, keptBecause: await this.options.neededBecause(disk, name) };
-  }
-
-  private filesOf(disk: Disk, name: string): Promise<readonly DirectoryEntry[] | null> {
-    return promised((done) =>
-      disk.list(name, (error, files) => (error?.code === 'ENOENT' ? done(null, null) : done(error, files))),
-    );
   }
 }
 

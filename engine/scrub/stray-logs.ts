@@ -3,13 +3,12 @@
  * indexes and with damage of their own, and nothing in them is changed.
  */
 
-import type { TopicId } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
-import { type DirectoryEntry, type Disk, DiskError } from '../base/disk.ts';
+import { type Disk, DiskError } from '../base/disk.ts';
 import { logLimits } from '../base/limits.ts';
-import { completed, promised } from '../base/promised.ts';
-import { isUnusableFile } from '../log/common/log-error.ts';
+import { completed } from '../base/promised.ts';
 import { classifyFiles } from '../log/files/directory-files.ts';
+import { entriesOf, nullIfMissing, readIfUsable, sizeOf, withFile } from '../log/files/disk-promises.ts';
 import {
   fileSuffix,
   offsetFileName,
@@ -23,7 +22,7 @@ import { segmentPath } from '../log/scrub/verify-segment.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from '../log/segments/batch-scanner.ts';
 import type { CorruptRange } from '../log/segments/corrupt-ranges.ts';
 import { maxOffsetDelta } from '../log/segments/segment.ts';
-import { nullIfMissing, readFromDisk } from '../log/segments/segment-window.ts';
+import { readFromDisk } from '../log/segments/segment-window.ts';
 import { TolerantReader } from '../log/segments/tolerant-reader.ts';
 import { errorCode } from '../protocol/errors.ts';
 import type { FetchStrayRequest } from '../protocol/generated/offset-for-leader-epoch-request.js';
@@ -97,15 +96,12 @@ export class StrayLogs {
       known.resume = { offset: lastOffset + 1, positionBytes: endBytes };
       return true;
     };
-    const file = disk.file(segmentPath(segment, fileSuffix.log));
-    const scanned = { file, baseOffset: segment.baseOffset, sizeBytes: following?.fromBytes ?? segment.sizeBytes };
-    try {
-      const request = scanRequest(scanned, fromBytes, logLimits.scanChunkBytes);
+    const sizeBytes = following?.fromBytes ?? segment.sizeBytes;
+    return withFile(disk, segmentPath(segment, fileSuffix.log), async (file) => {
+      const request = scanRequest({ ...segment, file, sizeBytes }, fromBytes, logLimits.scanChunkBytes);
       await completed((done) => scanBatches(new TolerantReader(disk), request, visit, done));
-      return startBytes < 0 ? noBytes : await readFromDisk(disk, file)(startBytes, endBytes - startBytes);
-    } finally {
-      await completed((done) => disk.close(file, done));
-    }
+      return startBytes < 0 ? noBytes : readFromDisk(disk, file)(startBytes, endBytes - startBytes);
+    });
   }
 
   private knowledgeOf(segment: ScrubbedSegment): KnownSegment {
@@ -125,37 +121,24 @@ export class StrayLogs {
 /** A directory counts only if it names the topic's ID, because an earlier topic of this name had the same offsets. */
 async function strayDirectories(disk: Disk, { topic, partition, topicId }: FetchStrayRequest): Promise<string[]> {
   const directories: string[] = [];
-  for (const { name, isDirectory } of await list(disk, '')) {
+  for (const { name, isDirectory } of await entriesOf(disk, '')) {
     if (!isDirectory || name !== strayDirectoryName(topic, partition, strayIdOf(name))) continue;
-    const bytes = await partitionMetadataOf(disk, name);
+    const path = `${name}/${partitionMetadataFileName}`;
+    const bytes = (await readIfUsable(disk, path, partitionMetadataMaxBytes)) ?? noBytes;
     if (parsePartitionMetadata(bytes)?.topicId === topicId || hasFlippedBit(bytes, topicId)) directories.push(name);
   }
   return directories;
 }
 
-/** Undefined if the stray log does not say which topic it belongs to. */
-export async function strayTopicId(disk: Disk, name: string): Promise<TopicId | undefined> {
-  return parsePartitionMetadata(await partitionMetadataOf(disk, name))?.topicId;
-}
-
-function partitionMetadataOf(disk: Disk, name: string): Promise<Uint8Array> {
-  const path = `${name}/${partitionMetadataFileName}`;
-  return promised<Uint8Array>((done) =>
-    disk.readFile(path, partitionMetadataMaxBytes, (error, read) =>
-      error !== null && isUnusableFile(error) ? done(null, noBytes) : done(error, read),
-    ),
-  );
-}
-
 /** Describes the segment that would contain `offset`. Whatever follows its last batch counts as corrupt, not as a gap. */
 async function segmentWith(disk: Disk, directory: string, offset: number): Promise<ScrubbedSegment | null> {
-  const { segments } = classifyFiles(await list(disk, directory));
+  const { segments } = classifyFiles((await nullIfMissing(entriesOf(disk, directory))) ?? []);
   const at = segments.findLastIndex((baseOffset) => baseOffset <= offset);
   if (at < 0) return null;
   const baseOffset = segments[at];
   const nextOffset = segments[at + 1] ?? baseOffset + maxOffsetDelta;
   const path = `${directory}/${offsetFileName(baseOffset, fileSuffix.log)}`;
-  const sizeBytes = await promised<number>((done) => disk.size(path, done));
+  const sizeBytes = await sizeOf(disk, path);
   if (sizeBytes <= 0) return null;
   const offsets = {
     baseOffset,
@@ -165,8 +148,4 @@ async function segmentWith(disk: Disk, directory: string, offset: number): Promi
     requiredEndOffset: nextOffset,
   };
   return { root: disk.root, directory, sizeBytes, ...offsets, epochs: [], isFlushed: false, isCompacted: true };
-}
-
-async function list(disk: Disk, directory: string): Promise<readonly DirectoryEntry[]> {
-  return (await nullIfMissing(promised<readonly DirectoryEntry[]>((done) => disk.list(directory, done)))) ?? [];
 }

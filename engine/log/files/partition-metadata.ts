@@ -1,5 +1,9 @@
 /** The first two lines of `partition.metadata`, which name its topic. Apache Kafka reads no further. */
+
 import type { Uuid } from '../../base/brands.ts';
+import type { Disk } from '../../base/disk.ts';
+import { readIfUsable } from './disk-promises.ts';
+import { partitionMetadataFileName } from './file-names.ts';
 import { encodeText, splitAsciiLines } from './text-lines.ts';
 
 export interface PartitionMetadata {
@@ -23,6 +27,12 @@ export function parsePartitionMetadata(bytes: Uint8Array): PartitionMetadata | n
     splitAsciiLines(bytes.subarray(0, restAt))?.join('\n') ?? '',
   );
   return match && { topicId: match[1], rest: bytes.subarray(restAt) };
+}
+
+/** Null if the file is missing, unreadable or malformed. Throws DiskError. */
+export async function readPartitionMetadata(disk: Disk, directory: string): Promise<PartitionMetadata | null> {
+  const bytes = await readIfUsable(disk, `${directory}/${partitionMetadataFileName}`, partitionMetadataMaxBytes);
+  return bytes && parsePartitionMetadata(bytes);
 }
 
 /** Whether the lines are those of this topic with one flipped bit. Topic IDs are random, so no two are that similar. */

@@ -1,9 +1,10 @@
 /** What a log directory does about a journal that it cannot replay. Both functions throw DiskError. */
 
 import type { Checksum } from '../../base/codec.ts';
-import type { DirectoryEntry, Disk } from '../../base/disk.ts';
-import { completed, promised } from '../../base/promised.ts';
+import type { Disk } from '../../base/disk.ts';
+import { completed } from '../../base/promised.ts';
 import { classifyFiles } from '../files/directory-files.ts';
+import { entriesOf } from '../files/disk-promises.ts';
 import { fileSuffix, offsetFileName, parseDirectoryName, partitionMetadataFileName } from '../files/file-names.ts';
 import { formatPartitionMetadata } from '../files/partition-metadata.ts';
 import { formatManifest } from '../manifest/manifest.ts';
@@ -39,10 +40,9 @@ export async function syncJournaledLogs(disk: Disk, checksum: Checksum): Promise
 }
 
 async function* journaledLogs(disk: Disk, checksum: Checksum) {
-  const list = (path: string) => promised<readonly DirectoryEntry[]>((done) => disk.list(path, done));
-  for (const { name: directory, isDirectory } of await list('.')) {
+  for (const { name: directory, isDirectory } of await entriesOf(disk, '.')) {
     if (!isDirectory || parseDirectoryName(directory).kind !== 'partition') continue;
-    const files = classifyFiles(await list(directory));
+    const files = classifyFiles(await entriesOf(disk, directory));
     if ((await readJournalId(disk, directory, files, checksum)) !== 'absent') yield { directory, files };
   }
 }

@@ -1,9 +1,10 @@
 import { assert } from '../../base/assert.ts';
-import { completed, promised } from '../../base/promised.ts';
+import { completed } from '../../base/promised.ts';
 import type { Flusher } from '../append/flusher.ts';
 import { rollSegment } from '../append/roll.ts';
 import { inOrder } from '../common/continuation.ts';
 import { type Finished, LogError } from '../common/log-error.ts';
+import { hasFile, sizeOf } from '../files/disk-promises.ts';
 import { fileSuffix } from '../files/file-names.ts';
 import { transactionIndexEntryBytes } from '../indexes/transaction-index.ts';
 import { endOffsetOf, requiredEndOffset } from '../lookup/gaps.ts';
@@ -81,9 +82,8 @@ export class LogRepair {
   }
 
   /** Whether the segment has this file. For a null suffix, whether the log has its directory. */
-  async hasFile(segment: Segment, suffix: string | null): Promise<boolean> {
-    const path = suffix === null ? this.state.directory : segment.path(suffix);
-    return (await promised<number>((done) => this.state.disk.size(path, done))) >= 0;
+  hasFile(segment: Segment, suffix: string | null): Promise<boolean> {
+    return hasFile(this.state.disk, suffix === null ? this.state.directory : segment.path(suffix));
   }
 
   /** A verification has accepted the transaction index of this flushed segment. */
@@ -93,7 +93,7 @@ export class LogRepair {
     const isSettled = () => !indexState.mayLackAborts && (!indexState.mayHaveAborts || segment.indexes !== null);
     if (isSettled()) return;
     const path = segment.path(fileSuffix.transactionIndex);
-    const sizeBytes = await promised<number>((done) => state.disk.size(path, done));
+    const sizeBytes = await sizeOf(state.disk, path);
     // An empty file would be doubted again whenever the log is opened.
     const remove = (finish: Finished) => (segment.isGone ? finish(null) : state.disk.remove(path, finish));
     if (sizeBytes === 0) await completed((done) => state.whileOpen(remove, done));

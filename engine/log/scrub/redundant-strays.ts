@@ -1,13 +1,14 @@
 /** Decides what becomes of the stray logs that a replica has listed in its manifest. */
 
 import type { Disk } from '../../base/disk.ts';
-import { type DirectoryEntry, DiskError } from '../../base/disk.ts';
+import { DiskError } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { completed, promised } from '../../base/promised.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import type { Flusher } from '../append/flusher.ts';
 import { LogError } from '../common/log-error.ts';
 import { classifyFiles } from '../files/directory-files.ts';
+import { entriesOf, nullIfMissing, sizeOf, withFile } from '../files/disk-promises.ts';
 import {
   deletedDirectoryName,
   fileSuffix,
@@ -23,7 +24,6 @@ import { findIntactBatch } from '../recovery/broken-batches.ts';
 import { type SegmentSuffix, strayMessages } from '../recovery/stray-log.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import { segmentIndexFor } from '../segments/segment.ts';
-import { nullIfMissing } from '../segments/segment-window.ts';
 import { TolerantReader } from '../segments/tolerant-reader.ts';
 import { compactionOf } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
@@ -102,16 +102,12 @@ function supersedes(state: LogState, { endOffset, lastEpoch }: OldCopy): boolean
 
 async function holdsNothingElse(state: LogState, stray: OwnStray, name: string, isUncommitted: UncommittedTest) {
   const { disk } = state;
-  const entries = await nullIfMissing(promised<readonly DirectoryEntry[]>((done) => disk.list(name, done)));
-  for (const baseOffset of classifyFiles(entries ?? []).segments) {
-    const file = disk.file(`${name}/${offsetFileName(baseOffset, fileSuffix.log)}`);
-    try {
-      const segment = { file, baseOffset, sizeBytes: await promised<number>((done) => disk.size(file.path, done)) };
-      if (!(await isCovered(state, segment, (epoch) => stray.isOfLastCrash === true && isUncommitted(epoch))))
-        return false;
-    } finally {
-      await completed((done) => disk.close(file, done));
-    }
+  const wasUncommitted = (epoch: number) => stray.isOfLastCrash === true && isUncommitted(epoch);
+  for (const baseOffset of classifyFiles((await nullIfMissing(entriesOf(disk, name))) ?? []).segments) {
+    const path = `${name}/${offsetFileName(baseOffset, fileSuffix.log)}`;
+    const sizeBytes = await sizeOf(disk, path);
+    if (!(await withFile(disk, path, (file) => isCovered(state, { file, baseOffset, sizeBytes }, wasUncommitted))))
+      return false;
   }
   return true;
 }

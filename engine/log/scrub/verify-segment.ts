@@ -7,7 +7,7 @@
 import type { Checksum } from '../../base/codec.ts';
 import type { Disk } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
-import { completed, promised } from '../../base/promised.ts';
+import { promised } from '../../base/promised.ts';
 import { batchHeaderBytes, batchLayout } from '../../protocol/batch-layout.ts';
 import * as view from '../../protocol/records/batch-view.ts';
 import {
@@ -18,16 +18,11 @@ import {
   storedLastOffset,
 } from '../../protocol/records/old-batches.ts';
 import { isBadSector } from '../common/log-error.ts';
+import { nullIfMissing, withFile } from '../files/disk-promises.ts';
 import { fileSuffix, offsetFileName } from '../files/file-names.ts';
 import { readEndTransactionMarker } from '../producers/control-record.ts';
 import type { CorruptRange } from '../segments/corrupt-ranges.ts';
-import {
-  blockBytes,
-  nullIfMissing,
-  type ReadSegment,
-  readFromDisk,
-  SegmentWindow,
-} from '../segments/segment-window.ts';
+import { blockBytes, type ReadSegment, readFromDisk, SegmentWindow } from '../segments/segment-window.ts';
 import { IndexCheck } from './index-check.ts';
 import { TransactionCheck } from './transaction-check.ts';
 import type { DisputedHeader, ScrubbedSegment, SegmentFindings, VerificationRequest } from './verification.ts';
@@ -72,20 +67,12 @@ export async function verifySegment(
 }
 
 /** Verifies a segment on the calling thread, without a rate limit. */
-export async function verifyOnDisk(
-  disk: Disk,
-  checksum: Checksum,
-  request: VerificationRequest,
-): Promise<SegmentFindings> {
-  const { segment } = request;
-  const file = disk.file(segmentPath(segment, fileSuffix.log));
-  const readIndex = (suffix: string) => readIndexFile(disk, segment, suffix);
+export function verifyOnDisk(disk: Disk, checksum: Checksum, request: VerificationRequest): Promise<SegmentFindings> {
+  const readIndex = (suffix: string) => readIndexFile(disk, request.segment, suffix);
   const badBlocks = new Set<number>();
-  try {
-    return await verifySegment(request, { read: readFromDisk(disk, file, badBlocks), badBlocks, readIndex }, checksum);
-  } finally {
-    await completed((done) => disk.close(file, done));
-  }
+  return withFile(disk, segmentPath(request.segment, fileSuffix.log), (file) =>
+    verifySegment(request, { read: readFromDisk(disk, file, badBlocks), badBlocks, readIndex }, checksum),
+  );
 }
 
 export async function readIndexFile(disk: Disk, segment: ScrubbedSegment, suffix: string): Promise<Uint8Array> {

@@ -1,9 +1,10 @@
 import type { Checksum } from '../../base/codec.ts';
-import { type Disk, DiskError, type DiskFile, type Done } from '../../base/disk.ts';
+import type { Disk, DiskFile, Done } from '../../base/disk.ts';
 import { promised } from '../../base/promised.ts';
 import { batchSizeBytes } from '../../protocol/records/batch-view.ts';
 import { isLegacyBatch, storedCrc, storedSum, uncheckedBytes } from '../../protocol/records/old-batches.ts';
 import { isBadSector } from '../common/log-error.ts';
+import { nullIfMissing } from '../files/disk-promises.ts';
 
 export const windowBytes = 1024 * 1024;
 /** The unit in which a disk fails, and to which direct I/O is aligned. */
@@ -42,13 +43,6 @@ export function readFromDisk(disk: Disk, file: DiskFile, badBlocks?: Set<number>
     await fill(bytes, positionBytes);
     return bytes;
   };
-}
-
-export function nullIfMissing<T>(operation: Promise<T>): Promise<T | null> {
-  return operation.catch((error: unknown) => {
-    if (error instanceof DiskError && error.code === 'ENOENT') return null;
-    throw error;
-  });
 }
 
 /** The part of a segment that is in memory. Its size is fixed, regardless of the batches' declared lengths. */

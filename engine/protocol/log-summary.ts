@@ -1,6 +1,8 @@
 /** What is known of a closed log without opening it (docs/internals/summaries.md). */
+
 import type { LeaderEpoch, Offset, TimestampMs } from '../base/brands.ts';
 import type { LogConfig } from '../base/log-config.ts';
+import { compareBatches } from '../forks/fork-search.ts';
 
 /** The part of a summary that replicas compare. */
 export interface SummaryEnds {
@@ -37,13 +39,17 @@ export const oldestTime = { unknown: -1, belowStart: 0 } as const;
 export const logVerdict = { differs: 0, same: 1, later: 2 } as const;
 export type LogVerdict = (typeof logVerdict)[keyof typeof logVerdict];
 
-/** Whether a follower would change nothing by comparing itself with this leader and fetching from it. */
+const lastBatchOf = ({ lastEpoch, lastChecksum }: SummaryEnds) => ({ epoch: lastEpoch, crc: lastChecksum });
+
+/**
+ * Whether a follower would change nothing by comparing itself with this leader and fetching from it. As between open
+ * logs, the same last batch ends the search for a fork.
+ */
 export function hasAllOf(follower: SummaryEnds, leader: SummaryEnds): boolean {
   return (
     follower.logStartOffset === leader.logStartOffset &&
     follower.logEndOffset === leader.logEndOffset &&
-    follower.lastEpoch === leader.lastEpoch &&
-    follower.lastChecksum === leader.lastChecksum &&
+    compareBatches(lastBatchOf(follower), lastBatchOf(leader)) === 'same' &&
     follower.uncleanEpoch >= leader.uncleanEpoch &&
     follower.unverifiedEpoch >= leader.unverifiedEpoch
   );

@@ -80,13 +80,13 @@ export type CheckpointOrigin = number | 'foreign' | 'empty' | 'malformed';
  * ignored. Memory use does not depend on the declared line count.
  */
 export function* readOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): Generator<void, CheckpointOrigin> {
-  const reader = new LineReader(bytes);
-  if (reader.next() !== '0') return 'malformed';
-  const expected = parseInteger(reader.next() ?? '', 0, 0x7fffffff);
+  const lines = linesOf(bytes);
+  if (lines.next().value !== '0') return 'malformed';
+  const expected = parseInteger(lines.next().value ?? '', 0, 0x7fffffff);
   if (expected === null) return 'malformed';
   let [count, generation, isOurs] = [0, 0, false];
   let checksum = emptyChecksum;
-  for (let line = reader.next(); line !== null; line = reader.next()) {
+  for (const line of lines) {
     const parts = line.split(' ');
     if (parts.length !== 3 || parts[0] === '') return 'malformed';
     const partition = parseInteger(parts[1], 0, 0x7fffffff);
@@ -104,23 +104,13 @@ export function* readOffsetCheckpoint(bytes: Uint8Array, visit: VisitOffset): Ge
   return isOurs ? generation : 'foreign';
 }
 
-/** The lines of a file, one at a time; a last line without a line feed counts as well. */
-class LineReader {
-  readonly #bytes: Uint8Array;
-  #at = 0;
-
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-  }
-
-  /** Null at the end. A line that is not ASCII, or is too long for these files, is returned as empty. */
-  next(): string | null {
-    if (this.#at >= this.#bytes.length) return null;
-    const found = this.#bytes.indexOf(0x0a, this.#at);
-    const end = found < 0 ? this.#bytes.length : found;
-    const line = end - this.#at > maxLineBytes ? null : splitAsciiLines(this.#bytes.subarray(this.#at, end));
-    this.#at = end + 1;
-    return line?.[0] ?? '';
+/** A last line without a line feed counts too. One that is not ASCII, or is too long for these files, is empty. */
+function* linesOf(bytes: Uint8Array): Generator<string, undefined> {
+  for (let at = 0; at < bytes.length; ) {
+    const found = bytes.indexOf(0x0a, at);
+    const end = found < 0 ? bytes.length : found;
+    yield end - at > maxLineBytes ? '' : (splitAsciiLines(bytes.subarray(at, end))?.[0] ?? '');
+    at = end + 1;
   }
 }
 

@@ -6,7 +6,7 @@ import { repeat } from '../../base/repeat.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
 import { batchBaseOffset, batchSizeBytes, magicV2 } from '../../protocol/records/batch-view.ts';
 import { type Finished, isBadSector, type LogDone } from '../common/log-error.ts';
-import { type ScanDone, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
+import { type BatchVisitor, type ScanDone, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import { maxOffsetDelta, type Segment } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import type { SegmentSuffix } from './stray-log.ts';
@@ -15,11 +15,31 @@ const magicPosition = 16;
 /** Records may contain anything, so the search gives up after this many headers whose checksum fails. */
 const maxFalseHeaders = 64;
 
+type Reader = Pick<Disk, 'read'>;
+type Scanned = Pick<Segment, 'file' | 'sizeBytes' | 'baseOffset'>;
+
+/** Reports the base offset of the batch at this position, or -1 if no intact batch begins there. */
+export function intactBatchAt(
+  state: LogState,
+  reader: Reader,
+  segment: Scanned,
+  atBytes: number,
+  done: LogDone<number>,
+) {
+  let baseOffset = -1;
+  const visit: BatchVisitor = (bytes, at) => {
+    baseOffset = batchBaseOffset(bytes, at);
+    return false;
+  };
+  const request = scanRequest(segment, atBytes, logLimits.recoveryChunkBytes, state.environment.checksum);
+  scanBatches(reader, request, visit, (error) => done(error, baseOffset));
+}
+
 /** The first intact batch that begins after `fromBytes`, or null. If the search gives up, it reports its last guess. */
 export function findIntactBatch(
   state: LogState,
-  reader: Pick<Disk, 'read'>,
-  segment: Pick<Segment, 'file' | 'sizeBytes' | 'baseOffset'>,
+  reader: Reader,
+  segment: Scanned,
   fromBytes: number,
   done: LogDone<SegmentSuffix | null>,
 ): void {
@@ -37,18 +57,11 @@ export function findIntactBatch(
         return again();
       }
       const found = { positionBytes: positionBytes + at, baseOffset: batchBaseOffset(chunk, at) };
-      const request = scanRequest(segment, found.positionBytes, chunk.length, state.environment.checksum);
-      return scanBatches(
-        reader,
-        request,
-        () => false,
-        (scanError, _endBytes, outcome) => {
-          if (scanError !== null || outcome === 'stopped' || ++falseHeaders > maxFalseHeaders)
-            return done(scanError, found);
-          positionBytes = found.positionBytes + 1;
-          return again();
-        },
-      );
+      return intactBatchAt(state, reader, segment, found.positionBytes, (scanError, baseOffset) => {
+        if (scanError !== null || baseOffset >= 0 || ++falseHeaders > maxFalseHeaders) return done(scanError, found);
+        positionBytes = found.positionBytes + 1;
+        return again();
+      });
     });
   });
 }

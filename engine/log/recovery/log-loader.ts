@@ -27,10 +27,11 @@ import { loadCompactionCheckpoint } from '../state/compaction-history.ts';
 import type { LogState } from '../state/log-state.ts';
 import { type FoundLayout, loadManifest, lostLayout, noLayout } from './manifest-loader.ts';
 import { removeStraySnapshots, restoreProducers } from './producer-replay.ts';
-import { findEnd, type RecoveryOptions, rebuildEpochs, recoverSegments, removeDurably } from './recovery.ts';
+import { findEnd, type RecoveryOptions, rebuildEpochs, recoverSegments } from './recovery.ts';
 import { SegmentCheck } from './segment-check.ts';
 import { finishSettingAside, setAside } from './set-aside.ts';
 import { resolveSwaps } from './swaps.ts';
+import { removeDurably } from './truncation.ts';
 
 export interface LoadOptions extends RecoveryOptions {
   /** True if the log directory has a clean shutdown marker, or this process closed the log itself. */

@@ -11,16 +11,16 @@ import {
 import { persistIndexes } from '../append/index-files.ts';
 import { eachInOrder, inOrder } from '../common/continuation.ts';
 import { type Finished, type LogDone, LogError } from '../common/log-error.ts';
-import { removeSegmentFiles } from '../files/directory-files.ts';
-import { fileSuffix } from '../files/file-names.ts';
+import { indexSuffixes } from '../files/file-names.ts';
 import { loadFirstTimestamp, loadIndexes } from '../lookup/index-loader.ts';
 import { type RequiredRecords, verdictOf } from '../manifest/verdict.ts';
 import { type BatchVisitor, type ScanOutcome, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import type { Segment } from '../segments/segment.ts';
 import { type FailedWrites, TolerantReader } from '../segments/tolerant-reader.ts';
 import type { LogState } from '../state/log-state.ts';
-import { findIntactBatch, warnIfBroken } from './broken-batches.ts';
+import { findIntactBatch, intactBatchAt, warnIfBroken } from './broken-batches.ts';
 import { StrayLog } from './stray-log.ts';
+import { removeDurably } from './truncation.ts';
 
 export interface RecoveryOptions {
   /**
@@ -119,27 +119,6 @@ function expectEnd({ state, hasOtherReplicas }: Recovery, offset: number, done: 
   else done(null);
 }
 
-/** Removes segments so that a crash does not bring them back among segments that are written later. */
-export function removeDurably(state: LogState, segments: Segment[], done: Finished, stray: StrayLog | null = null) {
-  if (segments.length === 0) return done(null);
-  for (const segment of segments) state.loadedIndexes.forget(segment);
-  return inOrder(
-    [
-      (next) => eachInOrder(segments, (each, eachNext) => state.disk.close(each.file, eachNext), next),
-      (next) =>
-        stray === null ? next(null) : eachInOrder(segments, (each, eachNext) => stray.move(each, eachNext), next),
-      (next) =>
-        eachInOrder(
-          segments,
-          (each, eachNext) => removeSegmentFiles(state.files, each.baseOffset, true, eachNext),
-          next,
-        ),
-      (next) => state.files.sync(next),
-    ],
-    done,
-  );
-}
-
 /** Reports whether the segment was intact. */
 function recoverSegment(recovery: Recovery, segment: Segment, done: LogDone<boolean>): void {
   const { state, reader } = recovery;
@@ -167,7 +146,7 @@ function recoverSegment(recovery: Recovery, segment: Segment, done: LogDone<bool
       if (segment !== state.activeSegment) segment.times.seal(indexes.times);
       inOrder(
         [
-          (next) => removeIndexFiles(state, segment, next),
+          (next) => eachInOrder(indexSuffixes, (suffix, each) => state.disk.remove(segment.path(suffix), each), next),
           (next) => truncateSegment(recovery, segment, endBytes, outcome, next),
         ],
         (truncateError) => done(truncateError, outcome === 'end'),
@@ -177,22 +156,11 @@ function recoverSegment(recovery: Recovery, segment: Segment, done: LogDone<bool
     if (outcome !== 'corrupt' || lastGap === 0) return finish();
     // No checksum covers base offsets. If the next batch would fit without the gap, the previous batch is the corrupt
     // one.
-    return baseOffsetAt(recovery, segment, endBytes, (readError, nextOffset) => {
+    return intactBatchAt(state, reader, segment, endBytes, (readError, nextOffset) => {
       if (readError !== null) return done(readError, false);
       return nextOffset === endOffset - lastGap ? recoverUpTo(recovery, segment, lastBatchAt, done) : finish();
     });
   });
-}
-
-/** Reports -1 if no intact batch begins at the position. */
-function baseOffsetAt({ state, reader }: Recovery, segment: Segment, positionBytes: number, done: LogDone<number>) {
-  let baseOffset = -1;
-  const visit: BatchVisitor = (bytes, at) => {
-    baseOffset = batchBaseOffset(bytes, at);
-    return false;
-  };
-  const request = scanRequest(segment, positionBytes, logLimits.recoveryChunkBytes, state.environment.checksum);
-  scanBatches(reader, request, visit, (error) => done(error, baseOffset));
 }
 
 /** Truncates the segment at `endBytes` and rebuilds its indexes from what is left. */
@@ -250,11 +218,6 @@ function setAsideRest(recovery: Recovery, segment: Segment, endBytes: number, do
   });
 }
 
-function removeIndexFiles(state: LogState, segment: Segment, done: Finished): void {
-  const suffixes = [fileSuffix.offsetIndex, fileSuffix.timeIndex, fileSuffix.transactionIndex];
-  eachInOrder(suffixes, (suffix, next) => state.disk.remove(segment.path(suffix), next), done);
-}
-
 /**
  * Finds the log end after a clean shutdown, beginning at the last index entry of the last segment. Reports whether
  * everything is as a clean shutdown leaves it.
@@ -296,17 +259,11 @@ export function findEnd(
         // Other replicas can repair a committed batch in place.
         const isConfirmed = endOffset === required.endOffset || segment.endOffset === highWatermark;
         if (readError !== null || isConfirmed) done(readError, true);
-        else verifyLastBatch(state, lastBytes, done);
+        // A corrupt header could end the log inside its last batch, where it could neither replicate nor be repaired.
+        else intactBatchAt(state, state.disk, segment, lastBytes, (failure, offset) => done(failure, offset >= 0));
       });
     });
   });
-}
-
-/** A corrupt header could end the log inside its last batch, where it could neither replicate nor be repaired. */
-function verifyLastBatch(state: LogState, fromBytes: number, done: LogDone<boolean>): void {
-  const request = scanRequest(state.activeSegment!, fromBytes, logLimits.scanChunkBytes, state.environment.checksum);
-  const visit: BatchVisitor = () => true;
-  scanBatches(state.disk, request, visit, (error, _endBytes, outcome) => done(error, outcome === 'end'));
 }
 
 /** Rebuilds the epochs from the headers of all batches, because their file is lost. */

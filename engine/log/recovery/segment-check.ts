@@ -6,9 +6,9 @@ import type { RecordedSegment, SegmentOffsets } from '../manifest/manifest.ts';
 import { type ManifestVerdict, type RequiredRecords, verdictOf } from '../manifest/verdict.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
-import { removeDurably } from './recovery.ts';
 import { readEndOffset } from './segment-end.ts';
 import { StrayLog } from './stray-log.ts';
+import { removeDurably } from './truncation.ts';
 
 export interface SegmentCheckOptions {
   /** The segments that end at or before this offset were flushed. Recovery reads the others anyway. */

@@ -6,7 +6,7 @@ import { eachInOrder } from '../common/continuation.ts';
 import type { Finished } from '../common/log-error.ts';
 import { completeSwap, type DirectoryFiles, finishSwaps, removeSwap, withoutSwap } from '../files/directory-files.ts';
 import { fileSuffix, offsetFileName, parseOffsetFileName } from '../files/file-names.ts';
-import { scanBatches } from '../segments/batch-scanner.ts';
+import { scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import type { LogState } from '../state/log-state.ts';
 
 export function resolveSwaps(state: LogState, files: DirectoryFiles, done: Finished): void {
@@ -52,11 +52,9 @@ function scanSwap(
   state.disk.size(path, (sizeError, sizeBytes) => {
     if (sizeError !== null) return done(sizeError, endOffset, false);
     const file = state.disk.file(path);
-    const { checksum } = state.environment;
-    const range = { fromBytes: 0, toBytes: sizeBytes, fromOffset: baseOffset, baseOffset };
     return scanBatches(
       state.disk,
-      { file, ...range, checksum, chunkBytes: logLimits.recoveryChunkBytes },
+      scanRequest({ file, sizeBytes, baseOffset }, 0, logLimits.recoveryChunkBytes, state.environment.checksum),
       (bytes, at) => {
         endOffset = batchLastOffset(bytes, at) + 1;
         return true;

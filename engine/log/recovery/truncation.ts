@@ -67,7 +67,8 @@ function removeFrom(state: LogState, offset: number, done: Finished, stray: Stra
     [
       (next) => writeSnapshots(state, next),
       (next) => state.files.syncNames(next),
-      (next) => eachInOrder(removed.reverse(), (segment, each) => dropDurably(state, segment, stray, each), next),
+      // Recovery does not verify records below the recovery point, so a crash must not leave a hole among them.
+      (next) => eachInOrder(removed.reverse(), (segment, each) => removeDurably(state, [segment], each, stray), next),
       (next) => {
         state.loadedIndexes.forget(last);
         loadIndexes(state, last, next);
@@ -132,7 +133,7 @@ function removeAll(state: LogState, offset: number, baseOffset: number, done: Fi
   return inOrder(
     [
       (next) => next(state.violation()),
-      (next) => eachInOrder(dropped, (segment, each) => dropSegment(state, segment, stray, each), next),
+      (next) => removeDurably(state, dropped, next, stray),
       (next) => (kept < 0 ? next(null) : emptySegment(state, removed[kept], next)),
       (next) => removeSnapshots(state.files, snapshots, next),
       (next) => syncRemovals(state, next),
@@ -165,23 +166,19 @@ function emptySegment(state: LogState, segment: Segment, done: Finished) {
   );
 }
 
-function dropSegment(state: LogState, segment: Segment, stray: Stray, done: Finished) {
-  inOrder(
+export function removeDurably(state: LogState, segments: readonly Segment[], done: Finished, stray: Stray = null) {
+  if (segments.length === 0) return done(null);
+  const forAll = (step: (segment: Segment, next: Finished) => void) => (next: Finished) =>
+    eachInOrder(segments, step, next);
+  return inOrder(
     [
-      (next) => closeSegment(state, segment, next),
-      (next) => (stray === null ? next(null) : stray.move(segment, next)),
-      (next) => removeSegmentFiles(state.files, segment.baseOffset, false, next),
+      forAll((segment, next) => closeSegment(state, segment, next)),
+      forAll((segment, next) => (stray === null ? next(null) : stray.move(segment, next))),
+      forAll((segment, next) => removeSegmentFiles(state.files, segment.baseOffset, true, next)),
+      (next) => syncRemovals(state, next),
     ],
     done,
   );
-}
-
-/**
- * Segments are removed newest first, each durably before the next. Recovery does not verify records below the recovery
- * point, so it would miss a hole among them.
- */
-function dropDurably(state: LogState, segment: Segment, stray: Stray, done: Finished) {
-  inOrder([(next) => dropSegment(state, segment, stray, next), (next) => syncRemovals(state, next)], done);
 }
 
 /** The start of the first batch to remove. */

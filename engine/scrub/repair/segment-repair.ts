@@ -1,5 +1,6 @@
 /** Repairs the corruption that one verification of a segment has found (docs/decisions/0056). */
 
+import { joinedBytes } from '../../base/joined-bytes.ts';
 import { minIsr } from '../../base/min-isr.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import { fileSuffix } from '../../log/files/file-names.ts';
@@ -146,7 +147,7 @@ export class SegmentRepair {
     const sizeBytes = range.toBytes - range.fromBytes;
     const local = await log.read(this.segment, range.fromBytes, Math.min(sizeBytes, maxOverwriteBytes));
     const write = async (batches: readonly Uint8Array[], detail: string): Promise<null> => {
-      await log.overwrite(this.segment, range.fromBytes, [concatenate(batches, sizeBytes)]);
+      await log.overwrite(this.segment, range.fromBytes, [joinedBytes(batches)]);
       this.hasChanged = true;
       this.report(range, 'repaired', detail);
       return null;
@@ -407,16 +408,6 @@ export class SegmentRepair {
       yield empty({ firstOffset: range.nextOffset - 1, nextOffset: range.nextOffset });
     }
   }
-}
-
-function concatenate(batches: readonly Uint8Array[], sizeBytes: number): Uint8Array {
-  const bytes = new Uint8Array(sizeBytes);
-  let at = 0;
-  for (const batch of batches) {
-    bytes.set(batch, at);
-    at += batch.length;
-  }
-  return bytes;
 }
 
 /** Followers derive the epoch history from batches, so each epoch in the range needs one. */

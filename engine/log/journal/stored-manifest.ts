@@ -2,10 +2,10 @@
 
 import type { Uuid } from '../../base/brands.ts';
 import type { Checksum } from '../../base/codec.ts';
-import type { Disk, DiskError } from '../../base/disk.ts';
+import type { Disk } from '../../base/disk.ts';
 import { textHash } from '../../base/text-hash.ts';
-import { isUnusableFile } from '../common/log-error.ts';
 import type { DirectoryFiles } from '../files/directory-files.ts';
+import { readIfUsable } from '../files/disk-promises.ts';
 import { firstMetadataFileName, journalIdFileName, partitionMetadataFileName } from '../files/file-names.ts';
 import { parsePartitionMetadata, partitionMetadataMaxBytes } from '../files/partition-metadata.ts';
 import { parseInteger, splitAsciiLines } from '../files/text-lines.ts';
@@ -21,7 +21,7 @@ interface StoredManifest {
 /** Null if it is missing or corrupt. */
 export async function readStoredManifest(disk: Disk, directory: string, files: DirectoryFiles, checksum: Checksum) {
   const name = files.names.has(partitionMetadataFileName) ? partitionMetadataFileName : firstMetadataFileName;
-  const bytes = await readUsable(disk, `${directory}/${name}`, partitionMetadataMaxBytes);
+  const bytes = await readIfUsable(disk, `${directory}/${name}`, partitionMetadataMaxBytes);
   const metadata = bytes && parsePartitionMetadata(bytes);
   const isOfOtherBroker = metadata?.rest.length === 0 && name === partitionMetadataFileName;
   const manifest = metadata && (isOfOtherBroker ? emptyManifest : parseManifest(metadata.rest, checksum));
@@ -31,7 +31,7 @@ export async function readStoredManifest(disk: Disk, directory: string, files: D
 /** The ID of the entries that apply to a log. It is `unknown` if the file that would have it is missing or corrupt. */
 export async function readJournalId(disk: Disk, directory: string, files: DirectoryFiles, checksum: Checksum) {
   if (files.names.has(journalIdFileName)) {
-    const bytes = await readUsable(disk, `${directory}/${journalIdFileName}`, journalIdMaxBytes);
+    const bytes = await readIfUsable(disk, `${directory}/${journalIdFileName}`, journalIdMaxBytes);
     return (bytes && parseJournalId(bytes)) ?? 'unknown';
   }
   const stored = await readStoredManifest(disk, directory, files, checksum);
@@ -44,12 +44,4 @@ export async function readJournalId(disk: Disk, directory: string, files: Direct
 function parseJournalId(bytes: Uint8Array): number | null {
   const [version, id = '', checksum] = splitAsciiLines(bytes) ?? [];
   return version === '0' && checksum === String(textHash(id)) ? parseInteger(id, 0, Number.MAX_SAFE_INTEGER) : null;
-}
-
-async function readUsable(disk: Disk, path: string, maxBytes: number): Promise<Uint8Array | null> {
-  const [error, bytes] = await new Promise<[DiskError | null, Uint8Array]>((resolve) =>
-    disk.readFile(path, maxBytes, (...result) => resolve(result)),
-  );
-  if (error !== null && !isUnusableFile(error)) throw error;
-  return error === null ? bytes : null;
 }

@@ -15,7 +15,7 @@ export interface Disk {
   readonly root: string;
   /** Absent if the directory is not monitored. */
   readonly health?: DirectoryHealth | undefined;
-  /** Whether writes wait for a thread, as while thousands of logs are opened. Absent if they never do. */
+  /** Whether writes wait for a thread, or the openings of logs that precede them. Absent if they never do. */
   readonly hasQueuedWrites?: boolean;
   /** Becomes permanently false after a failure that leaves the directory's contents in doubt. */
   isOnline(): boolean;

@@ -25,6 +25,8 @@ export const diskLimits = {
     /** As many as the pool runs at once. Further ones would wait anyway. */
     aloneAtOnce: 9,
     minBatch: 16,
+    /** How many operations that were denied a batch are enough to keep the pool busy. */
+    deniedAtOnce: 32,
     /** A batch holds one thread of the pool, for some 100 ms. */
     maxBatch: 512,
     batchesAtOnce: 2,

@@ -7,7 +7,7 @@ export type QueuedOperation = (finished: () => void) => void;
 
 /**
  * Lanes are served round-robin, so that no kind of operation starves another. For example, writes must not wait while
- * the directories of thousands of partitions are created or renamed (`name`). No request waits for
+ * the directories of thousands of partitions are created, read or renamed (`name`). No request waits for
  * `backgroundSync` and `removal`, and so never queues behind them.
  *
  * Only `close` precedes all others. A descriptor that waited behind thousands of flushes would stay open meanwhile, and

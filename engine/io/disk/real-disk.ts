@@ -153,13 +153,13 @@ export class RealDisk implements Disk, DescriptorOwner {
         // microseconds.
         const isAbsent = this.isOnline() && this.#direct.isKnownAbsent(this.#paths.absolute(path));
         if (isAbsent) done(new DiskError('ENOENT', 'readDirectory', path), []);
-        else this.#paths.run(lane.read, 'readDirectory', path, [], done, readDirectory!);
+        else this.#paths.run(lane.name, 'readDirectory', path, [], done, readDirectory!);
       };
     }
   }
 
   get hasQueuedWrites(): boolean {
-    return this.#queue.hasQueued(lane.change);
+    return this.#queue.hasQueued(lane.change) || this.#queue.hasQueued(lane.name);
   }
 
   isOnline(): boolean {

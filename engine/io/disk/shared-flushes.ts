@@ -4,7 +4,7 @@ import { Fifo } from '../../base/fifo.ts';
 import { diskLimits } from '../../base/io-limits.ts';
 
 const { aloneAtOnce, minBatch, maxBatch, batchesAtOnce, bytesPerFlush, maxDirtyBytes } = diskLimits.sharedFlushes;
-const { gatherMs, burstMs, reportedDenials } = diskLimits.sharedFlushes;
+const { deniedAtOnce, gatherMs, burstMs, reportedDenials } = diskLimits.sharedFlushes;
 
 const unsupported = 'that needs Linux 5.17 or later, and ext4, XFS or Btrfs';
 
@@ -58,13 +58,14 @@ export class SharedFlushes {
 
   /**
    * Whether the file system may be flushed instead of this many files, which have `ownBytes` to write anyway. Otherwise a
-   * few new logs would wait until the records of all busy logs are on the disk.
+   * few new logs would wait until the records of all busy logs are on the disk. After a refusal, `deniedCount` of them
+   * are flushed by themselves.
    */
-  admits(count: number, ownBytes: number): boolean {
+  admits(count: number, ownBytes: number, deniedCount = count): boolean {
     const allowedBytes = ownBytes + count * bytesPerFlush + Math.min(this.#deniedCount * bytesPerFlush, maxDirtyBytes);
     const dirtyBytes = this.#options.dirtyBytes();
     const isAdmitted = dirtyBytes <= allowedBytes;
-    this.#deniedCount = isAdmitted ? 0 : this.#deniedCount + count;
+    this.#deniedCount = isAdmitted ? 0 : this.#deniedCount + deniedCount;
     if (this.#deniedCount >= reportedDenials && !this.#wasDenialReported) {
       this.#wasDenialReported = true;
       this.#options.denied(
@@ -93,8 +94,10 @@ export class SharedFlushes {
   #advance(): void {
     const waiting = this.#waiting;
     while (waiting.length >= minBatch && this.#batchCount < batchesAtOnce) {
-      const isAdmitted = this.admits(waiting.length, 0);
-      const count = Math.min(waiting.length, isAdmitted ? maxBatch : Number.POSITIVE_INFINITY);
+      // Further operations would only wait in the pool's queue, where no later batch could take them.
+      if (this.#aloneCount >= deniedAtOnce) return;
+      const isAdmitted = this.admits(waiting.length, 0, Math.min(waiting.length, deniedAtOnce));
+      const count = Math.min(waiting.length, isAdmitted ? maxBatch : deniedAtOnce);
       const batch = Array.from({ length: count }, () => waiting.shift()!);
       if (isAdmitted) this.#runBatch(batch);
       else for (const operation of batch) this.#runAlone(operation);

@@ -17,7 +17,7 @@ import { realDisk } from '../../../../support/worlds/real-disk.ts';
 
 const skip = durableNames === null || process.platform !== 'linux';
 const { aloneAtOnce, minBatch, maxBatch, bytesPerFlush, maxDirtyBytes } = diskLimits.sharedFlushes;
-const { gatherMs, reportedDenials } = diskLimits.sharedFlushes;
+const { deniedAtOnce, gatherMs, reportedDenials } = diskLimits.sharedFlushes;
 const namesOf = (count: number) => Array.from({ length: count }, (_, index) => `log-${index}`);
 
 function setUp(t: TestContext, dirtyBytes = 0, state = new DirectoryState()) {
@@ -123,6 +123,21 @@ test('one flush syncs any number of files, also deleted ones, unless others have
     assert.equal(batches.callCount(), Number(isDone));
     t.mock.restoreAll();
   }
+});
+
+test('operations that are denied a batch wait for a later one while the pool is busy', async () => {
+  const steps: number[] = [];
+  const runBatch = (batch: readonly unknown[]) => void steps.push(batch.length);
+  const shared = new SharedFlushes({ dirtyBytes: () => 150 * bytesPerFlush, runBatch, denied: assert.fail });
+  const running: (() => void)[] = [];
+  for (let round = 0; round < 5; round++) {
+    for (let count = 0; count < aloneAtOnce + deniedAtOnce; count++)
+      shared.run({ steps: () => [{ name: '' }], runAlone: (ended) => running.push(ended), shared: () => {} });
+    await new Promise(setImmediate);
+  }
+  for (const ended of running.splice(0)) ended();
+  await new Promise(setImmediate);
+  assert.deepEqual([steps, running.length], [[4 * (aloneAtOnce + deniedAtOnce)], 0]);
 });
 
 test('operations that arrive turn by turn after a batch gather for the next one', { skip }, async (t) => {
@@ -249,4 +264,12 @@ test('the file system is flushed only where that reports failures and reaches th
   );
   assert.equal(parseDirtyBytes('Cached: 9 kB\nDirty:    12 kB\nWriteback:  4 kB\nWritebackTmp: 1 kB\n'), 16 * 1024);
   assert.equal(parseDirtyBytes('MemTotal: 9 kB\n'), Number.POSITIVE_INFINITY);
+});
+
+test('a disk tells the journal while more logs are being opened than it has threads', { skip }, async (t) => {
+  const { disk } = setUp(t).calls;
+  const opened = namesOf(100).map(() => promised((done) => disk.readDirectory!('.', done)));
+  assert.equal(disk.hasQueuedWrites, true);
+  await Promise.all(opened);
+  assert.equal(disk.hasQueuedWrites, false);
 });

@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import type { TimestampMs } from '../../base/brands.ts';
 import { ByteRanges } from '../../base/byte-ranges.ts';
-import type { DiskError } from '../../base/disk.ts';
+import type { Disk, DiskError } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { flushesEveryAppend, isDurable } from '../../base/log-config.ts';
 import {
@@ -49,6 +49,7 @@ class WriteGroup {
  */
 export class Appender {
   readonly #state: LogState;
+  readonly #disk: Disk;
   readonly #flusher: Flusher;
   /** Created when the log is first used with `flush.messages=1`. */
   #committer: Committer | undefined;
@@ -64,6 +65,7 @@ export class Appender {
 
   constructor(state: LogState, flusher: Flusher) {
     this.#state = state;
+    this.#disk = state.disk;
     this.#flusher = flusher;
   }
 
@@ -80,7 +82,7 @@ export class Appender {
   }
 
   get #durable(): Committer {
-    this.#committer ??= new Committer(this.#state);
+    this.#committer ??= new Committer(this.#state, this.#disk);
     return this.#committer;
   }
 

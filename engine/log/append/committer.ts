@@ -1,4 +1,5 @@
 import type { ByteRanges } from '../../base/byte-ranges.ts';
+import type { Disk } from '../../base/disk.ts';
 import { Fifo } from '../../base/fifo.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 import type { LogConfig } from '../../base/log-config.ts';
@@ -38,9 +39,9 @@ export class Committer {
   #isStoringId = false;
   #isStoringDurability = false;
 
-  constructor(state: LogState) {
+  constructor(state: LogState, disk: Disk) {
     this.#state = state;
-    this.#syncs = new RecordSyncs(state);
+    this.#syncs = new RecordSyncs(state, disk);
   }
 
   get isIdle(): boolean {

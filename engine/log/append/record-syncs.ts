@@ -11,13 +11,16 @@ import type { LogState } from '../state/log-state.ts';
  */
 export class RecordSyncs {
   readonly #state: LogState;
+  readonly #disk: Disk;
   #waiting: Finished[] = [];
   #isRunning = false;
   /** The newest segment whose name is known to be durable. */
   #named: Segment | null = null;
 
-  constructor(state: LogState) {
+  /** `disk` is the log's own. Through the view that a closing log uses, a sync would issue the last flush's writes early. */
+  constructor(state: LogState, disk: Disk) {
     this.#state = state;
+    this.#disk = disk;
   }
 
   /** The records from the flushed offset to the present end are durable when `done` is called. */
@@ -44,7 +47,6 @@ export class RecordSyncs {
 
   #run(done: Finished) {
     const state = this.#state;
-    if (state.isClosed) return done(closedError(state.directory));
     if (state.check() !== null) return done(state.failure);
     const { flushedOffset } = state.offsets;
     const dirty = state.segments.filter(({ endOffset, sizeBytes }) => endOffset > flushedOffset && sizeBytes > 0);
@@ -53,11 +55,11 @@ export class RecordSyncs {
       if (state.isClosed) next(closedError(state.directory));
       // Its records were deleted, or are durable in the segment that has replaced it.
       else if (segment.isGone) next(null);
-      else syncRecords(state, state.disk, segment, next);
+      else syncRecords(state, this.#disk, segment, next);
     });
     // A journal that has the segment's first entry would create the file again, but without these records.
-    if (newest !== undefined && newest !== this.#named)
-      syncs.unshift((next) => state.disk.syncDirectory(state.directory, unlessVanished(state, newest, next)));
+    if (newest !== undefined && newest !== this.#named && !state.isClosed)
+      syncs.unshift((next) => this.#disk.syncDirectory(state.directory, unlessVanished(state, newest, next)));
     return eachConcurrently(
       syncs,
       logLimits.segmentsAtOnce,

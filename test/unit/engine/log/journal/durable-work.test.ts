@@ -33,7 +33,7 @@ async function setUp(journalBytes = 1 << 16) {
     if (flushing.includes(kind) && gate.holds.test(name)) held.push(run);
     else run();
   };
-  const disk = new SimulatedDisk({ files: formattedFiles, defer });
+  const disk = new SimulatedDisk({ files: formattedFiles, defer, readsDirectories: true });
   const fixture = logFixture();
   const shard = await shardWithJournal(disk, fixture, testJournals(disk, fixture, { journalBytes }));
   const open = (options = {}) => openTestLog(disk, shard, { config, ...options });
@@ -134,6 +134,20 @@ test('a large append after a roll syncs its segment and its name at once, while 
   await appendTo(log, large);
   assert.equal(flushes.length, 3);
   assert.equal((await recovered(afterPowerFailure(disk))).logEndOffset, 4);
+});
+
+test('a sync of records leaves the small files of a closing log to its last flush', async () => {
+  const { open, flushes, held, gate } = await setUp();
+  const log = await open();
+  await appendTo(log);
+  gate.holds = /^replaceFile/;
+  const stored = completed((done) => log.evidence.expectEnd(0, 0, done));
+  const flushed = completed((done) => log.flushForClose(done));
+  flushes.length = 0;
+  await appendTo(log, large);
+  assert.deepEqual(flushes, ['syncDirectory topic-0', `sync ${segment}`]);
+  held.pop()!();
+  await Promise.all([stored, flushed]);
 });
 
 test('a start after a kill syncs the segments of the entries, and writes only to one that is short', async () => {

@@ -29,6 +29,7 @@ export class FollowedPartition implements FollowerLog {
   knowsUncleanEpochs = false;
   private readonly appends: FollowerAppends;
   private hasEnded = false;
+  private hasFlushed = false;
   private waiter: FetchWaiter | undefined;
 
   constructor(partition: Partition, leaderEpoch: number, checksum: Checksum, leader?: FollowedLeader) {
@@ -108,6 +109,7 @@ export class FollowedPartition implements FollowerLog {
   flush(done: () => void): void {
     const { partition } = this;
     partition.log.whenCommittable((error) => {
+      this.hasFlushed = true;
       if (error !== null) partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
       else if (partition.isOnline) partition.logChanged('appended');
       done();
@@ -118,7 +120,9 @@ export class FollowedPartition implements FollowerLog {
   write(isBehind: boolean, done: Finished): void {
     const { log, logConfig } = this.partition;
     const mayFetchAhead = isBehind || this.leader?.countsFlushes === true;
-    if (mayFetchAhead && !flushesEveryAppend(logConfig)) log.write(done, isBehind);
+    // What it copies to catch up is flushed in the segments, because the journal would write it a second time.
+    const isCatchingUp = isBehind || (this.leader?.mustHaveCommitted === false && !this.hasFlushed);
+    if (mayFetchAhead && !flushesEveryAppend(logConfig)) log.write(done, isCatchingUp);
     else log.submit(done);
   }
 

@@ -79,7 +79,11 @@ test('after kill -9 of every replica in turn, only the last leader is re-elected
   );
   await startAll(t, [controller, ...brokers]);
   const [first, second, last] = brokers as [ClusterNode, ClusterNode, ClusterNode];
-  await eventually(() => tryCreateTopic(first.place.port, topic, 1, { replicas: [[11, 12, 13]] }), 'the topic is made');
+  await eventually(
+    () =>
+      tryCreateTopic(first.place.port, topic, 1, { replicas: [[11, 12, 13]], configs: { 'min.insync.replicas': '1' } }),
+    'the topic is made',
+  );
 
   const acknowledged: string[] = [];
   for (const [at, broker] of brokers.entries()) {

@@ -165,7 +165,6 @@ function storage({ logDirs, retentionMs, replicationFactor: replicas }: ClusterP
       {
         'log.flush.interval.messages': 1,
         'default.replication.factor': replicas,
-        'min.insync.replicas': 1,
         'offsets.topic.replication.factor': replicas,
         'transaction.state.log.replication.factor': replicas,
         'transaction.state.log.min.isr': 1,

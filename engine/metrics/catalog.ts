@@ -266,7 +266,7 @@ millrace_requests_in_flight | gauge | shard | In-flight requests beyond the firs
 millrace_requests_waiting | gauge | shard | Requests waiting for a credit, for memory or for a request slot.
 millrace_heap_request_bytes | gauge | shard | Bytes of requests and responses that are above 4 MB, or found no room in the arena.
 millrace_journal_sync_duration_seconds | histogram | shard | The synchronous writes of the journals, each of which makes a group of appends durable.
-millrace_journal_size_bytes | gauge | shard | The size of the shard's journals; 0 until a topic with flush.messages=1 is written to.
+millrace_journal_size_bytes | gauge | shard | The size of the shard's journals; 0 until a durable topic is written to.
 millrace_journal_used_bytes | gauge | shard | The part of the journals that recovery would replay. Under load it stays below three quarters.
 millrace_journal_written_bytes_total | counter | shard | Bytes written to the journals, including padding.
 millrace_journal_checkpoint_syncs_total | counter | shard | Background fsyncs of segments, and flushes of the file system, that have freed space in the journals.

@@ -3,6 +3,7 @@
 import { isError } from '#client/call-leaders.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { schemasTopic } from '#engine/base/feature-topics.ts';
+import { defaultWriteCaching } from '#engine/base/log-config.ts';
 import type { AclContent } from '#engine/metadata/acls.ts';
 import { aclOperation, aclPermission, aclResource, everyUser, wildcard } from '#engine/security/acl-codes.ts';
 import type { DeclaredTopic } from './desired-state.ts';
@@ -49,6 +50,8 @@ export async function brokerDefaults({ client, note }: Sources): Promise<BrokerD
     const [node] = await client.admin.nodes();
     const [configs = []] = await describeConfigs(client, [{ type: resourceType.broker, name: String(node) }]);
     const values = new Map(configs.map(({ name, value }) => [name, value]));
+    // Brokers describe Millrace's own keys only if they are set.
+    if (!values.has('millrace.write.caching')) values.set('millrace.write.caching', String(defaultWriteCaching));
     const minutes = values.get('log.retention.minutes') ?? Number(values.get('log.retention.hours')) * 60;
     return values.set(
       'log.retention.ms',

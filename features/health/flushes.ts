@@ -48,7 +48,9 @@ async function unflushedPartitions(client: Client, older: readonly number[], cur
     const configs = await describeConfigs(client, resources, { target: { node: current } });
     for (const [at, { name }] of resources.entries()) described.set(name, configs[at]);
   }
-  const affected = topicsThatOlderBrokersCache(described);
+  const [ofBroker] = await describeConfigs(client, [{ type: resourceType.broker, name: String(current) }]);
+  const brokerCaching = ofBroker.find(({ name }) => name === cachingKey)?.value ?? String(defaultWriteCaching);
+  const affected = topicsThatOlderBrokersCache(described, brokerCaching);
   const summary = new PartitionSummary();
   for (const { name: topic, partitions } of topics) {
     if (!affected.has(topic!)) continue;
@@ -74,7 +76,10 @@ interface DescribedValue {
 }
 
 /** The topics that are durable, but not by `flush.messages=1`, which every broker follows. */
-export function topicsThatOlderBrokersCache(described: ReadonlyMap<string, readonly DescribedValue[]>): Set<string> {
+export function topicsThatOlderBrokersCache(
+  described: ReadonlyMap<string, readonly DescribedValue[]>,
+  brokerCaching: string,
+): Set<string> {
   const mapOf = (configs: readonly DescribedValue[]) => new Map(configs.map(({ name, value }) => [name, value ?? '']));
   const ownOf = (configs: readonly DescribedValue[]) =>
     mapOf(configs.filter((each) => each.configSource === configSource.topic));
@@ -84,7 +89,7 @@ export function topicsThatOlderBrokersCache(described: ReadonlyMap<string, reado
   const isCached = ([name, configs]: readonly [string, readonly DescribedValue[]]): boolean => {
     const all = mapOf(configs);
     const inherited = hasDurableTopics ? withInheritedDurability(name, ownOf(configs)).get(cachingKey) : undefined;
-    const caching = inherited ?? all.get(cachingKey) ?? String(defaultWriteCaching);
+    const caching = inherited ?? all.get(cachingKey) ?? brokerCaching;
     return !isTrue(caching) && all.get('flush.messages') !== '1';
   };
   return new Set([...described].filter(isCached).map(([name]) => name));

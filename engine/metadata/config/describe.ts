@@ -2,7 +2,7 @@
 import { minIsrOf, type ReplicaSets } from '../../base/min-isr.ts';
 import { brokerKeys, clientMetricsKeys, dynamicOnlyBrokerKeys, groupKeys, nodeKeys, topicKeys } from './definitions.ts';
 import { describedText, minIsrKey } from './min-insync-replicas.ts';
-import { type EffectiveBrokerConfig, isSetOnBroker, valueError } from './resolve.ts';
+import { type EffectiveBrokerConfig, valueError } from './resolve.ts';
 import { brokerSynonyms, groupSynonym, topicSynonyms } from './synonyms.ts';
 import { topicMinIsr, topicValues } from './topic-config.ts';
 import { type ConfigKey, configTypeCode, isSensitive, valueToString } from './types.ts';
@@ -131,8 +131,7 @@ export function describeTopic(
 ): DescribedConfig[] {
   const values = topicValues(overrides, state.values);
   const defaultMinIsr = firstPartition && topicMinIsr(overrides, state) === null ? minIsrOf(null, firstPartition) : 1;
-  const isSet = (name: string) => overrides.has(name) || (topicSynonyms.has(name) && isSetOnBroker(state, name));
-  const names = [...topicKeys.values()].filter((key) => !key.internal || isSet(key.name));
+  const names = [...topicKeys.values()].filter((key) => !key.internal || overrides.has(key.name));
   return select(new Set(names.map((key) => key.name)), options).map((name) => {
     const key = topicKeys.get(name) as ConfigKey;
     if (name === minIsrKey && defaultMinIsr > 1) {

@@ -46,11 +46,6 @@ export function resolveBroker(fixed: BrokerConfig, dynamic: DynamicBrokerConfigs
   return { ...resolved, rejected: [...rejected, ...changed.map((key) => ({ key, message: listeners }))] };
 }
 
-/** Whether server.properties or a dynamic config sets the key. */
-export function isSetOnBroker({ fixed, dynamic }: EffectiveBrokerConfig, name: string): boolean {
-  return dynamic.ofBroker.has(name) || dynamic.clusterWide.has(name) || fixed.originals.has(name);
-}
-
 function layerTexts(
   originals: ReadonlyMap<string, string>,
   dynamic: DynamicBrokerConfigs,

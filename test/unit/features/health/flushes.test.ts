@@ -36,11 +36,13 @@ test('a disk counts as slow only while most of its latest flushes are', () => {
 test('older brokers cache the durable topics without flush.messages=1, and the internal topics', () => {
   const own = (configs: Record<string, string>) =>
     Object.entries(configs).map(([name, value]) => ({ name, value, configSource: configSource.topic }));
-  const described = new Map<string, { name: string; value: string; configSource: number }[]>([
+  const described = new Map([
     ['orders', own({ 'millrace.write.caching': 'false' })],
     ['flushed', own({ 'millrace.write.caching': 'false', 'flush.messages': '1' })],
     ['cached', own({ 'millrace.write.caching': 'true' })],
-    ['__consumer_offsets', [{ name: 'millrace.write.caching', value: 'true', configSource: configSource.file }]],
+    ['plain', []],
+    ['__consumer_offsets', []],
   ]);
-  assert.deepEqual([...topicsThatOlderBrokersCache(described)], ['orders', '__consumer_offsets']);
+  assert.deepEqual([...topicsThatOlderBrokersCache(described, 'true')], ['orders', '__consumer_offsets']);
+  assert.deepEqual([...topicsThatOlderBrokersCache(described, 'false')], ['orders', 'plain', '__consumer_offsets']);
 });

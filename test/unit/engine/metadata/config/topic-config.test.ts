@@ -49,7 +49,7 @@ test('flush.messages and flush.ms only add flushes', () => {
   assert.deepEqual(modeOf({ ...caching(true), 'flush.messages': '1' }), [true, true]);
 });
 
-test("a topic's write caching is described only if the topic or the broker sets it", () => {
+test("a topic's write caching is described only if it sets that itself, so mirrors and backups copy no broker's", () => {
   const options = { keys: ['millrace.write.caching'], includeSynonyms: false, includeDocumentation: false };
   const described = (properties: Record<string, string>, own = {}) =>
     describeTopic(broker(properties), new Map(Object.entries(own)), options).map(({ value, source }) => [
@@ -57,7 +57,7 @@ test("a topic's write caching is described only if the topic or the broker sets 
       source,
     ]);
   assert.deepEqual(described({}), []);
-  assert.deepEqual(described(caching(false)), [['false', configSource.staticBrokerConfig]]);
+  assert.deepEqual(described(caching(true)), []);
   assert.deepEqual(described(caching(false), caching(true)), [['true', configSource.dynamicTopicConfig]]);
 });
 

@@ -1,6 +1,7 @@
 /** All records are durable, so any number of nodes may lose power at any time (docs/decisions/0068). */
 import { isJournalName } from '#engine/log/journal/journal-file.ts';
 import { Metrics } from '#engine/metrics/metrics.ts';
+import type { Partition } from '#engine/replica/partition/partition.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -32,6 +33,7 @@ export function withDurability(setup: Setup, random: SeededRandom): Setup {
     ['millrace.journal.bytes', String(journalSizes[random.below(journalSizes.length)])],
     ['millrace.unclean.recovery.timeout.ms', String([0, 1_000, 4_000][random.below(3)])],
   ]);
+  const hasOnlyOutages = random.oneIn(2);
   // Otherwise only the workload's topics set it, and the internal topics must follow.
   const isOfBrokers = random.oneIn(4);
   if (isOfBrokers) properties.set(noCaching.name, noCaching.value);
@@ -41,7 +43,8 @@ export function withDurability(setup: Setup, random: SeededRandom): Setup {
     durableConfig: isOfBrokers ? undefined : random.oneIn(5) ? flushingAll : noCaching,
     olderBroker: random.oneIn(5) ? 1 + random.below(3) : -1,
     losses: { checkpointMs: 500 + random.below(3_000), fullCheckpointEvery: 1 + random.below(3) },
-    hasOnlyOutages: random.oneIn(2),
+    hasOnlyOutages,
+    faultsMs: setup.faultsMs + (hasOnlyOutages ? 10_000 : 0),
     writesCheckpoints: true,
     properties,
   };
@@ -61,27 +64,34 @@ export function countJournalPaths({ data, disk }: SimulatedNode, coverage: Cover
   coverage.count('a journal overflows', counters.journalOverflows);
 }
 
+const checkedOffsets = new WeakMap<Partition, number>();
+
 /**
- * What a leader commits must be flushed by a majority of the replicas, or by the whole ISR. A power failure reveals a breach
- * only if it comes during the sync, so this is checked after every event.
+ * When a leader commits records, a majority of the replicas or the whole ISR must have flushed them; during a reassignment,
+ * both of the old and of the new replicas. A power failure reveals a breach only if it comes during the sync, so this is
+ * checked after every event.
  */
 export function checkCommittedIsDurable({ brokers }: Cluster): void {
   const replicas = brokers.flatMap(({ data }) => data?.live() ?? []).filter(({ isOnline }) => isOnline);
-  for (const { role, name, log, leadership, leaderEpoch, host } of replicas) {
-    if (role !== 'leader') continue;
-    const { highWatermark, logStartOffset } = log;
-    // The high watermark of a new leader comes from an earlier ISR.
-    if (highWatermark <= Math.max(logStartOffset, leadership?.epochStartOffset ?? 0)) continue;
-    // A replica that has restarted may have lost records, and is about to leave the ISR.
+  for (const leader of replicas) {
+    const { role, name, log, leadership, leaderEpoch, host } = leader;
+    const { highWatermark } = log;
+    const hasAdvanced = highWatermark > (checkedOffsets.get(leader) ?? highWatermark);
+    checkedOffsets.set(leader, highWatermark);
+    if (role !== 'leader' || !hasAdvanced || highWatermark <= log.logStartOffset) continue;
+    // A replica that is down, or has restarted since its last fetch, may have flushed the records before.
     const unflushed = replicas
       .filter((each) => each.name === name && each.leaderEpoch === leaderEpoch)
-      .filter((each) => each.log.flushedOffset < Math.min(highWatermark, each.log.logEndOffset))
+      .filter(
+        (each) => each.log.flushedOffset < highWatermark && (each === leader || each.sleepState.hasHeardFromLeader),
+      )
       .map((each) => each.host.replication.nodeId);
     const isr = leadership?.isr ?? [host.replication.nodeId];
-    if (!isr.some((id) => unflushed.includes(id))) continue;
-    const replicaCount = 1 + (leadership?.followers.length ?? 0);
-    if (2 * (replicaCount - unflushed.length) > replicaCount) continue;
-    const detail = `${name} is committed up to ${highWatermark}, which ${unflushed.join(' and ')} have not flushed`;
-    throw new InvariantViolated('committed records are durable', detail);
+    for (const set of leadership?.quorumSets ?? [isr]) {
+      const lacking = set.filter((id) => unflushed.includes(id));
+      if (2 * lacking.length < set.length || !lacking.some((id) => isr.includes(id))) continue;
+      const detail = `${name} is committed up to ${highWatermark}, which ${lacking} of ${set} have not flushed`;
+      throw new InvariantViolated('committed records are durable', detail);
+    }
   }
 }

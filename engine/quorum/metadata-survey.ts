@@ -36,6 +36,8 @@ export class MetadataSurvey {
   /** The newest intact snapshot. */
   snapshot = noRecords;
   cut: LogCut | null = null;
+  /** The segments before a gap that this snapshot covers, as a copy in two passes leaves them. */
+  coveredSegments: readonly string[] = [];
   /** The end of the last intact batch, wherever it is. */
   lastBatch = noRecords;
   hasBatchAfterCut = false;
@@ -110,6 +112,8 @@ export class MetadataSurvey {
       const cutAt = (keptBytes: number): void => {
         this.cut ??= { segments: segments.slice(index), keptBytes };
       };
+      if (baseOffset > nextOffset && baseOffset <= this.snapshot.offset)
+        this.coveredSegments = segments.slice(0, index);
       if (!trustsLog || (index === 0 ? baseOffset > this.snapshot.offset : baseOffset !== nextOffset)) cutAt(0);
       const path = `${metadataLogDirectory}/${name}`;
       nextOffset = await withFile(this.#disk, path, (file) => this.#readSegment(file, baseOffset, cutAt));

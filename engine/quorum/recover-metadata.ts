@@ -55,7 +55,18 @@ export async function recoverMetadata(context: MetadataRecovery): Promise<void> 
   const hasConflict = !context.isAlone && (await hasFile(disk, conflictMarkerName));
   if (hasConflict && (await hasFile(disk, lossConsentPath))) await setAllAside(context);
   const damage = await uncorrectableDamage(context);
-  await repair(context, await MetadataSurvey.of(disk, checksum, true), damage);
+  const survey = await MetadataSurvey.of(disk, checksum, true);
+  // The log would end at that gap, although the snapshot and the segments after the gap lack nothing.
+  if (survey.coveredSegments.length > 0) {
+    const movedTo = await setAside(disk, survey.names, survey.coveredSegments, null);
+    const fields = { directory: `${disk.root}/${metadataLogDirectory}`, files: survey.coveredSegments, movedTo };
+    context.logger.warn(
+      fields,
+      'the metadata log has a gap that a snapshot covers; the segments before it were set aside',
+    );
+    return recoverMetadata(context);
+  }
+  await repair(context, survey, damage);
   // What remains now is a contradiction between leader epochs, which no checksum locates.
   const remaining = damage === null ? null : await uncorrectableDamage(context);
   if (remaining === null) return;

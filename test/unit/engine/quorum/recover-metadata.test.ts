@@ -142,6 +142,25 @@ test('damaged snapshots are set aside, and the state is fetched from the leader'
   assert.match(Object.keys(quorum.disks.get(1)!.contents()).join(), /stray-1\/[\d-]+\.checkpoint/);
 });
 
+test('an old segment that has come back before a snapshot is set aside, and the later ones stay', async () => {
+  let segments: string[] = [];
+  const quorum = quorumOf(withSnapshots.stopped, (files) => {
+    const [first] = pathsOf(plain.stopped[0]!, '.log');
+    const baseOffsetOf = (path: string) => Number(/\/(\d{20})/.exec(path)![1]);
+    const snapshotOffset = baseOffsetOf(last(files, '.checkpoint'));
+    const kept = pathsOf(files, '.log').findLast((path) => baseOffsetOf(path) <= snapshotOffset)!;
+    remove(files, ...pathsOf(files, '.log').filter((path) => path < kept));
+    segments = pathsOf(files, '.log');
+    files[first!] = plain.stopped[0]![first!]!.slice(0, 100);
+  });
+  await quorum.start(1);
+  assert.equal(quorum.nodes.get(1)!.driver.hasLoss, false);
+  const stray = '__cluster_metadata-0/stray-1/00000000000000000000.log';
+  assert.deepEqual(pathsOf(quorum.disks.get(1)!.contents(), '.log'), [...segments, stray]);
+  await quorum.start(3);
+  await quorum.until(() => quorum.agree('new'));
+});
+
 test('a damaged voter keeps what it cuts off, and votes for a candidate with all that it can have had', async () => {
   for (const images of [plain.killed, plain.stopped]) {
     const quorum = quorumOf(images, zeroPage);

@@ -9,18 +9,18 @@ import { installation } from '#features/common/installation.ts';
 import { readPropertiesIfPresent } from '#features/common/properties-file.ts';
 import { listProcesses, nodesAmong } from '../../kit/server/running-nodes.ts';
 
-export interface LocalNode {
+export interface ConfiguredNode {
   readonly config: BrokerConfig;
   readonly metadataDirectory: string;
   readonly logDirectories: readonly string[];
 }
 
 /** The node with this listener; undefined for a remote address. */
-export function nodeAt({ host, port }: Address, nodes: readonly LocalNode[]): LocalNode | undefined {
+export function nodeAt({ host, port }: Address, nodes: readonly ConfiguredNode[]): ConfiguredNode | undefined {
   return nodes.find(({ config }) => config.listeners.some((each) => each.port === port) && isThisMachine(host, config));
 }
 
-export function localNodes(): LocalNode[] {
+export function localNodes(): ConfiguredNode[] {
   const processes = listProcesses();
   const launcher = realpathSync(join(installation, 'bin/millrace.js'));
   return nodesAmong(processes, launcher, readPropertiesIfPresent).flatMap(({ pid, properties }) => {

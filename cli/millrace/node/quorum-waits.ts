@@ -3,7 +3,7 @@ import type { Address } from '#client/addresses.ts';
 import { describeQuorumWait } from '#engine/coordinator/quorum-monitor.ts';
 import { isListening } from '#engine/io/net/is-listening.ts';
 import type { Diagnostic } from '#features/common/diagnostic.ts';
-import { type LocalNode, localNodes, nodeAt } from './local-nodes.ts';
+import { type ConfiguredNode, localNodes, nodeAt } from './local-nodes.ts';
 import { metadataLossWarnings } from './metadata-loss.ts';
 
 /** Says what keeps the local node with this listener from having a quorum. It finds nothing for a remote address. */
@@ -13,7 +13,7 @@ export async function localQuorumWaits(address: Address): Promise<Diagnostic[]> 
   if (asked === undefined) return [];
   const { voters, bootstrapServers, isController, nodeId } = asked.config;
   const controllers = voters.length > 0 ? voters : bootstrapServers.map((each) => ({ ...each, nodeId: -1 }));
-  const isNamed = ({ config }: LocalNode): boolean =>
+  const isNamed = ({ config }: ConfiguredNode): boolean =>
     config.controllerListeners.some((own) => controllers.some((each) => each.port === own.port));
   const losses = nodes
     .filter((node) => node.config.isController && (node === asked || isNamed(node)))

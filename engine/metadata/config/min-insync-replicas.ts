@@ -1,4 +1,4 @@
-/** Whether somebody has set `min.insync.replicas`, or its default applies (docs/decisions/0079). */
+/** Whether somebody has set `min.insync.replicas`, or its default applies (docs/decisions/0076). */
 import type { ConfiguredMinIsr } from '../../base/min-isr.ts';
 import type { BrokerConfig } from './broker-config.ts';
 import type { DynamicBrokerConfigs } from './resolve.ts';

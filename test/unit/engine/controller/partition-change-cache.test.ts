@@ -33,6 +33,7 @@ const target: Record<keyof PartitionTarget, fc.Arbitrary<unknown>> = {
   uncleanBroker: usual(undefined, 1),
   election: usual(undefined, 'online', 'unclean'),
   crashedIsr: optionalNodes,
+  isFromLeader: usual(undefined, true),
 };
 const input = fc.record({
   topicId: usual('a', 'b'),

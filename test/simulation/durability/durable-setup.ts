@@ -31,7 +31,7 @@ export function withDurability(setup: Setup, random: SeededRandom): Setup {
   const properties = new Map([
     ...setup.properties,
     ['millrace.journal.bytes', String(journalSizes[random.below(journalSizes.length)])],
-    ['millrace.unclean.recovery.timeout.ms', String([0, 1_000, 4_000][random.below(3)])],
+    ['millrace.unclean.recovery.timeout.ms', String([0, 1_000, 10_000][random.below(3)])],
   ]);
   const hasOnlyOutages = random.oneIn(2);
   // Otherwise only the workload's topics set it, and the internal topics must follow.
@@ -44,7 +44,7 @@ export function withDurability(setup: Setup, random: SeededRandom): Setup {
     olderBroker: random.oneIn(5) ? 1 + random.below(3) : -1,
     losses: { checkpointMs: 500 + random.below(3_000), fullCheckpointEvery: 1 + random.below(3) },
     hasOnlyOutages,
-    faultsMs: setup.faultsMs + (hasOnlyOutages ? 10_000 : 0),
+    ...(hasOnlyOutages && { faultsMs: setup.faultsMs + 10_000, moveLeadersEveryMs: setup.moveLeadersEveryMs * 10 }),
     writesCheckpoints: true,
     properties,
   };

@@ -144,7 +144,7 @@ class JournalWorkload {
     log.stage(bytes, 0, bytes.length);
     log.submit((error) => {
       assert.equal(error, null);
-      log.setHighWatermark(log.logEndOffset);
+      log.setHighWatermark(log.committableOffset);
       // Consumers see what is below the high watermark.
       const acknowledgedEnd = Math.max(baseOffset + 1, log.highWatermark, this.#mark[partition].acknowledgedEnd);
       if (isDurable) this.#update(partition, { acknowledgedEnd });

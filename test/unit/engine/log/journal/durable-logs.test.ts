@@ -77,13 +77,13 @@ test('a batch can be replicated before it is durable, but not committed', async 
   log.stage(bytes, 0, bytes.length);
   await completed((done) => log.write(done));
   await turn();
-  log.setHighWatermark(2);
+  log.setHighWatermark(log.committableOffset);
   assert.deepEqual(
     [log.logEndOffset, log.committableOffset, log.highWatermark, log.lifecycle.isIdle],
     [2, 1, 1, false],
   );
   held.pop()!();
-  log.setHighWatermark(2);
+  log.setHighWatermark(log.committableOffset);
   assert.deepEqual([log.committableOffset, log.highWatermark, log.lifecycle.isIdle], [2, 2, true]);
 });
 
@@ -121,7 +121,7 @@ test('a log that was closed properly can commit its last record without another 
   await completed((done) => log.flushForClose(done));
   await completed((done) => log.close(done));
   const reopened = await openTestLog(disk, fixture, { config, recoveryPoint: log.recoveryPoint });
-  reopened.setHighWatermark(1);
+  reopened.setHighWatermark(reopened.committableOffset);
   assert.equal(reopened.highWatermark, 1);
 });
 

@@ -105,6 +105,9 @@ export const journalLimits = {
   largeAppendBytes: 256 * 1024,
   /** How long a frame gathers entries while writes to segments are queued, each of which will add one. */
   gatherMs: 10,
+  /** A journal is slow if about this many of its last writes have taken this long on average. */
+  averagedWrites: 16,
+  slowWriteMs: 20,
   /** How many segments a checkpoint or a revocation syncs at a time. */
   syncsAtOnce: 6,
   /** With fewer segments, a checkpoint does not ask for a flush of the file system. */

@@ -1,6 +1,7 @@
 /** When `syncfs` may replace the fsyncs of single files. */
-import { readFileSync, statfsSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, statfsSync, statSync } from 'node:fs';
 import { release } from 'node:os';
+import { basename } from 'node:path';
 import { errnoOf } from './errors.ts';
 import { xfsMagic } from './preallocated-bytes.ts';
 
@@ -20,13 +21,33 @@ export function parseDirtyBytes(meminfo: string): number {
   return bytesOf('Dirty') + bytesOf('Writeback');
 }
 
-/** Returns a measure of what a flush of the directory's file system would write. It is infinite if none may be used. */
+/**
+ * Only ext4 says how much one file system has to write: the blocks that appends have not allocated yet. Returns the file
+ * with that number, or null if there is none.
+ */
+export function delayedBlocksFileOf(device: bigint, sys = '/sys'): string | null {
+  const major = ((device >> 8n) & 0xfffn) | ((device >> 32n) & 0xfffff000n);
+  const minor = (device & 0xffn) | ((device >> 12n) & 0xffffff00n);
+  const link = `${sys}/dev/block/${major}:${minor}`;
+  const file = existsSync(link) ? `${sys}/fs/ext4/${basename(realpathSync(link))}/delayed_allocation_blocks` : null;
+  return file !== null && existsSync(file) ? file : null;
+}
+
+function measureOf(root: string): () => number {
+  const { type, bsize } = statfsSync(root);
+  if (process.platform !== 'linux' || !isFlushReliable(release(), type)) return () => Number.POSITIVE_INFINITY;
+  const file = delayedBlocksFileOf(statSync(root, { bigint: true }).dev);
+  if (file === null) return () => parseDirtyBytes(readFileSync('/proc/meminfo', 'latin1'));
+  return () => bsize * Number.parseInt(readFileSync(file, 'latin1'), 10);
+}
+
+/** Returns an estimate of what a flush of the directory's file system would write. It is infinite if none may be used. */
 export function dirtyBytesOf(root: string): () => number {
-  let isReliable: boolean | undefined;
+  let measure: (() => number) | undefined;
   return () => {
     try {
-      isReliable ??= process.platform === 'linux' && isFlushReliable(release(), statfsSync(root).type);
-      return isReliable ? parseDirtyBytes(readFileSync('/proc/meminfo', 'latin1')) : Number.POSITIVE_INFINITY;
+      measure ??= measureOf(root);
+      return measure();
     } catch (error) {
       // The operations then run alone, and report any failure of their own.
       if (errnoOf(error) === '') throw error;

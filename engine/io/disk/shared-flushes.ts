@@ -19,7 +19,7 @@ export interface FlushingOperation {
 }
 
 export interface SharedFlushOptions {
-  /** How much a flush of the whole file system would have to write, at most. Infinite if none may be used. */
+  /** How much a flush of the whole file system would have to write. Infinite if none may be used. */
   dirtyBytes(): number;
   /** Reports false after a failure that says nothing about the durability of the steps' own files. */
   runBatch(steps: readonly BatchStep[], done: Done<boolean>): void;
@@ -69,7 +69,7 @@ export class SharedFlushes {
     if (this.#deniedCount >= reportedDenials && !this.#wasDenialReported) {
       this.#wasDenialReported = true;
       this.#options.denied(
-        Number.isFinite(dirtyBytes) ? `the machine has ${dirtyBytes} bytes of dirty pages` : unsupported,
+        Number.isFinite(dirtyBytes) ? `it would have to write ${dirtyBytes} bytes of dirty pages` : unsupported,
       );
     }
     return isAdmitted;

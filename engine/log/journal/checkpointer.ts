@@ -15,6 +15,8 @@ type Checkpointed = (error: DiskError | null, flushCount: number) => void;
 
 interface JournalSpace {
   readonly sizeBytes: number;
+  /** Its writes take so long that the disk's operations are probably the limit. */
+  readonly isSlow: boolean;
   /** How much of the journal is in use if it is needed from this position on. */
   bytesFrom(position: number): number;
 }
@@ -25,7 +27,7 @@ const urgentShare = 3 / 4;
 
 /**
  * Syncs the segments of a journal's oldest entries, so that their space can be used again. One by one, the syncs disturb
- * appends least. But if each has little to write, or they fall behind, one flush of the file system covers all segments.
+ * appends least. But if each has little to write, or the disk is the limit, one flush of the file system covers all segments.
  */
 export class Checkpointer {
   readonly #disk: Disk;
@@ -84,9 +86,10 @@ export class Checkpointer {
       canSyncTogether(this.#disk, count) && (this.#bytesSinceRefusal ?? sizeBytes) >= dueShare * sizeBytes;
     const areSmall = dueShare * sizeBytes < count * journalLimits.bytesPerSegment;
     // After a refusal, the attempt comes early enough for the segments to be synced one by one if it is refused again.
-    const share = areSmall && this.#bytesSinceRefusal !== null ? dueShare : urgentShare;
-    if (mayShare && usedBytes >= (isFull ? dueShare : share) * sizeBytes) this.#syncAll(usedBytes);
-    else if (!(mayShare && areSmall)) this.#syncOldest(grownBytes, isFull);
+    const mayWait = areSmall && !isFull && this.#bytesSinceRefusal === null;
+    const isShared = mayShare && (areSmall || isFull || this.#space.isSlow);
+    if (isShared && usedBytes >= (mayWait ? urgentShare : dueShare) * sizeBytes) this.#syncAll(usedBytes);
+    else if (!isShared) this.#syncOldest(grownBytes, isFull);
   }
 
   /** The pace is such that all segments could be synced between the two thresholds. */

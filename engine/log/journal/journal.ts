@@ -48,6 +48,8 @@ export class Journal {
   /** The end of the last frame that was handed to the disk. */
   #end: number = blockBytes;
   #durableTail = 0;
+  /** A moving average. */
+  #writeMs = 0;
   /** A write is scheduled or in flight. */
   #isWriting = false;
   /** An entry was refused since the tail last moved, or the file grew. */
@@ -86,6 +88,10 @@ export class Journal {
 
   get sizeBytes(): number {
     return this.#growth.sizeBytes;
+  }
+
+  get isSlow(): boolean {
+    return this.#writeMs >= journalLimits.slowWriteMs;
   }
 
   /** The bytes that recovery would replay. */
@@ -162,7 +168,9 @@ export class Journal {
     this.#file.write(position % this.sizeBytes, frame, (error) => {
       if (error !== null) this.#fail(error);
       else {
-        written(frame.length, clock.monotonicMs() - beganMs);
+        const ms = clock.monotonicMs() - beganMs;
+        written(frame.length, ms);
+        this.#writeMs += (ms - this.#writeMs) / journalLimits.averagedWrites;
         this.#isFull &&= tail === this.#durableTail;
         this.#durableTail = tail;
       }

@@ -1,5 +1,15 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -7,7 +17,7 @@ import type { Done } from '#engine/base/disk.ts';
 import { diskLimits } from '#engine/base/io-limits.ts';
 import { completed, promised } from '#engine/base/promised.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
-import { isFlushReliable, parseDirtyBytes } from '#engine/io/disk/file-system-flush.ts';
+import { delayedBlocksFileOf, isFlushReliable, parseDirtyBytes } from '#engine/io/disk/file-system-flush.ts';
 import { SharedFlushes } from '#engine/io/disk/shared-flushes.ts';
 import { durableNames } from '#native/durable-names.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
@@ -272,4 +282,16 @@ test('a disk tells the journal while more logs are being opened than it has thre
   assert.equal(disk.hasQueuedWrites, true);
   await Promise.all(opened);
   assert.equal(disk.hasQueuedWrites, false);
+});
+
+test('the unwritten blocks of an ext4 file system are found by the number of its device', { skip }, (t) => {
+  const sys = tempDirFor(t);
+  for (const path of ['dev/block', 'devices/nvme0n1p3', 'devices/sdb', 'fs/ext4/nvme0n1p3'])
+    mkdirSync(join(sys, path), { recursive: true });
+  symlinkSync('../../devices/nvme0n1p3', join(sys, 'dev/block/259:257'));
+  symlinkSync('../../devices/sdb', join(sys, 'dev/block/8:16'));
+  const file = join(sys, 'fs/ext4/nvme0n1p3/delayed_allocation_blocks');
+  writeFileSync(file, '0\n');
+  const found = [0x110301n, 0x810n, 0x20n].map((device) => delayedBlocksFileOf(device, sys));
+  assert.deepEqual(found, [file, null, null]);
 });

@@ -111,6 +111,26 @@ test('segments are synced one by one if a shared flush is refused, which is trie
   assert.ok(attempts.length >= 3 && attempts.length <= 4 && checkpoints >= 300, `${attempts}; ${checkpoints}`);
 });
 
+test('segments with many bytes each share a flush only if the writes of the journal are slow', async () => {
+  for (const writeMs of [0, 2 * journalLimits.slowWriteMs]) {
+    let whileWriting = () => {};
+    const fault: SimulatedDiskOptions['fault'] = ({ kind }) => {
+      if (kind === 'write') whileWriting();
+      return null;
+    };
+    const { append, disk, clock, counts } = await setUp(2200, { fault });
+    whileWriting = () => clock.advance(writeMs);
+    let sharedCount = 0;
+    const syncFiles = (_paths: unknown, _bytes: unknown, done: Done<boolean>) => done(null, ++sharedCount > 0);
+    Object.assign(disk, { syncFiles });
+    for (let frame = 0; frame < 60; frame++) {
+      for (let partition = 0; partition < 16; partition++) assert.ok(append(partition, new Uint8Array(8000)));
+      await turn();
+    }
+    assert.deepEqual([sharedCount, counts.checkpoints > 1], writeMs === 0 ? [0, true] : [1, false]);
+  }
+});
+
 test('the entries of a shared flush stay in the journal until it has ended', async () => {
   const { append, disk, bytes, frameChecksum } = await setUp(64);
   const held: Done<boolean>[] = [];

@@ -43,7 +43,7 @@ for (const { what, kind, path, failure } of omissions) {
 
 test('the crash states of durable logs fail without the revocation of entries', async (t) => {
   t.mock.method(JournalId.prototype, 'revoke', (_segments: unknown, done: Finished) => done(null));
-  await assert.rejects(explore('no revocation', journalWorkload, 1, sampled), ({ cause }: Error) =>
+  await assert.rejects(explore('no revocation', journalWorkload, 2, sampled), ({ cause }: Error) =>
     /removed record|\.log at \d+$/.test(String(cause)),
   );
 });

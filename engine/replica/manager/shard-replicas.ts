@@ -43,6 +43,7 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
   private readonly damaged: DamagedReplicas;
   /** Set by `start`, because other shards fail the requests that were lost with a predecessor only then. */
   private lostBatchesUntilMs = Number.POSITIVE_INFINITY;
+  private isClosed = false;
 
   constructor(options: ShardReplicasOptions) {
     const { nodeId, metadata, directories, host, environment } = options;
@@ -298,6 +299,8 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
    * `file.delete.delay.ms`. If this node has not seen the removal, the directory becomes a stray log instead.
    */
   remove(removed: RemovedPartition): void {
+    // The last checkpoint may have the log's offsets, which the next start would expect from a later topic of this name.
+    if (this.isClosed) return;
     const { metadata, directories } = this.options;
     const partition = this.table.partitions.get(removed.row);
     const directory = directories[metadata.runtime.logDirectory(removed.row)];
@@ -333,7 +336,10 @@ export class ShardReplicas implements PartitionSource, ReplicaWaker {
   *close(done: (failedDirectories: ReadonlySet<number>) => void): Generator<void> {
     this.table.isClosing = true;
     this.sleepManager?.followers.close();
-    yield* this.closer.closeAll(done);
+    yield* this.closer.closeAll((failed) => {
+      this.isClosed = true;
+      done(failed);
+    });
   }
 
   private createPartition(row: PartitionRow, setAside = false): Partition {

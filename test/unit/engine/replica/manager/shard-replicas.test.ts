@@ -116,3 +116,14 @@ test('a log that is still closing when its topic is deleted does not write to a 
   await cluster.until(() => isClosed, 'the log is closed');
   assert.equal(runtime.recoveryPoint(row), 0);
 });
+
+test('a shard that has closed its logs removes none, because the last checkpoint may already list them', async () => {
+  const cluster = await ReplicaCluster.start({ nodes: 1, shards: 1, partitions: 1 });
+  assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
+  const node = cluster.nodes.get(1)!;
+  const { identity, name } = node.partition(clusterTopic, 0);
+  await cluster.finish(new Promise((done) => node.shards[0]!.close(done)));
+  node.shards[0]!.replicas.remove({ ...identity, topicDeleted: true, isSeen: true });
+  await cluster.run(10);
+  assert.ok(Object.keys(cluster.disks.get(1)!.contents()).some((path) => path.startsWith(`${name}/`)));
+});

@@ -39,7 +39,7 @@ export class Checkpointer {
   /** The oldest position that the shared flush in flight covers; infinite without one. */
   #sharedPosition = Number.POSITIVE_INFINITY;
   /** How far the journal has grown since a shared flush was refused; null if the last one was not. */
-  #bytesSinceRefusal: number | null = null;
+  #bytesSinceDenial: number | null = null;
   /** How many syncs the journal's growth has called for. */
   #credit = 0;
 
@@ -81,12 +81,12 @@ export class Checkpointer {
     const { size: count } = this.#dirty;
     if (count === 0 || Number.isFinite(this.#sharedPosition)) return;
     const usedBytes = this.#space.bytesFrom(this.#oldestDirtyPosition);
-    if (this.#bytesSinceRefusal !== null) this.#bytesSinceRefusal += grownBytes;
+    if (this.#bytesSinceDenial !== null) this.#bytesSinceDenial += grownBytes;
     const mayShare =
-      canSyncTogether(this.#disk, count) && (this.#bytesSinceRefusal ?? sizeBytes) >= dueShare * sizeBytes;
+      canSyncTogether(this.#disk, count) && (this.#bytesSinceDenial ?? sizeBytes) >= dueShare * sizeBytes;
     const areSmall = dueShare * sizeBytes < count * journalLimits.bytesPerSegment;
     // After a refusal, the attempt comes early enough for the segments to be synced one by one if it is refused again.
-    const mayWait = areSmall && !isFull && this.#bytesSinceRefusal === null;
+    const mayWait = areSmall && !isFull && this.#bytesSinceDenial === null;
     const isShared = mayShare && (areSmall || isFull || this.#space.isSlow);
     if (isShared && usedBytes >= (mayWait ? urgentShare : dueShare) * sizeBytes) this.#syncAll(usedBytes);
     else if (!isShared) this.#syncOldest(grownBytes, isFull);
@@ -119,7 +119,7 @@ export class Checkpointer {
     this.#disk.syncFiles!([...segments.keys()], usedBytes, (error, isDone) => {
       if (error !== null) return this.#synced(error, 0);
       this.#sharedPosition = Number.POSITIVE_INFINITY;
-      this.#bytesSinceRefusal = isDone ? null : 0;
+      this.#bytesSinceDenial = isDone ? null : 0;
       if (isDone) return this.#synced(null, 1);
       const later = this.#dirty;
       this.#dirty = segments;

@@ -14,7 +14,7 @@ import { type BrokerLoss, isOutdated } from '../replica/common/broker-restart.ts
 import { failDirectory, type NodeDirectory, previousBrokerEpoch } from './log-directories.ts';
 
 /** The names say everything, so that no damage to a file can change its meaning. */
-export const lossMarkerNames: Readonly<Record<BrokerLoss, string>> = {
+const lossMarkerNames: Readonly<Record<BrokerLoss, string>> = {
   unflushed: '.millrace_crashed',
   flushed: '.millrace_emptied',
 };

@@ -146,7 +146,7 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'a high watermark does not wait for followers',
     file: 'engine/replica/leading/leadership.ts',
-    from: 'if (follower.endOffset >= lowest) continue;',
+    from: 'if (!this.isAwaited(follower, logEndOffset, nowMs)) continue;',
     to: 'continue;',
     seeds: 200,
     withData: true,
@@ -171,7 +171,7 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'a follower that is being truncated replicates from the next leader',
     file: 'engine/replica/following/follower.ts',
-    from: 'this.partition.whenReplicationIdle(() => {\n      if (!this.isCurrent) return;\n      this.partition.log.submit(() => {',
+    from: 'this.partition.whenReplicationIdle(() => {\n      if (!this.isCurrent) return;\n      this.write(false, () => {',
     to: 'this.partition.whenOpen(() => {\n      if (!this.isCurrent) return;\n      queueMicrotask(() => {',
     seeds: 400,
     withData: true,

@@ -51,6 +51,8 @@ export interface PartitionRules {
   defaultDirectory(id: NodeId): DirectoryId;
   /** Any of these replicas, as the leader, tells when those that remain after a reassignment have flushed. */
   confirmsRemovals?(replicas: readonly NodeId[]): boolean;
+  /** One member of a crashed ISR may be elected as soon as a majority of these replicas can be compared. */
+  electsWithMajority?(replicas: readonly NodeId[]): boolean;
   readonly elrEnabled: boolean;
   /** The ISR size below which nothing is committed while the partition has these replicas. */
   minIsr(lists: ReplicaSets): number;
@@ -192,7 +194,10 @@ function elect(
   const present = lists.replicas.filter((id) => rules.isAcceptableLeader(id));
   // As many as could have committed a record are back, and the new leader compares its log with the others.
   const returned = present.filter((id) => crashedIsr.includes(id));
-  const [survivor] = returned.length >= rules.minIsr(lists) ? returned : election === 'unclean' ? present : [];
+  const hasMajority = returned.length > 0 && 2 * present.length > lists.replicas.length;
+  const isEnough =
+    returned.length >= rules.minIsr(lists) || (hasMajority && rules.electsWithMajority?.(lists.replicas));
+  const [survivor] = isEnough ? returned : election === 'unclean' ? present : [];
   return survivor === undefined ? clean(noLeader) : { leader: survivor, isUnclean: true };
 }
 

@@ -1,5 +1,6 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
 import { directoryCondition, isUnwritable } from '../base/directory-health.ts';
+import { defaultWriteCaching } from '../base/log-config.ts';
 import { type ConfiguredMinIsr, minIsrOf, type ReplicaSets } from '../base/min-isr.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import { brokerMinIsr, defaultMinIsrFeature, minIsrKey } from '../metadata/config/min-insync-replicas.ts';
@@ -145,7 +146,11 @@ export class PartitionChanger {
           ignoresDelays(this.context, topicConfigsOf(this.context, image.topicById(topicId)?.name ?? ''), id)),
       isUnwritable: (id) => isUnwritable(replicaCondition(this.context, topicId, partition, id)),
       defaultDirectory: (id) => defaultDirectory(image.broker(id)),
-      confirmsRemovals: (replicas) => replicas.every((id) => this.#supports(id, flushQuorumFeature)),
+      confirmsRemovals: (replicas) => replicas.every(this.#countsFlushes),
+      // With write caching, whoever has set a minimum expects that many members to return.
+      electsWithMajority: (replicas) =>
+        replicas.every(this.#countsFlushes) &&
+        (this.#configuredMinIsr(topicId) === null || !cachesWrites(this.context, topicId)),
       elrEnabled: this.hasEligibleLeaders,
       minIsr: (lists) => this.guaranteedMinIsr(topicId, lists),
       hasDirectories: hasDirectoryAssignment(this.#metadataVersion),
@@ -165,10 +170,17 @@ export class PartitionChanger {
    */
   guaranteedMinIsr(topicId: TopicId, partition: ReplicaSets): number {
     const configured = this.#configuredMinIsr(topicId);
-    return configured ?? (partition.replicas.every(this.#appliesDefaultMinIsr) ? minIsrOf(null, partition) : 1);
+    return configured ?? (this.appliesDefaultMinIsr(partition.replicas) ? minIsrOf(null, partition) : 1);
   }
 
   readonly #appliesDefaultMinIsr = (id: NodeId): boolean => this.#supports(id, defaultMinIsrFeature);
+
+  readonly #countsFlushes = (id: NodeId): boolean => this.#supports(id, flushQuorumFeature);
+
+  /** Whether every one of the brokers lets replicas that are being added count only once they are in sync. */
+  appliesDefaultMinIsr(replicas: readonly NodeId[]): boolean {
+    return replicas.every(this.#appliesDefaultMinIsr);
+  }
 
   #supports(id: NodeId, feature: { readonly name: string }): boolean {
     return this.context.image.broker(id)?.features.some(({ name }) => name === feature.name) === true;
@@ -196,6 +208,12 @@ export class PartitionChanger {
 export function allowsUncleanElection(context: DecisionContext, topicId: TopicId): boolean {
   const text = effectiveTopicConfig(context, topicId, 'unclean.leader.election.enable');
   return text === undefined ? context.settings.uncleanLeaderElectionEnable : text.toLowerCase() === 'true';
+}
+
+/** A controller does not know the brokers' files, so it takes the default for theirs. */
+function cachesWrites(context: DecisionContext, topicId: TopicId): boolean {
+  const text = effectiveTopicConfig(context, topicId, 'millrace.write.caching');
+  return text === undefined ? defaultWriteCaching : text.toLowerCase() === 'true';
 }
 
 /** The kind of election for partitions that need a leader: unclean if the topic allows it. */

@@ -30,14 +30,17 @@ export async function markLoss(
   directoryIds: readonly (DirectoryId | undefined)[],
   { formerEpoch, formerLogDirs }: Former,
 ): Promise<BrokerLoss | undefined> {
-  const has = (name: string) =>
-    eachOnline(directories, ({ disk }) => promised<number>((done) => disk.size(name, done)));
-  const isIn = async (name: string) => (await has(name)).some((size) => size >= 0);
+  const sizesOf = (name: string, among = directories) =>
+    eachOnline(among, ({ disk }) => promised<number>((done) => disk.size(name, done)));
+  const isIn = async (name: string) => (await sizesOf(name)).some((size) => size >= 0);
   const hasCrashed = isOutdated(previousBrokerEpoch(directories), formerEpoch);
   // A directory that is offline has no ID, and may be the one that seems to be gone.
   const isOneGone = !directoryIds.includes(undefined) && formerLogDirs.some((id) => !directoryIds.includes(id));
-  const isOneEmpty = hasCrashed && (await has(checkpointFileNames.highWatermark)).some((size) => size < 0);
-  const hasLostFlushed = isOneGone || isOneEmpty || (await isIn(lossMarkerNames.flushed));
+  // Older metadata versions register no directories, and then an added one cannot be told from an emptied one.
+  const used = directories.filter((_, at) => formerLogDirs.length === 0 || formerLogDirs.includes(directoryIds[at]!));
+  const isOneEmpty = hasCrashed && (await sizesOf(checkpointFileNames.highWatermark, used)).some((size) => size < 0);
+  const isOneRestored = used.some(({ previousBrokerEpoch: epoch }) => epoch >= 0 && isOutdated(epoch, formerEpoch));
+  const hasLostFlushed = isOneGone || isOneEmpty || isOneRestored || (await isIn(lossMarkerNames.flushed));
   if (!hasLostFlushed && !hasCrashed && !(await isIn(lossMarkerNames.unflushed))) return undefined;
   const loss = hasLostFlushed ? 'flushed' : 'unflushed';
   await eachOnline(directories, ({ disk }) =>

@@ -1,4 +1,5 @@
 import type { NodeId, TopicId } from '../../base/brands.ts';
+import { pendingReplicas } from '../../base/min-isr.ts';
 import type { PartitionState } from '../../metadata/image/partition-state.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type {
@@ -57,7 +58,7 @@ function reassign(
   const target =
     wanted.replicas === null
       ? cancellationTarget(context, topic.id, `${name}:${wanted.partitionIndex}`, partition)
-      : reassignmentTarget(context, name, partition, wanted.replicas, request.allowReplicationFactorChange);
+      : reassignmentTarget(changer, name, partition, wanted.replicas, request.allowReplicationFactorChange);
   if (isError(target)) return target;
   changer.change(topic.id, wanted.partitionIndex, target);
   return noError;
@@ -80,12 +81,13 @@ function cancellationTarget(
 }
 
 function reassignmentTarget(
-  context: DecisionContext,
+  changer: PartitionChanger,
   topic: string,
   partition: PartitionState,
   replicas: readonly NodeId[],
   mayChangeFactor: boolean,
 ): PartitionTarget | ApiError {
+  const { context } = changer;
   const problem =
     manualAssignmentProblem(context.image, replicas, -1) ??
     preferredLeaderProblem(context, topicConfigsOf(context, topic), replicas);
@@ -96,11 +98,16 @@ function reassignmentTarget(
     return apiError(errorCode.INVALID_REPLICATION_FACTOR, message);
   }
   const plan = planReassignment(partition.replicas, replicas);
+  // Replicas that an earlier request is still adding would otherwise raise the default minimum, which stops the writes.
+  const pending = changer.appliesDefaultMinIsr(plan.replicas)
+    ? pendingReplicas(partition.addingReplicas, partition.isr)
+    : [];
+  const addingReplicas = [...pending, ...plan.addingReplicas].sort((a, b) => a - b);
   // Replicas that this request neither adds nor removes keep the state that an earlier request gave them.
   return {
     replicas: plan.replicas,
     ...(plan.removingReplicas.length > 0 ? { removingReplicas: plan.removingReplicas } : {}),
-    ...(plan.addingReplicas.length > 0 ? { addingReplicas: plan.addingReplicas } : {}),
+    ...(plan.addingReplicas.length > 0 ? { addingReplicas } : {}),
   };
 }
 

@@ -122,9 +122,11 @@ export class FollowerAppends {
     else if (this.leader !== undefined) {
       // The high watermark of a new leader may lag, so it does not show that the lost records are back. Admission to
       // the ISR does (replica-fetchers.ts), and so does a sleeping leader (sleep-manager.ts).
-      const { logEndOffset, evidence, copies } = partition.log;
+      const { logEndOffset, committableOffset, evidence, copies } = partition.log;
       const { expectedEnd } = evidence;
-      const isBack = expectedEnd !== null && (isAtEnd || logEndOffset >= expectedEnd.offset);
+      // A power failure would otherwise take the copied records again, after the evidence of their loss is gone.
+      const isKept = expectedEnd?.loss !== 'evident' || committableOffset >= Math.min(expectedEnd.offset, logEndOffset);
+      const isBack = expectedEnd !== null && isKept && (isAtEnd || logEndOffset >= expectedEnd.offset);
       // Outside the ISR a new copy may still lack committed records, although it has reached the end of the old one.
       if (copies.oldCopies.length > 0 ? this.leader.mustHaveCommitted : isBack) confirmEnd(partition);
       // The admission to the ISR may precede the leader's first response, or a restart of this shard.

@@ -139,6 +139,9 @@ export class Leadership {
     if (assignment.partitionEpoch < this.partitionEpoch || assignment.leaderEpoch < this.leaderEpoch) return false;
     const isNewEpoch = assignment.leaderEpoch > this.leaderEpoch;
     this.pendingReplicas = pendingReplicas(assignment.addingReplicas ?? [], assignment.isr);
+    const sets = quorumSetsOf(assignment);
+    if (isNewEpoch || String(sets[0]) !== String(this.quorumSets[0])) this.reassignedOffset = endOffset;
+    this.quorumSets = sets;
     // An AlterPartition response already reported this state, so it must not clear a later proposal.
     if (!isNewEpoch && assignment.partitionEpoch === this.partitionEpoch) return true;
     // Each leader has its own epoch. If one was skipped here, another node may have led in it, and followers may have
@@ -147,9 +150,6 @@ export class Leadership {
     this.followers = assignment.replicas
       .filter((id) => id !== this.nodeId)
       .map((id) => this.stateOf(id) ?? newFollower(id));
-    const sets = quorumSetsOf(assignment);
-    if (isNewEpoch || String(sets[0]) !== String(this.quorumSets[0])) this.reassignedOffset = endOffset;
-    this.quorumSets = sets;
     if (isNewEpoch) {
       this.epochStartOffset = this.minorityOffset = endOffset;
       for (const follower of this.followers) {
@@ -272,6 +272,8 @@ export class Leadership {
       committed = Math.min(committed, quorumOffset(set, offsets));
       hasMajorities &&= offsets.length >= majorityOf(set);
     }
+    // Without a record of this epoch, an elected replica that lacks these could prefer another log for its later epoch.
+    if (committed <= this.epochStartOffset) committed = Math.min(committed, flushed);
     if (!hasMajorities) this.minorityOffset = Math.max(this.minorityOffset, committed);
     return Math.max(committed, highWatermark);
   }
@@ -402,17 +404,18 @@ export class Leadership {
    * The ISR without the replicas that have lagged for too long. One that only flushes slowly stays while the minimum needs
    * it, because slow commits are better than none.
    */
-  shrinking(endOffset: number, minInsyncReplicas: ConfiguredMinIsr, nowMs: number): ProposedChange | null {
+  shrinking(log: LeaderOffsets, minInsyncReplicas: ConfiguredMinIsr, nowMs: number): ProposedChange | null {
     if (this.proposed !== null || this.isr.length < 2) return null;
     let isr = this.isr.filter((id) => {
       const follower = this.stateOf(id);
-      return id === this.nodeId || (follower !== undefined && this.isCaughtUp(follower, endOffset, nowMs));
+      return id === this.nodeId || (follower !== undefined && this.isCaughtUp(follower, log.logEndOffset, nowMs));
     });
     for (const follower of this.followers.toSorted((a, b) => a.flushedOffset - b.flushedOffset)) {
       if (isr.length > this.effectiveMinIsr(minInsyncReplicas) && this.lagsInFlushing(follower, nowMs))
         isr = isr.filter((id) => id !== follower.id);
     }
-    return isr.length === this.isr.length ? null : this.propose({ kind: 'shrink', isr });
+    const stays = isr.length === this.isr.length || this.removalWith(isr, log) === 'early';
+    return stays ? null : this.propose({ kind: 'shrink', isr });
   }
 
   private propose(proposed: ProposedIsr): ProposedChange {

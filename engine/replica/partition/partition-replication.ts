@@ -239,14 +239,8 @@ export class PartitionReplication {
     if (followers === null || !partition.isOnline || this.currentRole !== 'leader' || partition.sleepState.isAsleep)
       return;
     partition.followerWaiters.watches.each((watch) => watch.creditFollower());
-    if (
-      followers.shrinking(
-        partition.log.logEndOffset,
-        partition.minInsyncReplicas,
-        partition.host.clock.monotonicMs(),
-      ) !== null
-    )
-      this.submitAlterPartition();
+    const nowMs = partition.host.clock.monotonicMs();
+    if (followers.shrinking(partition.log, partition.minInsyncReplicas, nowMs) !== null) this.submitAlterPartition();
   }
 
   /** Calls `done` when no live replica has records below `offset`. */

@@ -179,7 +179,7 @@ export const mutations: readonly Mutation[] = [
   {
     name: 'an ISR shrinks without the controller',
     file: 'engine/replica/leading/leadership.ts',
-    from: "return isr.length === this.isr.length ? null : this.propose({ kind: 'shrink', isr });",
+    from: "return stays ? null : this.propose({ kind: 'shrink', isr });",
     to: 'this.isr = isr;\n    return null;',
     seeds: 600,
     withData: true,

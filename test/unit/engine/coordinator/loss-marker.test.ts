@@ -44,6 +44,12 @@ test('a directory that is no longer configured is lost, but one that is offline 
   assert.equal(await start(usedDisk(), epoch, ['b', undefined]), undefined);
 });
 
+test('a restored copy of another broker epoch has lost flushed records, but an added directory has not', async () => {
+  assert.equal(await start(usedDisk(), epoch - 1), 'flushed');
+  const directories = [directoryOn(usedDisk(), epoch), directoryOn(new SimulatedDisk({ root: '/new' }), -1)];
+  assert.equal(await markLoss(directories, ['a', 'b'], former), 'unflushed');
+});
+
 test('the markers stay until each replica is in an ISR with another one, and is not in doubt', async () => {
   const [disk, clock] = [new SimulatedDisk({ root: '/data' }), new SteppedClock()];
   await start(disk, -1);

@@ -69,7 +69,7 @@ test('a follower that lags in flushing leaves the ISR, unless the minimum needs 
   const isrAfter = (minimum: number, nowMs: number) => {
     const { leadership, fetch } = leaderOf(three);
     for (const atMs of [0, nowMs]) for (const id of [2, 3]) fetch(id, 10, 5 - id, atMs);
-    return leadership.shrinking(10, minimum, nowMs)?.isr.map(({ brokerId }) => brokerId);
+    return leadership.shrinking(offsetsOf(10, 0), minimum, nowMs)?.isr.map(({ brokerId }) => brokerId);
   };
   assert.equal(isrAfter(1, lagMs), undefined);
   assert.deepEqual([isrAfter(1, lagMs + 1), isrAfter(2, lagMs + 1), isrAfter(3, lagMs + 1)], [[1], [1, 2], undefined]);
@@ -120,6 +120,38 @@ test('a leader confirms a removal once, when a majority of the remaining replica
   assert.equal(confirm(), 'none');
 });
 
+test('a shrink does not complete a reassignment before the target has flushed', () => {
+  const { leadership, fetch } = leaderOf(three);
+  leadership.assign({ ...three, removingReplicas: [2, 3], leaderEpoch: 0, partitionEpoch: 1 }, 10, 0);
+  fetch(2, 11, 11, lagMs);
+  const shrinks = (flushedOffset: number) =>
+    leadership.shrinking(offsetsOf(11, 10, flushedOffset), 1, lagMs + 1) !== null;
+  assert.deepEqual([shrinks(9), shrinks(10)], [false, true]);
+});
+
+test('a completed reassignment that has only added a replica ends the quorum of the original ones', () => {
+  const { leadership, fetch, commit } = leaderOf({ ...three, isr: [1, 2] });
+  leadership.assign({ ...three, addingReplicas: [3], isr: [1, 2], leaderEpoch: 0, partitionEpoch: 1 }, 0, 0);
+  fetch(3, 0, 0);
+  const asked = leadership.expansion(3, offsetsOf(0, 0))!;
+  leadership.altered(asked, { errorCode: 0, isr: three.isr, leaderEpoch: 0, partitionEpoch: 2 });
+  leadership.assign({ ...three, leaderEpoch: 0, partitionEpoch: 2 }, 0, 0);
+  fetch(2, 10, 0);
+  fetch(3, 10, 10);
+  assert.equal(commit(10, 10), 10);
+});
+
+test('records of earlier epochs need the flush of the whole ISR, until one of this epoch is committed with them', () => {
+  const { leadership, fetch, commit } = leaderOf(three);
+  leadership.assign({ ...three, leaderEpoch: 2, partitionEpoch: 2 }, 10, 0);
+  fetch(2, 10, 10);
+  fetch(3, 10, 4);
+  assert.equal(commit(10, 10), 4);
+  fetch(2, 11, 11);
+  fetch(3, 11, 4);
+  assert.equal(commit(11, 11), 11);
+});
+
 test('in random histories, every quorum that an ISR member may compare has flushed all that is committed', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const random = new SeededRandom(seed);
@@ -142,7 +174,7 @@ test('in random histories, every quorum that an ISR member may compare has flush
       log.written = id === 1 ? own.written + 1 : own.written;
       const offsets = offsetsOf(own.written, highWatermark, own.flushed);
       fetch(id, log.written, log.flushed, nowMs, own.written);
-      if (leadership.expansion(id, offsets) === null) leadership.shrinking(own.written, 1, nowMs);
+      if (leadership.expansion(id, offsets) === null) leadership.shrinking(offsets, 1, nowMs);
       highWatermark = leadership.commit(offsets, 1, nowMs);
       const asked = random.oneIn(3) ? leadership.proposal() : null;
       if (asked !== null) {

@@ -55,7 +55,12 @@ test('by default three replicas need two in sync, and one that is being added co
   );
   assert.equal(made.effectiveMinIsr(null), 2);
   assert.ok(
-    made.altered(made.shrinking(120, 1, 10 * lagMs)!, { errorCode: 0, isr: [1], leaderEpoch: 5, partitionEpoch: 11 }),
+    made.altered(made.shrinking(offsetsOf(120, 0), 1, 10 * lagMs)!, {
+      errorCode: 0,
+      isr: [1],
+      leaderEpoch: 5,
+      partitionEpoch: 11,
+    }),
   );
   assert.equal(made.effectiveMinIsr(null), 2);
 });
@@ -82,7 +87,7 @@ test('the high watermark does not wait for a replica outside the ISR whose disk 
   assert.equal(made.commit(offsetsOf(166, 165), 1, 30), 166);
   made.paused(2);
   assert.equal(made.commit(offsetsOf(167, 166), 1, 40), 166);
-  assert.equal(made.shrinking(167, 1, 40), null, 'an in-sync replica keeps its lag time');
+  assert.equal(made.shrinking(offsetsOf(167, 0), 1, 40), null, 'an in-sync replica keeps its lag time');
 });
 
 test("a follower joins the ISR once it reaches both the high watermark and the leader epoch's start offset", () => {
@@ -104,7 +109,7 @@ test("a follower joins the ISR once it reaches both the high watermark and the l
   assert.deepEqual(made.maximalIsr, [1, 2, 3]);
   assert.deepEqual(made.isr, [1, 2]);
   assert.equal(made.expansion(3, offsetsOf(105, 105)), null);
-  assert.equal(made.shrinking(120, 1, 10 * lagMs), null);
+  assert.equal(made.shrinking(offsetsOf(120, 0), 1, 10 * lagMs), null);
   assert.ok(made.altered(change!, { errorCode: 0, isr: [1, 2, 3], leaderEpoch: 5, partitionEpoch: 8 }));
   assert.deepEqual(made.isr, [1, 2, 3]);
   assert.equal(made.isChanging, false);
@@ -129,9 +134,9 @@ test('brokers that are fenced, or have registered again since their fetch, do no
 test('a lagging follower leaves the ISR, and a stale AlterPartition response is ignored', () => {
   const made = leadership();
   assert.ok(made.fetched(2, reportOf(100, 0, 20), 100, 500));
-  assert.equal(made.shrinking(100, 1, 10 * lagMs), null, 'it has everything, and need not ask');
-  assert.equal(made.shrinking(120, 1, 500 + lagMs), null);
-  const change = made.shrinking(120, 1, 501 + lagMs)!;
+  assert.equal(made.shrinking(offsetsOf(100, 0), 1, 10 * lagMs), null, 'it has everything, and need not ask');
+  assert.equal(made.shrinking(offsetsOf(120, 0), 1, 500 + lagMs), null);
+  const change = made.shrinking(offsetsOf(120, 0), 1, 501 + lagMs)!;
   assert.deepEqual(
     change.isr.map(({ brokerId }) => brokerId),
     [1],
@@ -157,8 +162,8 @@ test('a follower that reaches the log end offset as of its previous fetch was ca
   assert.ok(made.fetched(2, reportOf(100, 0, 20), 150, 1000));
   // More records have arrived since, but the follower has everything that existed at its last fetch.
   assert.ok(made.fetched(2, reportOf(150, 0, 20), 200, 1900));
-  assert.equal(made.shrinking(200, 1, 2000), null);
-  assert.notEqual(made.shrinking(200, 1, 2001), null);
+  assert.equal(made.shrinking(offsetsOf(200, 0), 1, 2000), null);
+  assert.notEqual(made.shrinking(offsetsOf(200, 0), 1, 2001), null);
 });
 
 test('follower state survives an epoch bump of the same leader, but not a leader change', () => {
@@ -259,9 +264,9 @@ test("a follower that joins the ISR through a predecessor's proposal gets the wh
   assert.equal(made.resume({ partitionEpoch: 7, follower: { brokerId: 3, brokerEpoch: 30 } }, resumedMs), true);
   made.assign({ replicas: [1, 2, 3], isr: [1, 2, 3], leaderEpoch: 5, partitionEpoch: 8 }, 100, resumedMs);
   assert.ok(made.fetched(2, reportOf(100, 0, 20), 100, resumedMs));
-  assert.equal(made.shrinking(100, 1, resumedMs + lagMs), null);
+  assert.equal(made.shrinking(offsetsOf(100, 0), 1, resumedMs + lagMs), null);
   assert.deepEqual(
-    made.shrinking(100, 1, resumedMs + lagMs + 1)?.isr.map(({ brokerId }) => brokerId),
+    made.shrinking(offsetsOf(100, 0), 1, resumedMs + lagMs + 1)?.isr.map(({ brokerId }) => brokerId),
     [1, 2],
   );
 });

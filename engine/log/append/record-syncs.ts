@@ -66,7 +66,11 @@ export class RecordSyncs {
       (sync, next) => sync(next),
       (error) => {
         if (error === null && newest !== undefined) this.#named = newest;
-        done(error);
+        // Retention has taken away unflushed records. Until it has ended, a crash would bring their segment back with a
+        // hole, and recovery would end the log there.
+        if (error === null && flushedOffset < state.segments[0]?.baseOffset)
+          state.flushes.runUntilDone((finish) => finish(null), done);
+        else done(error);
       },
     );
   }

@@ -46,6 +46,13 @@ async function close(log: PartitionLog): Promise<void> {
   await completed((done) => log.close(done));
 }
 
+/** Appends without waiting for the flush. */
+function writeTo(log: PartitionLog, defersFlush = false): Promise<void> {
+  const bytes = testBatch({ partitionLeaderEpoch: 0, baseOffset: log.nextOffset });
+  log.stage(bytes, 0, bytes.length);
+  return completed((done) => log.write(done, defersFlush));
+}
+
 async function recovered(disk: SimulatedDisk, options = {}): Promise<PartitionLog> {
   await testJournals(disk, logFixture()).recover();
   return openTestLog(disk, logFixture(), { config, cleanShutdown: false, ...options });
@@ -134,6 +141,26 @@ test('a large append after a roll syncs its segment and its name at once, while 
   await appendTo(log, large);
   assert.equal(flushes.length, 3);
   assert.equal((await recovered(afterPowerFailure(disk))).logEndOffset, 4);
+});
+
+test('records are not durable while a crash could bring back an unflushed segment that retention is deleting', async () => {
+  const { disk, open, held, gate } = await setUp();
+  const log = await open({ config: { ...config, retentionBytes: 0 } });
+  await appendTo(log);
+  await writeTo(log, true);
+  log.setHighWatermark(2);
+  gate.holds = /^replaceFile .*partition.metadata/;
+  const deleted = completed((done) => log.retention.apply(0, (error) => done(error)));
+  await turn();
+  assert.deepEqual([log.logStartOffset, held.length], [2, 1]);
+  const appended = appendTo(log);
+  await turn();
+  const { logEndOffset } = await recovered(afterPowerFailure(disk));
+  assert.ok(log.flushedOffset <= logEndOffset, `${log.flushedOffset} was flushed, and ${logEndOffset} is left`);
+  gate.holds = /^$/;
+  held.pop()!();
+  await Promise.all([deleted, appended]);
+  assert.deepEqual([log.flushedOffset, (await recovered(afterPowerFailure(disk))).logEndOffset], [3, 3]);
 });
 
 test('a sync of records leaves the small files of a closing log to its last flush', async () => {

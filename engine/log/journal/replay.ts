@@ -5,7 +5,7 @@ import { inParallel } from '../../base/in-parallel.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 import { completed, promised } from '../../base/promised.ts';
 import { classifyFiles } from '../files/directory-files.ts';
-import { parseOffsetFileName } from '../files/file-names.ts';
+import { firstMetadataFileName, parseOffsetFileName, partitionMetadataFileName } from '../files/file-names.ts';
 import type { JournalEntry } from './frames.ts';
 import { syncSegments } from './segment-syncs.ts';
 import { readJournalId } from './stored-manifest.ts';
@@ -57,6 +57,11 @@ export class JournalReplay {
     const id = await readJournalId(disk, directory, files, this.#checksum);
     if (id === 'unknown') this.doubtfulLogs.add(directory);
     const entries = all.filter((entry) => entry.id === id);
+    // Apache Kafka would take a log without this file for a stray one.
+    if (entries.length > 0 && files.names.has(firstMetadataFileName) && !files.names.has(partitionMetadataFileName))
+      await completed((done) =>
+        disk.rename(`${directory}/${firstMetadataFileName}`, `${directory}/${partitionMetadataFileName}`, done),
+      );
     for (const [path, writes] of Map.groupBy(entries, (entry) => entry.path)) {
       const baseOffset = parseOffsetFileName(path.slice(directory.length + 1))!.offset;
       // Only retention removes a segment without revoking its entries, and it begins with the oldest.

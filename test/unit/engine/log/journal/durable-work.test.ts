@@ -70,6 +70,15 @@ test('the first appends to a log wait only for its directory and the journal', a
   assert.deepEqual([logEndOffset, evidence.durability, evidence.expectedEnd], [2, 'durable', null]);
 });
 
+test('a replay gives the first manifest its name, without which Apache Kafka would set the log aside', async () => {
+  const { disk, open } = await setUp();
+  await appendTo(await open());
+  const crashed = afterPowerFailure(disk);
+  await testJournals(crashed, logFixture()).recover();
+  const names = Object.keys(afterPowerFailure(crashed).contents()).filter((name) => name.startsWith('topic-0/'));
+  assert.deepEqual(names.sort(), [segment, 'topic-0/partition.metadata']);
+});
+
 test('a later topic does not take over a log whose first manifest has lost its name', async () => {
   const { disk, open } = await setUp();
   await appendTo(await open());

@@ -314,7 +314,7 @@ export class RealDisk implements Disk, DescriptorOwner {
   #syncAlone(real: RealFile, inBackground: boolean, done: Done<void>): void {
     this.#operations.pool(syncLane(inBackground), real, 'sync', real.path, nothing, done, (finish) =>
       this.#operations.open(real, 'sync', false, finish, () =>
-        fs.fdatasync(real.fd, (error) => {
+        real.syncDescriptor((error) => {
           if (error !== null) this.fail(`sync of ${real.path} failed: ${error.message}`);
           finish(error && toDiskError(error, 'sync', real.path), nothing);
         }),

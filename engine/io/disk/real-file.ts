@@ -1,4 +1,4 @@
-import { statfsSync } from 'node:fs';
+import fs, { statfsSync } from 'node:fs';
 import { canQueryPageCache, isCached } from '#native/descriptors.ts';
 import { DiskError, type DiskFile } from '../../base/disk.ts';
 import { diskLimits } from '../../base/io-limits.ts';
@@ -26,6 +26,8 @@ export class RealFile implements DiskFile {
   dirty = false;
   /** Counts writes, so that a sync knows whether it covered the last one. */
   writes = 0;
+  /** The fsyncs that overlap with a running one; null if none runs. */
+  private syncs: { runningCount: number; error: Error | null; readonly ended: fs.NoParamCallback[] } | null = null;
   /** Pinned regions. They count as in flight but not as pending, because nothing waits for slow readers. */
   readonly pinnedRegions = new Roster<PinnedRegion>();
   /** A second descriptor while regions are pinned for other threads. Node closes the first when this thread ends. */
@@ -53,6 +55,20 @@ export class RealFile implements DiskFile {
   constructor(owner: DescriptorOwner, path: string) {
     this.owner = owner;
     this.path = path;
+  }
+
+  /** Linux reports a failed write-back to only one fsync of a descriptor, so those that overlap share their outcome. */
+  syncDescriptor(done: (error: Error | null) => void): void {
+    this.syncs ??= { runningCount: 0, error: null, ended: [] };
+    const { syncs } = this;
+    syncs.runningCount++;
+    fs.fdatasync(this.fd, (error) => {
+      syncs.error ??= error;
+      syncs.ended.push(done);
+      if (--syncs.runningCount > 0) return;
+      this.syncs = null;
+      for (const ended of syncs.ended) ended(syncs.error);
+    });
   }
 
   recordWrite(positionBytes: number, nowMs: number): void {

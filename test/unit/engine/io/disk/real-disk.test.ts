@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { closeSync, constants, openSync, readdirSync, readFileSync, symlinkSync, utimesSync } from 'node:fs';
+import fs, { closeSync, constants, openSync, readdirSync, readFileSync, symlinkSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { DiskFile } from '#engine/base/disk.ts';
@@ -59,6 +59,20 @@ it('closes files before they or their directories are renamed, on systems that r
   assert.equal(file.fd < 0, isPortable);
   assert.equal(await calls.write(file, 10, bytes), 10);
   assert.equal(await calls.size('b-0/1.log'), 20);
+});
+
+it('fails a sync that has overlapped with a failed one of the same file', async (t) => {
+  const calls = new DiskCalls(realDisk(tempDirFor(t)));
+  const file = calls.disk.file('1.log');
+  await calls.write(file, 0, new Uint8Array(10));
+  const running: fs.NoParamCallback[] = [];
+  t.mock.method(fs, 'fdatasync', (_fd: number, ended: fs.NoParamCallback) => running.push(ended));
+  const codes: unknown[] = [];
+  for (const inBackground of [false, true]) calls.disk.sync(file, (error) => codes.push(error?.code), inBackground);
+  await until(() => running.length === 2, 'both syncs run');
+  running[0](null);
+  running[1](Object.assign(new Error('input/output error'), { code: 'EIO' }));
+  assert.deepEqual(codes, ['EIO', 'EIO']);
 });
 
 it('opens files while a rename is being synced, and completes the rename only after the sync', async (t) => {

@@ -103,6 +103,11 @@ export const journalLimits = {
   frameBytes: 8 * mib,
   /** For an append of this size, an fsync of its own segment is cheaper than writing it twice. */
   largeAppendBytes: 256 * 1024,
+  /**
+   * How many commits of one log, and how many waits for them, are kept apart. Further writes share the last one, so that
+   * they take no memory while the disk's flushes stall.
+   */
+  pendingCommits: 256,
   /** How long a frame gathers entries while writes to segments are queued, each of which will add one. */
   gatherMs: 10,
   /** A journal is slow if about this many of its last writes have taken this long on average. */

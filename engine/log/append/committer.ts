@@ -18,10 +18,10 @@ export interface SegmentWrite {
 
 /** Records that are on their way to the disk. */
 interface PendingCommit {
-  readonly endOffset: number;
+  endOffset: number;
   /** The segment that has the last of them. */
-  readonly segment: Segment | null;
-  readonly config: LogConfig;
+  segment: Segment | null;
+  config: LogConfig;
   readonly waiting: Finished[];
   /** How many writes of the journal, or fsyncs, it waits for. */
   openCount: number;
@@ -35,6 +35,8 @@ export class Committer {
   readonly #state: LogState;
   readonly #syncs: RecordSyncs;
   readonly #pending = new Fifo<PendingCommit>();
+  /** The commit that has last asked for an fsync. */
+  #lastSynced: PendingCommit | null = null;
   #failure: LogFailure | null = null;
   #isStoringId = false;
   #isStoringDurability = false;
@@ -60,7 +62,7 @@ export class Committer {
     const isSmall = writes.every(({ batches }) => batches.totalBytes < journalLimits.largeAppendBytes);
     const journal = isSmall ? (state.environment.journalOf?.(state.disk.root) ?? null) : null;
     const journalId = state.journalId.value;
-    const commit = this.#begin([]);
+    const commit = this.#begin();
     const ended: Finished = (error) => this.#ended(commit, error);
     let isJournaled = journal !== null && typeof journalId === 'number' && isCovered;
     for (const { segment, positionBytes, batches } of writes) {
@@ -68,12 +70,7 @@ export class Committer {
       if (isJournaled) commit.openCount += 1;
     }
     if (isJournaled) ended(null);
-    else {
-      this.#syncs.sync((error) => {
-        if (error === null && journal !== null) this.#storeId();
-        ended(error);
-      });
-    }
+    else this.#sync(commit, journal !== null);
   }
 
   /** Calls `done` when everything that is written now is durable. */
@@ -82,14 +79,32 @@ export class Committer {
     const newest = this.#pending.newest();
     if (newest?.endOffset === state.offsets.logEndOffset) newest.waiting.push(done);
     else {
-      const commit = this.#begin([done]);
-      this.#syncs.sync((error) => this.#ended(commit, error));
+      const commit = this.#begin();
+      commit.waiting.push(done);
+      this.#sync(commit, false);
     }
   }
 
-  #begin(waiting: Finished[]): PendingCommit {
+  #sync(commit: PendingCommit, wantsId: boolean): void {
+    // The fsync that it has asked for before has not begun, so that one covers the new records too.
+    if (commit === this.#lastSynced && this.#syncs.hasWaiting) commit.openCount -= 1;
+    else {
+      this.#lastSynced = commit;
+      this.#syncs.sync((error) => {
+        if (error === null && wantsId) this.#storeId();
+        this.#ended(commit, error);
+      });
+    }
+  }
+
+  #begin(): PendingCommit {
     const { offsets, activeSegment: segment, config } = this.#state;
-    const commit = { endOffset: offsets.logEndOffset, segment, config, waiting, openCount: 1 };
+    const endOffset = offsets.logEndOffset;
+    if (this.#pending.length >= journalLimits.pendingCommits) {
+      const newest = this.#pending.newest()!;
+      return Object.assign(newest, { endOffset, segment, config, openCount: newest.openCount + 1 });
+    }
+    const commit: PendingCommit = { endOffset, segment, config, waiting: [], openCount: 1 };
     this.#pending.push(commit);
     return commit;
   }

@@ -23,6 +23,11 @@ export class RecordSyncs {
     this.#disk = disk;
   }
 
+  /** Whether the last request still waits for its sync to begin. */
+  get hasWaiting(): boolean {
+    return this.#waiting.length > 0;
+  }
+
   /** The records from the flushed offset to the present end are durable when `done` is called. */
   sync(done: Finished): void {
     this.#waiting.push(done);

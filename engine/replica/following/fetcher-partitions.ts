@@ -44,6 +44,7 @@ export class FollowedEntry {
   backoff: Deadline | undefined = undefined;
   /** How often the leader has rejected the partition in this epoch. */
   rejectionCount = 0;
+  awaitedFlushCount = 0;
   /** No request has included the partition yet. */
   isNew = true;
   isChanged = false;

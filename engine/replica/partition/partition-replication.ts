@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brands.ts';
+import { journalLimits } from '../../base/io-limits.ts';
 import { flushesEveryAppend, type LogConfig } from '../../base/log-config.ts';
 import type { ConfiguredMinIsr } from '../../base/min-isr.ts';
 import { errorCode } from '../../protocol/errors.ts';
@@ -70,6 +71,7 @@ export class PartitionReplication {
   private isSoleReplica = false;
   private markersKnownMs: number;
   private lagCount = 0;
+  private awaitedFlushCount = 0;
   private holds: PurgeHolds | undefined;
   /** As a follower: how often the high watermark has advanced since a consumer last fetched. */
   private unreadCommitCount = maxUnreadCommits;
@@ -292,10 +294,13 @@ export class PartitionReplication {
   awaitFlush(): void {
     const { partition } = this;
     const { log } = partition;
-    if (log.committableOffset >= log.logEndOffset) return;
+    if (log.committableOffset >= log.logEndOffset || this.awaitedFlushCount >= journalLimits.pendingCommits) return;
+    this.awaitedFlushCount += 1;
     log.whenCommittable((error) => {
+      const wasAtLimit = this.awaitedFlushCount-- === journalLimits.pendingCommits;
       if (error !== null) partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
       else if (this.currentRole === 'leader' && partition.isOnline) this.advanceHighWatermark('appended');
+      if (wasAtLimit && partition.isOnline) this.awaitFlush();
     });
   }
 

@@ -1,6 +1,9 @@
 /** Durable partitions on three nodes whose disks flush late, or not before the power fails. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Fifo } from '#engine/base/fifo.ts';
+import { journalLimits } from '#engine/base/io-limits.ts';
+import { RecordSyncs } from '#engine/log/append/record-syncs.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { BrokerLoss } from '#engine/replica/common/broker-restart.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
@@ -41,6 +44,30 @@ for (const slow of [1, 3]) {
     assert.deepEqual([replica(slow).log.flushedOffset, runtime.keptHighWatermark(row)], [1, 1]);
     release();
     await cluster.until(() => runtime.keptHighWatermark(row) === 6, 'the flush is published');
+  });
+}
+
+for (const slow of [1, 3]) {
+  test(`node ${slow} keeps nothing for further writes while its flushes stall, and reports them all afterwards`, async (t) => {
+    const { cluster, replica } = await durableCluster();
+    const { log } = replica(slow);
+    const release = cluster.holdFlushes(slow);
+    const write = async (count: number) => {
+      for (let at = 0; at < count; at++) assert.equal((await cluster.produceAndWait(1, 0, testBatch()))?.errorCode, 0);
+    };
+    await write(journalLimits.pendingCommits + 10);
+    const waits = t.mock.method(log, 'whenCommittable').mock;
+    const syncs = t.mock.method(RecordSyncs.prototype, 'sync').mock;
+    const pushes = t.mock.method(Fifo.prototype, 'push').mock;
+    await write(10);
+    const isCommit = (item: unknown) => item instanceof Object && 'openCount' in item && 'segment' in item;
+    const commitCount = pushes.calls.filter((call) => isCommit(call.arguments[0])).length;
+    // The two other nodes have a commit and a sync for each write.
+    assert.deepEqual([waits.callCount(), syncs.callCount(), commitCount], [0, 20, 20]);
+    release();
+    const { runtime } = cluster.nodes.get(slow)!.shards[0].replicas.metadata;
+    const { row } = replica(slow).identity;
+    await cluster.until(() => runtime.keptHighWatermark(row) === log.logEndOffset, 'the flush is published');
   });
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { type BrokerLoss, BrokerRestart } from '#engine/replica/common/broker-restart.ts';
 import type { IsrChange } from '#engine/replica/common/isr-change.ts';
 import { ClosedReplicaJoins } from '#engine/replica/sleeping/closed-replica-joins.ts';
 import { SteppedClock } from '../../../../support/worlds/stepped-clock.ts';
@@ -32,9 +33,12 @@ function leading(changes: object = {}, peek: () => object | undefined = () => un
     countIsrChange: () => {},
     lines: { info: () => {} },
   };
-  const host = { clock: new SteppedClock(), replication };
+  const clock = new SteppedClock();
+  const restart = new BrokerRestart(clock, () => 0);
+  const settingsOf = () => ({ log: { writeCaching: false } });
+  const host = { clock, replication, settingsOf, uncleanRecovery: { restart } };
   const joins = new ClosedReplicaJoins({ partitions, topics } as never, host as never, peek as never);
-  return { term, proposed, rejections, joins };
+  return { term, proposed, rejections, joins, restart, brokers: replication.brokers };
 }
 
 test('an empty follower joins only the current leader in its current epoch, and with its current broker epoch', () => {
@@ -63,6 +67,19 @@ test('an uncleanly elected leader adds an empty follower only when all live repl
   const { joins, proposed } = leading({ isRecovering: true });
   for (const follower of [2, 2, 3]) joins.join(0, 5, follower, brokerEpoch);
   assert.deepEqual(proposed, [[1, 3]]);
+});
+
+test('after a system crash, the empty replicas of a durable partition must be a quorum without an emptied leader', () => {
+  const joinsWith = (loss: BrokerLoss | undefined, replicas: number[]) => {
+    const { joins, proposed, restart, brokers } = leading({ isRecovering: true, replicas });
+    restart.loss = loss;
+    brokers.isAlive = () => false;
+    joins.join(0, 5, 2, brokerEpoch);
+    return proposed.length > 0;
+  };
+  const [three, five] = [3, 5].map((length) => Array.from({ length }, (_, index) => index + 1));
+  assert.deepEqual([joinsWith(undefined, five), joinsWith('unflushed', three)], [true, true]);
+  assert.deepEqual([joinsWith('unflushed', five), joinsWith('flushed', three)], [false, false]);
 });
 
 test('a partition that was opened meanwhile learns of a rejection, if it is online and has inherited the change', () => {

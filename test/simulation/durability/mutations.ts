@@ -13,8 +13,8 @@ export const durabilityMutations: readonly Mutation[] = [
   {
     name: 'offsets and transactions are acknowledged before they are durable',
     file: 'engine/metadata/config/topic-config.ts',
-    from: "number('flush.messages')",
-    to: "cleanup.includes('compact') ? Infinity : 1",
+    from: "values.boolean('millrace.write.caching')",
+    to: "cleanup.includes('compact') || values.boolean('millrace.write.caching')",
     withTransactions: true,
     ...durable,
   },

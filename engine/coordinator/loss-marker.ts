@@ -73,9 +73,7 @@ export async function unmarkLossWhenInSync(directories: readonly NodeDirectory[]
     if (isClosed()) return;
   }
   for (const name of Object.values(lossMarkerNames))
-    await eachOnline(directories, ({ disk }) =>
-      completed((done) => disk.remove(name, (error) => done(error?.code === 'ENOENT' ? null : error))),
-    );
+    await eachOnline(directories, ({ disk }) => completed((done) => disk.remove(name, done)));
 }
 
 /** A directory in which the task fails goes offline, and has no result. */

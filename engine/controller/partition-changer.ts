@@ -147,7 +147,7 @@ export class PartitionChanger {
       isUnwritable: (id) => isUnwritable(replicaCondition(this.context, topicId, partition, id)),
       defaultDirectory: (id) => defaultDirectory(image.broker(id)),
       confirmsRemovals: (replicas) => replicas.every(this.#countsFlushes),
-      // With write caching, whoever has set a minimum expects that many members to return.
+      // With write caching, an explicit min.insync.replicas still requires that many members of the ISR to return.
       electsWithMajority: (replicas) =>
         replicas.every(this.#countsFlushes) &&
         (this.#configuredMinIsr(topicId) === null || !cachesWrites(this.context, topicId)),

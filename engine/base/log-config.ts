@@ -1,6 +1,3 @@
-/** The default of `millrace.write.caching`, for brokers and therefore for topics. */
-export const defaultWriteCaching = true;
-
 /** Whether records are on disk before they are committed. `flush.messages=1` implies that even with write caching. */
 export function isDurable(config: LogConfig): boolean {
   return !config.writeCaching || flushesEveryAppend(config);

@@ -1,6 +1,5 @@
 import type { NodeId, TopicId } from '../base/brands.ts';
 import { directoryCondition, isUnwritable } from '../base/directory-health.ts';
-import { defaultWriteCaching } from '../base/log-config.ts';
 import { type ConfiguredMinIsr, minIsrOf, type ReplicaSets } from '../base/min-isr.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import { brokerMinIsr, defaultMinIsrFeature, minIsrKey } from '../metadata/config/min-insync-replicas.ts';
@@ -12,6 +11,7 @@ import {
   partitionRecordVersion,
   shrinkRaisesLeaderEpoch,
 } from '../metadata/record-versions.ts';
+import { brokerCachingKeyOf, cachingKey } from '../metadata/write-caching.ts';
 import { flushQuorumFeature, metadataVersionFeature } from '../protocol/features.ts';
 import type { MetadataRecord } from '../protocol/record-frame.ts';
 import type { DecisionContext } from './decision.ts';
@@ -212,8 +212,9 @@ export function allowsUncleanElection(context: DecisionContext, topicId: TopicId
 
 /** A controller does not know the brokers' files, so it takes the default for theirs. */
 function cachesWrites(context: DecisionContext, topicId: TopicId): boolean {
-  const text = effectiveTopicConfig(context, topicId, 'millrace.write.caching');
-  return text === undefined ? defaultWriteCaching : text.toLowerCase() === 'true';
+  const name = context.image.topicById(topicId)?.name ?? '';
+  const brokerKey = brokerCachingKeyOf(name, context.image.configs(configResourceType.topic, name));
+  return effectiveTopicConfig(context, topicId, cachingKey, brokerKey)?.toLowerCase() === 'true';
 }
 
 /** The kind of election for partitions that need a leader: unclean if the topic allows it. */
@@ -222,11 +223,16 @@ export function electionOf(context: DecisionContext, topicId: TopicId): 'unclean
 }
 
 /** Looks up a dynamic config on the topic, then on this node, then in the cluster-wide defaults. */
-function effectiveTopicConfig({ image, settings }: DecisionContext, topicId: TopicId, key: string): string | undefined {
+function effectiveTopicConfig(
+  { image, settings }: DecisionContext,
+  topicId: TopicId,
+  key: string,
+  brokerKey = key,
+): string | undefined {
   const name = image.topicById(topicId)?.name ?? '';
   return (
     image.configs(configResourceType.topic, name).get(key) ??
-    image.configs(configResourceType.broker, String(settings.nodeId)).get(key) ??
-    image.configs(configResourceType.broker, '').get(key)
+    image.configs(configResourceType.broker, String(settings.nodeId)).get(brokerKey) ??
+    image.configs(configResourceType.broker, '').get(brokerKey)
   );
 }

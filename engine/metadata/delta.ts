@@ -82,8 +82,6 @@ export interface BrokerConfigs {
   readonly cluster: readonly ConfigPair[];
   /** Configs of this broker. */
   readonly broker: readonly ConfigPair[];
-  /** Some topic of the cluster makes itself durable, which changes the default of the internal topics. */
-  readonly hasDurableTopics?: boolean;
 }
 
 export type ConfigPair = readonly [name: string, value: string];

@@ -16,8 +16,6 @@ export interface DeltaParts {
   readonly clusterId: string;
   readonly kraftVersion: number;
   readonly kraftVersionChanged: boolean;
-  readonly hasDurableTopics: boolean;
-  readonly durabilityChanged: boolean;
 }
 
 /** Builds each shard's full delta, which has all non-partition state but only the given partition rows. */
@@ -90,7 +88,7 @@ export function incrementalDeltas(parts: DeltaParts, written: WrittenRows, chang
     removedTopics: deleted.map(({ topic: { name, id } }) => ({ name, id })),
     hasNewTopics: changes.createdTopics.size > 0,
     topicConfigs: written.topicConfigs,
-    brokerConfigs: brokers || parts.durabilityChanged ? brokerConfigs(parts) : null,
+    brokerConfigs: brokers ? brokerConfigs(parts) : null,
     resourceConfigs,
     credentials: credentials(parts.image, changes.changedRetained),
     acls: changedAcls(parts.image.retained, changes.changedRetained),
@@ -118,7 +116,7 @@ function credentials(image: CommittedView, keys: Iterable<string>): CredentialCh
   return changes;
 }
 
-function brokerConfigs({ image, nodeId, hasDurableTopics }: DeltaParts): BrokerConfigs {
+function brokerConfigs({ image, nodeId }: DeltaParts): BrokerConfigs {
   const pairs = (name: string): ConfigPair[] => [...image.configs(configResourceType.broker, name)];
-  return { cluster: pairs(''), broker: pairs(String(nodeId)), hasDurableTopics };
+  return { cluster: pairs(''), broker: pairs(String(nodeId)) };
 }

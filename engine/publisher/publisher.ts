@@ -2,7 +2,6 @@ import { assert } from '../base/assert.ts';
 import type { NodeId, Offset, ThreadIndex } from '../base/brands.ts';
 import type { SegmentMessage, SharedMetadataWriter } from '../metadata/columns/shared-metadata.ts';
 import type { PublisherMessage, ShardDelta } from '../metadata/delta.ts';
-import { DurableTopics } from '../metadata/durable-topics.ts';
 import type { MetadataImage } from '../metadata/image/metadata-image.ts';
 import type { ImageChanges } from '../metadata/image/states.ts';
 import { ColumnPublisher } from './publisher-columns.ts';
@@ -41,7 +40,6 @@ type Job =
 export class Publisher {
   readonly #options: PublisherOptions;
   readonly #columns: ColumnPublisher;
-  readonly #durableTopics = new DurableTopics();
   readonly #reusedNames = new ReusedNames();
   /** Null until `start`. */
   #jobs: Job[] | null = null;
@@ -202,8 +200,6 @@ export class Publisher {
     if (whole.isDone) this.#sentOffset = whole.offset;
     if (this.#hasStarted) return additionalPartitionDeltas(this.#options.image.committed, rows, this.#sentOffset);
     this.#hasStarted = true;
-    const { committed } = this.#options.image;
-    this.#durableTopics.update(committed, committed.allConfigs.values());
     return fullDeltas(this.#parts(), rows, this.#sentOffset);
   }
 
@@ -212,19 +208,16 @@ export class Publisher {
     if (changes.isFromSnapshot) this.#snapshotCount--;
     this.#sentOffset = changes.imageOffset;
     this.#reusedNames.sent(changes);
-    const { committed } = this.#options.image;
-    const durabilityChanged = this.#durableTopics.update(committed, changes.changedConfigs.values());
-    return incrementalDeltas(this.#parts(durabilityChanged), written, changes);
+    return incrementalDeltas(this.#parts(), written, changes);
   }
 
-  #parts(durabilityChanged = false): DeltaParts {
+  #parts(): DeltaParts {
     const { image, nodeId, clusterId } = this.#options;
     const kraftVersion = this.#options.kraftVersion();
     const kraftVersionChanged = kraftVersion !== this.#sentKraftVersion;
     this.#sentKraftVersion = kraftVersion;
-    const durability = { hasDurableTopics: !this.#durableTopics.isEmpty, durabilityChanged };
     const { committed, deletedTopicIds } = image;
-    return { image: committed, deletedTopicIds, nodeId, clusterId, kraftVersion, kraftVersionChanged, ...durability };
+    return { image: committed, deletedTopicIds, nodeId, clusterId, kraftVersion, kraftVersionChanged };
   }
 
   /** Returns whether any segments were sent. */

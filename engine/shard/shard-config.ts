@@ -12,8 +12,8 @@ import { type BrokerConfig, parseBrokerConfig, parseConnectionOverrides } from '
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import { type TopicConfig, topicConfig, topicMinIsr } from '../metadata/config/topic-config.ts';
 import type { BrokerConfigs } from '../metadata/delta.ts';
-import { withInheritedDurability } from '../metadata/durable-topics.ts';
 import { noRetention, remoteMetadataTopic } from '../metadata/image/states.ts';
+import { brokerCachingKeyOf, cachingKey, internalCachingKey } from '../metadata/write-caching.ts';
 import type { TopicSettings } from '../replica/common/host.ts';
 import { throttledPartitions } from '../replica/leading/throttle.ts';
 
@@ -46,7 +46,6 @@ export class ShardConfig {
   private schemaIds: SharedArrayBuffer | undefined;
   private readonly settings = new Map<TopicRow, { generation: number; settings: TopicSettings }>();
   private defaults: TopicSettings | undefined;
-  private hasDurableTopics = false;
   private mirrors: ReadonlyMap<string, MirrorDefinition> = new Map();
 
   constructor(
@@ -87,7 +86,6 @@ export class ShardConfig {
     });
     this.perIpOverrides = this.resolveIpOverrides();
     this.mirrors = mirrorsIn(this.effective.dynamic.clusterWide);
-    this.hasDurableTopics = configs.hasDurableTopics === true;
     this.settings.clear();
     this.defaults = undefined;
   }
@@ -113,13 +111,16 @@ export class ShardConfig {
 
   topicSettings(row: TopicRow): TopicSettings {
     const bytes = this.topics.configOf(row);
-    if (bytes.length === 0 && !this.hasDurableTopics) return this.defaultSettings;
+    const { values } = this.effective;
+    const cachesAlike = this.defaultSettings.log.writeCaching === values.boolean(internalCachingKey);
+    if (bytes.length === 0 && cachesAlike) return this.defaultSettings;
     const generation = this.topics.generationOf(row);
     const known = this.settings.get(row);
     if (known !== undefined && known.generation === generation) return known.settings;
     const name = this.topics.nameOf(row);
     let overrides = bytes.length === 0 ? new Map<string, string>() : this.decode(bytes);
-    if (this.hasDurableTopics) overrides = withInheritedDurability(name, overrides);
+    if (brokerCachingKeyOf(name, overrides) === internalCachingKey)
+      overrides = new Map([[cachingKey, String(values.boolean(internalCachingKey))], ...overrides]);
     // Retention on the remote log metadata topic would delete records of live segments. Brokers trim it themselves.
     if (name === remoteMetadataTopic) overrides = new Map([...overrides, ...noRetention]);
     const settings = overrides.size === 0 ? this.defaultSettings : this.derive(overrides, name);

@@ -3,8 +3,8 @@
 import { isError } from '#client/call-leaders.ts';
 import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { schemasTopic } from '#engine/base/feature-topics.ts';
-import { defaultWriteCaching } from '#engine/base/log-config.ts';
 import type { AclContent } from '#engine/metadata/acls.ts';
+import { cachingKey, internalCachingKey } from '#engine/metadata/write-caching.ts';
 import { aclOperation, aclPermission, aclResource, everyUser, wildcard } from '#engine/security/acl-codes.ts';
 import type { DeclaredTopic } from './desired-state.ts';
 import { deletesRecords } from './kinds/retention.ts';
@@ -32,7 +32,7 @@ const configRisks: readonly ConfigRisk[] = [
     isWeaker: leaves('false'),
     effect: 'an election can lose acknowledged records',
   },
-  { keys: ['millrace.write.caching'], isWeaker: leaves('false'), effect: unsynced },
+  ...[cachingKey, internalCachingKey].map((key) => ({ keys: [key], isWeaker: leaves('false'), effect: unsynced })),
   { keys: ['flush.messages', 'log.flush.interval.messages'], isWeaker: rises, effect: unsynced },
   { keys: ['flush.ms', 'log.flush.interval.ms'], isWeaker: rises, effect: unsynced },
   { keys: ['ssl.client.auth'], isWeaker: leaves('required'), effect: 'clients need no certificate' },
@@ -51,7 +51,7 @@ export async function brokerDefaults({ client, note }: Sources): Promise<BrokerD
     const [configs = []] = await describeConfigs(client, [{ type: resourceType.broker, name: String(node) }]);
     const values = new Map(configs.map(({ name, value }) => [name, value]));
     // Brokers describe Millrace's own keys only if they are set.
-    if (!values.has('millrace.write.caching')) values.set('millrace.write.caching', String(defaultWriteCaching));
+    for (const key of [cachingKey, internalCachingKey]) if (!values.has(key)) values.set(key, 'false');
     const minutes = values.get('log.retention.minutes') ?? Number(values.get('log.retention.hours')) * 60;
     return values.set(
       'log.retention.ms',

@@ -8,7 +8,13 @@ import { FaultDirectory } from './faults/fault-directory.ts';
 import { guardHome, newHome, removeHome } from './home.ts';
 import { Member } from './member.ts';
 import { RefusedStart } from './node-process.ts';
-import { directoryOf, embeddedProperties, givenProperties, type NodeLayout } from './properties.ts';
+import {
+  directoryOf,
+  embeddedProperties,
+  givenProperties,
+  type NodeLayout,
+  temporaryProperties,
+} from './properties.ts';
 import { createTopics, groupIsStable, produce, readTopic, waitForMetadataPropagation } from './talk.ts';
 import type { Broker, ClusterOptions, GroupOptions, NewRecord, ReadOptions, StoredRecord, Topics } from './types.ts';
 
@@ -124,7 +130,7 @@ export class EmbeddedCluster implements Broker {
 
 function members(options: ClusterOptions, count: number, home: string | null, faults: string): Member[] {
   const { port, logLevel = 'warn' } = options;
-  const given = givenProperties(options.properties ?? {});
+  const given = { ...(home !== null && temporaryProperties), ...givenProperties(options.properties ?? {}) };
   const root = home ?? resolve(options.directory!);
   const newClusterId = count === 1 ? null : clusterIdIn(root, home === null);
   const places: NodeLayout[] = Array.from({ length: count }, (_, index) => {

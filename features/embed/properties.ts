@@ -67,6 +67,12 @@ export function embeddedProperties(
   };
 }
 
+/** Data that is deleted with its cluster need not survive a power failure. */
+export const temporaryProperties = {
+  'millrace.write.caching': 'true',
+  'millrace.write.caching.internal.topics': 'true',
+};
+
 export function directoryOf(home: string, id: number, nodes: number): string {
   return nodes === 1 ? home : join(home, `node-${id}`);
 }

@@ -1,11 +1,10 @@
 /** Names the disks and file systems whose flushes limit the producers, and the partitions that older brokers do not flush. */
 import type { Client } from '#client/client.ts';
-import { configSource, describeConfigs, resourceType } from '#client/describe-configs.ts';
+import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { throwIfError } from '#client/errors.ts';
-import { defaultWriteCaching } from '#engine/base/log-config.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
-import { withInheritedDurability } from '#engine/metadata/durable-topics.ts';
 import { PartitionSummary } from '#engine/metadata/stop-risks.ts';
+import { brokerCachingKeyOf, cachingKey } from '#engine/metadata/write-caching.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { Diagnostic } from '../common/diagnostic.ts';
 import { abbreviateList } from '../common/text/names-text.ts';
@@ -14,7 +13,6 @@ import { flushWarnings } from './flush-limits.ts';
 
 const timeoutMs = 10_000;
 const topicsPerRequest = 500;
-const cachingKey = 'millrace.write.caching';
 
 /** Throws KafkaError and NoResponse. */
 export async function flushFindings(client: Client): Promise<Diagnostic[]> {
@@ -49,8 +47,7 @@ async function unflushedPartitions(client: Client, older: readonly number[], cur
     for (const [at, { name }] of resources.entries()) described.set(name, configs[at]);
   }
   const [ofBroker] = await describeConfigs(client, [{ type: resourceType.broker, name: String(current) }]);
-  const brokerCaching = ofBroker.find(({ name }) => name === cachingKey)?.value ?? String(defaultWriteCaching);
-  const affected = topicsThatOlderBrokersCache(described, brokerCaching);
+  const affected = topicsThatOlderBrokersCache(described, ofBroker);
   const summary = new PartitionSummary();
   for (const { name: topic, partitions } of topics) {
     if (!affected.has(topic!)) continue;
@@ -72,24 +69,19 @@ async function unflushedPartitions(client: Client, older: readonly number[], cur
 interface DescribedValue {
   readonly name: string;
   readonly value: string | null;
-  readonly configSource: number;
 }
 
 /** The topics that are durable, but not by `flush.messages=1`, which every broker follows. */
 export function topicsThatOlderBrokersCache(
   described: ReadonlyMap<string, readonly DescribedValue[]>,
-  brokerCaching: string,
+  ofBroker: readonly DescribedValue[],
 ): Set<string> {
   const mapOf = (configs: readonly DescribedValue[]) => new Map(configs.map(({ name, value }) => [name, value ?? '']));
-  const ownOf = (configs: readonly DescribedValue[]) =>
-    mapOf(configs.filter((each) => each.configSource === configSource.topic));
-  const hasDurableTopics = [...described.values()]
-    .map(ownOf)
-    .some((own) => own.get(cachingKey) === 'false' || own.get('flush.messages') === '1');
+  const defaults = mapOf(ofBroker);
   const isCached = ([name, configs]: readonly [string, readonly DescribedValue[]]): boolean => {
     const all = mapOf(configs);
-    const inherited = hasDurableTopics ? withInheritedDurability(name, ownOf(configs)).get(cachingKey) : undefined;
-    const caching = inherited ?? all.get(cachingKey) ?? brokerCaching;
+    // Millrace's own keys are described only where they are set.
+    const caching = all.get(cachingKey) ?? defaults.get(brokerCachingKeyOf(name, all)) ?? 'false';
     return !isTrue(caching) && all.get('flush.messages') !== '1';
   };
   return new Set([...described].filter(isCached).map(([name]) => name));

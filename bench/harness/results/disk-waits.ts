@@ -1,18 +1,17 @@
 /** Which side of a benchmark waits for the disk, without which its figures cannot be compared. */
-import { defaultWriteCaching } from '#engine/base/log-config.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
+import { cachingKey } from '#engine/metadata/write-caching.ts';
 import type { BenchReport, DiskWait } from './report.ts';
 import { keyOf } from './summary.ts';
 
 type Configs = Readonly<Record<string, string | null | undefined>>;
 
-const cachingKey = 'millrace.write.caching';
 const texts = { never: 'never', 'acks=all': 'with acks=all', always: 'for every write', unknown: 'unknown' };
 
 /** @param knowsCaching false for Apache Kafka and Millrace 0.9.0, which ignore `millrace.write.caching`. */
 export function diskWaitOf(knowsCaching: boolean, broker: Configs, topic: Configs = {}): DiskWait {
   if (Number(topic['flush.messages'] ?? broker['log.flush.interval.messages']) === 1) return 'always';
-  const isCached = isTrue(topic[cachingKey] ?? broker[cachingKey] ?? String(defaultWriteCaching));
+  const isCached = isTrue(topic[cachingKey] ?? broker[cachingKey] ?? 'false');
   return knowsCaching && !isCached ? 'acks=all' : 'never';
 }
 

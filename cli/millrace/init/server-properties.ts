@@ -161,9 +161,8 @@ function storage({ logDirs, retentionMs, replicationFactor: replicas }: ClusterP
   return [
     logs,
     [
-      'With fewer than three hosts, a write may be on one replica only, so it is fsynced before it is acknowledged.',
+      'With fewer than three hosts, every host has a replica.',
       {
-        'log.flush.interval.messages': 1,
         'default.replication.factor': replicas,
         'offsets.topic.replication.factor': replicas,
         'transaction.state.log.replication.factor': replicas,

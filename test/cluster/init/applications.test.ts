@@ -131,7 +131,7 @@ test('apply warns of what weakens the cluster or cannot be used, and export sele
     topics: {
       fine: {},
       thin: { replication: 1, configs: { 'min.insync.replicas': 2 } },
-      orders: { configs: { 'flush.messages': 100 } },
+      orders: { configs: { 'millrace.write.caching': true } },
       strict: { configs: { 'min.insync.replicas': 1 } },
     },
     groups: { workers: { configs: { 'errors.deadletterqueue.topic.name': 'dlq.missing' } } },
@@ -148,7 +148,7 @@ test('apply warns of what weakens the cluster or cannot be used, and export sele
     'log.retention.ms of all brokers becomes 1000 instead of 604800000',
     'unclean.leader.election.enable of all brokers becomes true instead of false',
     'topic thin gets a replication factor of 1',
-    'flush.messages of topic orders becomes 100 instead of 1',
+    'millrace.write.caching of topic orders becomes true instead of false',
     'min.insync.replicas of topic strict becomes 1 instead of 2',
     'the dead-letter topic dlq.missing of group workers is missing or hidden',
     'user locked cannot authenticate with SCRAM-SHA-256',

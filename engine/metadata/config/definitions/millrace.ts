@@ -1,5 +1,3 @@
-import { defaultWriteCaching } from '../../../base/log-config.ts';
-
 /** Millrace's own keys: Apache Kafka has none for these. The columns are explained in ../definition-table.ts. */
 export const millraceTable = `
 millrace.audit.allowed | BOOLEAN | false | | low | read-only | Whether the audit log records allowed operations as well as denied ones.
@@ -21,7 +19,7 @@ millrace.http.openid.issuer | STRING | | | medium | read-only | The OpenID provi
 millrace.http.openid.scope | STRING | openid | | low | read-only | The space-separated scopes that the console requests. Some providers need a specific scope to issue tokens for the brokers' audience.
 millrace.http.public.url | STRING | | | low | read-only | The console's public URL behind a reverse proxy, such as https://kafka.example.com or https://example.com/kafka/, used for OpenID redirects.
 millrace.index.cache.bytes | LONG | 16777216 | [0,...] | low | read-only | The node's memory for the indexes of local segments. Pages that do not fit are read from the index files when they are needed.
-millrace.journal.bytes | INT | 536870912 | [32768,...,1073741824] or 0 | low | read-only | The largest size of each shard's journal in each log directory, which only durable topics and the internal topics that they depend on use. A journal grows with its use, and beyond 64 MiB only if its shard writes to more than 256 partitions. All journals together take at most a sixteenth of the free space. With 0, each partition is fsynced by itself, and Apache Kafka can open the directory after a crash.
+millrace.journal.bytes | INT | 536870912 | [32768,...,1073741824] or 0 | low | read-only | The largest size of each shard's journal in each log directory. A journal grows with its use, and beyond 64 MiB only if its shard writes to more than 256 partitions. All journals together take at most a sixteenth of the free space. With 0, each partition is fsynced by itself, and Apache Kafka can open the directory after a crash.
 millrace.log.dir.reserve.bytes | LONG | -1 | [-1,...] | medium | read-only | A log directory rejects producers when the free space of its volume falls to this size. With -1, it is between 256 MiB and 1 GiB depending on the size of the volume, but at most a sixteenth of it. Inodes have a reserve too; 0 disables both.
 millrace.log.dir.timeout.ms | INT | 5000 | [500,...,3600000] or 0 | medium | read-only | A log directory counts as hung when a write takes this long, or a read or fsync six times as long. Replicas on healthy disks then take over; 0 disables the detection.
 millrace.machine | STRING | | | medium | read-only | The name of the physical or virtual machine that a controller runs on, such as its Kubernetes node. Voters with the same name are reported by millrace status. If empty, the machine is unknown.
@@ -50,6 +48,7 @@ millrace.shards.min | INT | 1 | [1,...,1024] | low | read-only | The number of s
 millrace.ssl.crl.location | STRING | null | | medium | read-only | A file of certificate revocation lists in PEM or DER, against which client certificates are checked. It is read again when it changes.
 millrace.strimzi.oauth.overrides | PASSWORD | null | | low | read-only | Options that override or add to those of the login modules for Strimzi's OAuth handlers, as name=value pairs that are joined by &. A value has %26 for & and %25 for %. A node sets it from its OAUTH_ variables and oauth. system properties.
 millrace.ssl.allow.weak.certificates | BOOLEAN | false | | low | read-only | Whether TLS accepts RSA keys of 1,024 bits, and certificates in the truststore that have expired, as Java does. Set it during a migration, until those certificates are replaced.
-millrace.write.caching | BOOLEAN | ${defaultWriteCaching} | | high | cluster-wide | Whether topics that do not set this themselves commit records while they are only in the page cache, as in Apache Kafka. Set it on all brokers alike.
+millrace.write.caching | BOOLEAN | false | | high | cluster-wide | Whether topics that do not set this themselves commit records while they are only in the page cache, as in Apache Kafka. Internal and dead-letter topics ignore it. Set it on all brokers alike.
+millrace.write.caching.internal.topics | BOOLEAN | false | | low | cluster-wide | The same for internal and dead-letter topics. If true, a power failure can lose the transactions, offsets and schemas even of durable topics, so it is meant for tests.
 org.apache.kafka.sasl.oauthbearer.allowed.urls | LIST | | list | medium | read-only | The exact URLs, including file URLs, from which OAuth keys and tokens can be read. In Apache Kafka, this is a JVM system property.
 `;

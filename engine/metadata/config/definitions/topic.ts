@@ -1,5 +1,3 @@
-import { defaultWriteCaching } from '../../../base/log-config.ts';
-
 /** Keys that Apache Kafka does not have. Two are named as Confluent Server names them. */
 export const schemaCheckTable = `
 confluent.key.schema.validation | BOOLEAN | false | | medium | cluster-wide | Whether non-null keys must reference a schema of the subject TOPIC-key.
@@ -16,7 +14,7 @@ millrace.remote.compacted | BOOLEAN | false | | medium | cluster-wide | Whether 
 millrace.restore.source | STRING | | | low | cluster-wide | Set by millrace backup restore while it restores the topic. Producers and consumers get retriable errors until it is removed.
 millrace.retry.pauses.ms | LIST | | pauses | medium | cluster-wide | Makes this a retry topic, with a comma-separated list of backoffs: the nth retry of a record is delayed by the nth value.
 millrace.schema.payload.validation | BOOLEAN | false | | medium | cluster-wide | Whether schema validation also checks that keys and values conform to the schema that they reference.
-millrace.write.caching | BOOLEAN | ${defaultWriteCaching} | | high | cluster-wide | Whether records are committed while they are only in the page cache, as in Apache Kafka. If false, a record that was acknowledged with acks=all survives a power failure of all nodes.
+millrace.write.caching | BOOLEAN | false | | high | cluster-wide | Whether records are committed while they are only in the page cache, as in Apache Kafka. If false, a record that was acknowledged with acks=all survives a power failure of all nodes.
 `;
 
 /** Keys of topics. The columns are explained in ../definition-table.ts. */

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { configSource } from '#client/describe-configs.ts';
 import { DirectoryHealth, minSlowFlushMs } from '#engine/base/directory-health.ts';
 import { type FlushFacts, flushWarnings } from '#features/health/flush-limits.ts';
 import { topicsThatOlderBrokersCache } from '#features/health/flushes.ts';
@@ -34,8 +33,7 @@ test('a disk counts as slow only while most of its latest flushes are', () => {
 });
 
 test('older brokers cache the durable topics without flush.messages=1, and the internal topics', () => {
-  const own = (configs: Record<string, string>) =>
-    Object.entries(configs).map(([name, value]) => ({ name, value, configSource: configSource.topic }));
+  const own = (configs: Record<string, string>) => Object.entries(configs).map(([name, value]) => ({ name, value }));
   const described = new Map([
     ['orders', own({ 'millrace.write.caching': 'false' })],
     ['flushed', own({ 'millrace.write.caching': 'false', 'flush.messages': '1' })],
@@ -43,6 +41,9 @@ test('older brokers cache the durable topics without flush.messages=1, and the i
     ['plain', []],
     ['__consumer_offsets', []],
   ]);
-  assert.deepEqual([...topicsThatOlderBrokersCache(described, 'true')], ['orders', '__consumer_offsets']);
-  assert.deepEqual([...topicsThatOlderBrokersCache(described, 'false')], ['orders', 'plain', '__consumer_offsets']);
+  assert.deepEqual(
+    [...topicsThatOlderBrokersCache(described, own({ 'millrace.write.caching': 'true' }))],
+    ['orders', '__consumer_offsets'],
+  );
+  assert.deepEqual([...topicsThatOlderBrokersCache(described, [])], ['orders', 'plain', '__consumer_offsets']);
 });

@@ -25,7 +25,6 @@ test('each host gets a folder that only the owner reads, and the first three are
   assert.equal(third.get('controller.quorum.bootstrap.servers'), 'a.example.com:9093,10.0.0.2:9093,[fd00::3]:9093');
   assert.equal(third.get('broker.rack'), 'z');
   assert.equal(third.get('min.insync.replicas'), '2');
-  assert.ok(!third.has('log.flush.interval.messages'));
   assert.ok(readBrokerConfig(join(directory, 'fd00__3/server.properties')).isController);
   assert.ok(!readBrokerConfig(join(directory, 'd/server.properties')).isController);
   assert.ok(certificateOf(directory, 'fd00__3/node.pem').checkIP('fd00::3'));
@@ -37,12 +36,11 @@ test('each host gets a folder that only the owner reads, and the first three are
   }
 });
 
-test('one or two hosts flush every record, and no two clusters share a secret', async (t) => {
+test('one or two hosts each have a replica, and no two clusters share a secret', async (t) => {
   const logins = new Set<string | undefined>();
   for (const hosts of [['a'], ['a', 'b']]) {
     const directory = await initialized(t, ...hosts);
     const properties = propertiesOf(directory, 'a');
-    assert.equal(properties.get('log.flush.interval.messages'), '1');
     assert.equal(properties.get('offsets.topic.replication.factor'), String(hosts.length));
     logins.add(properties.get('listener.name.nodes.plain.sasl.jaas.config'));
     logins.add(readPropertiesFile(join(directory, 'admin/admin.properties')).get('sasl.jaas.config'));

@@ -1,6 +1,6 @@
 import type { LogConfig } from '../../base/log-config.ts';
 
-/** Kafka's defaults. */
+/** Apache Kafka's defaults. */
 export const defaultLogConfig: LogConfig = {
   segmentBytes: 1073741824,
   segmentMs: 604800000,

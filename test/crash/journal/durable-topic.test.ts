@@ -1,4 +1,4 @@
-/** Only a topic has `flush.messages=1`, and not its brokers. */
+/** What stays durable beside write caching, and after a failed fsync. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -7,7 +7,7 @@ import { createTopic, NodeClient, readAll } from '../../support/clients/calls.ts
 import { connectPatiently } from '../../support/clients/numbered-topic.ts';
 import { RawProducer } from '../../support/clients/raw-producer.ts';
 import { TestCluster } from '../../support/nodes/cluster.ts';
-import { durable, endBoot, entriesIn, isWithoutJournal } from '../../support/nodes/journals.ts';
+import { durable, endBoot, entriesIn } from '../../support/nodes/journals.ts';
 import { startMillrace } from '../../support/nodes/millrace.ts';
 import { until } from '../../support/nodes/until.ts';
 import { isRecordedAsDurable } from '../../support/samples/manifests.ts';
@@ -16,7 +16,7 @@ import { canObserveSyncs, SyncSwitches } from './sync-switches.ts';
 
 const internalLogs = ['__consumer_offsets-0', '__transaction_state-0'];
 
-test('offsets and transactions are synced on all their replicas, and only while some topic is durable', async (t) => {
+test('offsets and transactions are synced on all their replicas, even if the brokers cache writes', async (t) => {
   if (!canObserveSyncs(t)) return;
   const switches = [new SyncSwitches(t), new SyncSwitches(t)];
   const members = switches.map(({ behind }, at) => ({
@@ -24,6 +24,7 @@ test('offsets and transactions are synced on all their replicas, and only while 
     behind,
     roles: at === 0 ? ('broker,controller' as const) : ('broker' as const),
     properties: {
+      'millrace.write.caching': 'true',
       'num.io.threads': '2',
       'millrace.shards.min': '2',
       'millrace.journal.bytes': String(8 << 20),
@@ -36,7 +37,7 @@ test('offsets and transactions are synced on all their replicas, and only while 
   const cluster = await TestCluster.start(members, t);
   const directories = cluster.nodes.map(({ directory }) => directory);
   const admin = await NodeClient.connect(cluster.portOf(1), t);
-  for (const name of ['plain', 'orders']) await admin.createTopic(name, 1, { replicas: [[1]] });
+  await admin.createTopic('plain', 1, { replicas: [[1]] });
   await using client = await connectPatiently(cluster.bootstrap());
   const producer = new RawProducer(client, 'billing', 'plain');
   const { producerId, producerEpoch } = await producer.init();
@@ -56,28 +57,20 @@ test('offsets and transactions are synced on all their replicas, and only while 
   };
   const markers = () => directories.flatMap((home) => internalLogs.map((log) => isRecordedAsDurable(join(home, log))));
 
-  // The first appends create the directories.
-  await work();
-  assert.deepEqual(await work(), []);
-  assert.ok(directories.every(isWithoutJournal));
+  const journaled = (home: string) => new Set(entriesIn(home).map(({ path }) => path.split('/')[0]));
+  const cacheInternalTopics = async (value: boolean) =>
+    assert.equal(await admin.setBrokerConfig('millrace.write.caching.internal.topics', String(value)), 0);
 
-  const endings = [
-    async () => assert.equal(await admin.configure('orders', { 'flush.messages': '1000' }), 0),
-    async () => assert.deepEqual(await admin.deleteTopics(['orders']), [0]),
-  ];
-  for (const end of endings) {
-    assert.equal(await admin.configure('orders', durable), 0);
-    await until(() => markers().every(Boolean), 'the earlier records are flushed without another append');
-    const journaled = (home: string) => new Set(entriesIn(home).map(({ path }) => path.split('/')[0]));
-    await until(async () => {
-      assert.ok((await work()).length >= 2 * 5 * 3, 'both brokers sync for each request');
-      return directories.every((home) => journaled(home).size >= internalLogs.length);
-    }, 'the internal topics use journals');
-    for (const home of directories) assert.deepEqual([...journaled(home)].sort(), internalLogs);
-    await end();
-    await until(async () => (await work()).length === 0, 'nothing is synced any more');
-    assert.ok(!markers().includes(true));
-  }
+  await until(async () => {
+    assert.ok((await work()).length >= 2 * 5 * 3, 'both brokers sync for each request');
+    return directories.every((home) => journaled(home).size >= internalLogs.length);
+  }, 'the internal topics use journals');
+  for (const home of directories) assert.deepEqual([...journaled(home)].sort(), internalLogs);
+  await cacheInternalTopics(true);
+  await until(async () => (await work()).length === 0, 'nothing is synced any more');
+  assert.ok(!markers().includes(true));
+  await cacheInternalTopics(false);
+  await until(() => markers().every(Boolean), 'the earlier records are flushed without another append');
 });
 
 test('a restart does not trust cached pages that the disk lacks', async (t) => {

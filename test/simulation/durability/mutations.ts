@@ -19,8 +19,8 @@ export const durabilityMutations: readonly Mutation[] = [
     ...durable,
   },
   {
-    name: 'internal topics do not inherit durability',
-    file: 'engine/metadata/durable-topics.ts',
+    name: 'internal topics follow the write caching of brokers',
+    file: 'engine/metadata/write-caching.ts',
     from: 'isSystemTopic(name) ||',
     to: '',
     withTransactions: true,

@@ -54,7 +54,7 @@ async function filledGroup(t: TestContext, shards: number, replicas = [1]): Prom
   const group = new ShardGroup(shards, [{ ...topic, replicas }], disk);
   const producer = group.connect(0);
   for (let value = 0; value < 10; value++) {
-    producer.send(produce(value, 1));
+    producer.send(produce(value, replicas.length === 1 ? -1 : 1));
     await responseTo(group, producer);
   }
   return group;

@@ -16,9 +16,10 @@ function broker(properties: Readonly<Record<string, string>>, dynamic: Readonly<
 const of = (properties: Readonly<Record<string, string>>, own: Readonly<Record<string, string>> = {}) =>
   topicConfig(new Map(Object.entries(own)), broker(properties).values);
 
-test('a topic without overrides gets the default log config', () => {
+test('a topic without overrides gets the log config of Apache Kafka, but is durable', () => {
   const config: TopicConfig = of({});
-  for (const [key, value] of Object.entries(defaultLogConfig)) assert.equal(config[key as keyof LogConfig], value, key);
+  const expected = { ...defaultLogConfig, writeCaching: false };
+  for (const [key, value] of Object.entries(expected)) assert.equal(config[key as keyof LogConfig], value, key);
 });
 
 test('ms settings override minutes and hours, and topic configs override broker configs', () => {

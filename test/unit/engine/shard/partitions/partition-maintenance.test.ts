@@ -12,9 +12,10 @@ const partitions = routineTicks * maintenanceLimits.routineChecksPerTick - 1;
 
 /** A shard with so many open partitions that it checks all of them only at every fifth tick, which has just passed. */
 async function crowdedShard() {
+  const cached = ['millrace.write.caching', 'true'] as const;
   const group = new ShardGroup(1, [
-    { name: 'plain', id: testTopicId, partitions },
-    { name: 'timed', id: 'AAAAAAAAAAAAAAAAAAAAAw', partitions: 1, configs: new Map([['flush.ms', '100']]) },
+    { name: 'plain', id: testTopicId, partitions, configs: new Map([cached]) },
+    { name: 'timed', id: 'AAAAAAAAAAAAAAAAAAAAAw', partitions: 1, configs: new Map([cached, ['flush.ms', '100']]) },
   ]);
   const [shard] = group.shards;
   const { topics } = group.metadata;

@@ -14,8 +14,9 @@ import { summaryPaths } from './losses/summary-simulation.ts';
 import { mirrorPaths } from './mirror/mirror-simulation.ts';
 import { operatorPaths } from './operators/operator-simulation.ts';
 import { scenarioFaults } from './scenarios/scenario.ts';
+import { flagsOf, type SeedKind } from './seed-kind.ts';
 import { handoffOverwritePaths, overwritePaths } from './sendfile/page-cache.ts';
-import { failRunning, type SimulationOptions, type SimulationResult, setupOf, simulate } from './simulate.ts';
+import { failRunning, type SimulationResult, setupOf, simulate } from './simulate.ts';
 import { tierPaths } from './tier/tiering.ts';
 import { delayPaths } from './workload/delayed-records.ts';
 import { sleepPaths } from './workload/idle-periods.ts';
@@ -23,29 +24,6 @@ import { sharePaths } from './workload/queues.ts';
 
 /** With at least this many seeds, an event that never occurs is a failure: it is unreachable or no longer counted. */
 const seedsThatShowAll = 100;
-
-/** The same seed produces a different run for each kind. */
-export type SeedKind = Pick<
-  SimulationOptions,
-  | 'withData'
-  | 'withTransactions'
-  | 'withDelays'
-  | 'withShares'
-  | 'withTier'
-  | 'withHosts'
-  | 'withDamage'
-  | 'withHandoffs'
-  | 'withMirror'
-  | 'withDisks'
-  | 'withFlips'
-  | 'withDurability'
-  | 'withSendfile'
-  | 'withLosses'
-  | 'withRestarts'
-  | 'withSummaries'
-  | 'withOperators'
-  | 'withAbsences'
->;
 
 export interface SeedsResult {
   readonly runs: number;
@@ -103,7 +81,8 @@ export function namesToBeSeen({
   withMirror,
   withDisks,
   withFlips,
-  withDurability,
+  withOutages,
+  withCaching,
   withSendfile,
   withLosses,
   withRestarts,
@@ -112,7 +91,7 @@ export function namesToBeSeen({
   withAbsences,
 }: SeedKind): string[] {
   if (withSendfile === true) return withHandoffs === true ? handoffOverwritePaths : overwritePaths;
-  if (withDurability === true) return [...durablePaths];
+  if (withOutages === true) return [...durablePaths];
   if (withLosses === true) return lossPaths;
   if (withRestarts === true) return restartPaths;
   if (withSummaries === true) return summaryPaths;
@@ -132,10 +111,10 @@ export function namesToBeSeen({
   if (withShares === true) return [...sharePaths];
   if (withDelays === true) return [...delayPaths];
   if (withTransactions === true) return [...transactionPaths, ...(withData === true ? [] : scenarioFaults)];
-  // Runs with data never power off all replicas at once, because that would lose unflushed records.
   if (withData) {
-    const kinds = faultKinds.filter((kind) => kind !== 'power failure of all');
-    return [...kinds, ...rarePaths, ...dataPaths, ...groupPaths, ...sleepPaths];
+    // With write caching, a power failure of all replicas would lose records.
+    const kinds = withCaching ? faultKinds.filter((kind) => kind !== 'power failure of all') : faultKinds;
+    return [...kinds, ...(withCaching ? [] : durablePaths), ...rarePaths, ...dataPaths, ...groupPaths, ...sleepPaths];
   }
   // Without the wire layer, nothing validates the bytes read from disk.
   return [...faultKinds.filter((kind) => kind !== 'bit flip'), ...rarePaths];
@@ -152,10 +131,9 @@ export function* withGroups(seeds: Iterable<number>): Generator<number> {
 
 /** Describes a failed seed. The last line is the command that reproduces it. */
 export function describeFailure(result: SimulationResult): string {
-  const { seed, withData, withTransactions, failure, plan, lastLines } = result;
+  const { seed, kind, failure, plan, lastLines } = result;
   const faults = plan.map((fault) => `fault ${fault.number}: ${fault.kind} at ${fault.atMs}, ${fault.durationMs} ms`);
   const reason = failure instanceof Error ? (failure.stack ?? failure.message) : String(failure);
-  const kind = `${withData ? ' --data' : ''}${result.withShares ? ' --shares' : ''}${withTransactions ? ' --transactions' : ''}${result.withDisks ? ' --disks' : ''}`;
-  const replay = `node test/simulation/run.ts --seed ${seed}${result.withDelays ? ' --delays' : kind}${result.withTier ? ' --tiered' : ''}${result.withHosts ? ' --hosts' : ''}${result.withDamage ? ' --damage' : ''}${result.withHandoffs ? ' --handoffs' : ''}${result.withMirror ? ' --mirror' : ''}${result.withFlips ? ' --flips' : ''}${result.withDurability ? ' --durable' : ''}${result.withSendfile ? ' --sendfile' : ''}${result.withLosses ? ' --losses' : ''}${result.withRestarts ? ' --restarts' : ''}${result.withSummaries ? ' --summaries' : ''}${result.withOperators ? ' --operators' : ''}${result.withAbsences ? ' --absences' : ''}`;
+  const replay = ['node test/simulation/run.ts --seed', seed, ...flagsOf(kind)].join(' ');
   return [...lastLines, ...faults, `seed ${seed} failed: ${reason}`, replay].join('\n');
 }

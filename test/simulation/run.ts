@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { describeFailure, range, runSeeds, withGroups } from './run-seeds.ts';
+import { flagsOf, kindFlags, type SeedKind } from './seed-kind.ts';
 import { shrink } from './shrink.ts';
 import type { SimulationResult } from './simulate.ts';
 
@@ -15,7 +16,7 @@ Seeds:
   --shrink                find the faults that a failure needs
 
 Scenarios (default: only the quorum):
-  --data          whole brokers, which have seeds of their own
+  --data          whole brokers with default settings, which have seeds of their own
   --groups        those of them with consumer groups; from seed 1000001 on, both have a streams group instead
   --transactions  transactional producers, in short scenarios or with --data
   --delays        most records are delayed
@@ -26,7 +27,8 @@ Scenarios (default: only the quorum):
   --disks         disks fill up and hang; alone or with --groups, --transactions or --handoffs
   --flips         bits are flipped in the files of stopped nodes; alone or with --data, --delays or --groups
   --sendfile      leaders overwrite records that are still in a socket; alone or with --handoffs
-  --durable       topics are durable, flushes are slow, all nodes lose power; alone or with a workload or --handoffs
+  --durable       many or all faults are slow flushes and power failures; alone or with a workload or --handoffs
+  --caching       all logs use write caching, without journals or a flush quorum; with any scenario except --durable
   --losses        disks lose pages and files, and all nodes stop or crash together; alone
   --restarts      nodes are killed or stopped, or one loses power, and none may warn about records; alone
   --summaries     sleeping logs are removed, truncated, restored and forked while their node is down; alone
@@ -46,25 +48,8 @@ const { values } = parseArgs({
     verbose: { type: 'boolean', default: false },
     shrink: { type: 'boolean', default: false },
     first: { type: 'boolean', default: false },
-    data: { type: 'boolean', default: false },
     groups: { type: 'boolean', default: false },
-    shares: { type: 'boolean', default: false },
-    damage: { type: 'boolean', default: false },
-    handoffs: { type: 'boolean', default: false },
-    mirror: { type: 'boolean', default: false },
-    disks: { type: 'boolean', default: false },
-    flips: { type: 'boolean', default: false },
-    sendfile: { type: 'boolean', default: false },
-    durable: { type: 'boolean', default: false },
-    losses: { type: 'boolean', default: false },
-    restarts: { type: 'boolean', default: false },
-    summaries: { type: 'boolean', default: false },
-    operators: { type: 'boolean', default: false },
-    absences: { type: 'boolean', default: false },
-    hosts: { type: 'boolean', default: false },
-    tiered: { type: 'boolean', default: false },
-    delays: { type: 'boolean', default: false },
-    transactions: { type: 'boolean', default: false },
+    ...Object.fromEntries(Object.values(kindFlags).map((flag) => [flag, { type: 'boolean' } as const])),
   },
 });
 
@@ -93,48 +78,37 @@ async function shrunk(result: SimulationResult): Promise<void> {
   const without = await shrink(result);
   const needed = result.plan.filter(({ number }) => !without.has(number));
   printLine(`it needs: ${needed.map(({ number, kind }) => `${number} (${kind})`).join(', ')}`);
+  const numbers = [...without].sort((a, b) => a - b).join(',');
   printLine(
-    `node test/simulation/run.ts --seed ${result.seed} --without ${[...without].sort((a, b) => a - b).join(',')}`,
+    ['node test/simulation/run.ts --seed', result.seed, ...flagsOf(result.kind), '--without', numbers].join(' '),
   );
 }
 
 const started = performance.now();
 const without = new Set(values.without.split(',').filter(Boolean).map(Number));
-const withData =
-  values.data ||
-  values.groups ||
-  values.disks ||
-  values.durable ||
-  values.sendfile ||
-  values.delays ||
-  values.shares ||
-  values.tiered ||
-  values.damage ||
-  values.handoffs ||
-  values.mirror;
+const given = new Set(Object.keys(values));
+const dataFlags = [
+  'data',
+  'disks',
+  'durable',
+  'sendfile',
+  'delays',
+  'shares',
+  'tiered',
+  'damage',
+  'handoffs',
+  'mirror',
+];
+const kind: SeedKind = {
+  ...Object.fromEntries(Object.entries(kindFlags).map(([key, flag]) => [key, given.has(flag)])),
+  withData: values.groups || dataFlags.some((flag) => given.has(flag)),
+};
 const wanted = seeds();
 const chosen = values.groups ? withGroups(wanted) : wanted;
 const result = await runSeeds(chosen, (failed) => printLine(describeFailure(failed)), {
   without,
   onlyFirst: values.first,
-  withData,
-  withTransactions: values.transactions,
-  withDelays: values.delays,
-  withShares: values.shares,
-  withTier: values.tiered,
-  withHosts: values.hosts,
-  withDamage: values.damage,
-  withHandoffs: values.handoffs,
-  withMirror: values.mirror,
-  withFlips: values.flips,
-  withDurability: values.durable,
-  withSendfile: values.sendfile,
-  withLosses: values.losses,
-  withRestarts: values.restarts,
-  withSummaries: values.summaries,
-  withOperators: values.operators,
-  withAbsences: values.absences,
-  withDisks: values.disks,
+  ...kind,
   ...(values.verbose ? { echo: printLine } : {}),
 });
 const first = result.failures[0];

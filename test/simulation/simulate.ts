@@ -17,7 +17,7 @@ import {
   withTiering,
 } from './cluster/setup.ts';
 import type { Coverage } from './coverage.ts';
-import { durableConfigs, withDurability } from './durability/durable-setup.ts';
+import { durableConfigs, minIsrConfigs, withDurability } from './durability/durable-setup.ts';
 import { BitFlips } from './faults/bit-flips.ts';
 import { Damage } from './faults/damage.ts';
 import { DegradedDisks, withDegradedDisks } from './faults/degraded-disks.ts';
@@ -32,6 +32,7 @@ import { SummarySimulation } from './losses/summary-simulation.ts';
 import { MirrorSimulation } from './mirror/mirror-simulation.ts';
 import { OperatorSimulation } from './operators/operator-simulation.ts';
 import { Scenario } from './scenarios/scenario.ts';
+import type { SeedKind } from './seed-kind.ts';
 import { SlowFollowers, sendAllFromFiles, withSendfile } from './sendfile/slow-followers.ts';
 import { Tiering, tieredConfigs } from './tier/tiering.ts';
 import { AdminClient } from './workload/admin-client.ts';
@@ -57,69 +58,16 @@ const settlingMs = 1_000;
 /** The cluster must recover within this much simulated time after the last fault. */
 const healingMs = 60_000;
 
-export interface SimulationOptions {
+export interface SimulationOptions extends SeedKind {
   readonly seed: number;
   /** Numbers of faults that are left out. */
   readonly without?: ReadonlySet<number>;
   readonly echo?: (line: string) => void;
-  /** Runs complete brokers with shards, and produces and consumes records. */
-  readonly withData?: boolean;
-  /** Enables transactions, on complete brokers with `withData` and otherwise in short scenarios (./scenarios). */
-  readonly withTransactions?: boolean;
-  /** With `withData`: most records are delayed. */
-  readonly withDelays?: boolean;
-  /** With `withData`: a share group consumes the records. */
-  readonly withShares?: boolean;
-  /** With `withData` and any of the above: the data topic is tiered to an unreliable bucket. */
-  readonly withTier?: boolean;
-  /** Alone or with `withData`: nodes monitor each other's hosts, which fail or only appear to. */
-  readonly withHosts?: boolean;
-  /** With `withData`, alone or with transactions: the files of replicas are removed or truncated. */
-  readonly withDamage?: boolean;
-  /** With `withData` and any of the above except `withHosts`: brokers move partitions between shards. */
-  readonly withHandoffs?: boolean;
-  /** With `withData`, alone or with handoffs: the cluster mirrors a topic from the model of a source (./mirror). */
-  readonly withMirror?: boolean;
-  /** With `withData`, alone or with transactions or handoffs: disks fill up and hang. */
-  readonly withDisks?: boolean;
-  /** Alone or with `withData`: bits are flipped in the files of stopped nodes. */
-  readonly withFlips?: boolean;
-  /** With `withData`, alone or with any workload or handoffs: topics are durable, and nodes lose power together. */
-  readonly withDurability?: boolean;
-  /** With `withData`, alone or with handoffs: leaders truncate records that are still in a socket (./sendfile). */
-  readonly withSendfile?: boolean;
-  /** Alone: disks lose pages and files, and all nodes stop or crash together (./losses). */
-  readonly withLosses?: boolean;
-  /** Alone: nodes restart without losing anything, which must leave no warning about records (./losses). */
-  readonly withRestarts?: boolean;
-  /** Alone: the files of sleeping logs are changed while their node is down (./losses). */
-  readonly withSummaries?: boolean;
-  /** Alone: an operator changes the directories of stopped nodes (./operators). */
-  readonly withOperators?: boolean;
-  /** Alone: brokers miss the tombstones and markers of a compacted topic (./absences). */
-  readonly withAbsences?: boolean;
 }
 
 export interface SimulationResult {
   readonly seed: number;
-  readonly withData: boolean;
-  readonly withTransactions: boolean;
-  readonly withDelays: boolean;
-  readonly withShares: boolean;
-  readonly withTier: boolean;
-  readonly withHosts: boolean;
-  readonly withDamage: boolean;
-  readonly withHandoffs: boolean;
-  readonly withMirror: boolean;
-  readonly withDisks: boolean;
-  readonly withFlips: boolean;
-  readonly withDurability: boolean;
-  readonly withSendfile: boolean;
-  readonly withLosses: boolean;
-  readonly withRestarts: boolean;
-  readonly withSummaries: boolean;
-  readonly withOperators: boolean;
-  readonly withAbsences: boolean;
+  readonly kind: SeedKind;
   /** Null if every invariant held. */
   readonly failure: unknown;
   readonly plan: readonly Fault[];
@@ -150,9 +98,9 @@ function setupFrom(random: SeededRandom, options: SimulationOptions): Setup {
 
 function simulationOf(world: World, options: SimulationOptions) {
   if (options.withLosses === true) return new LossSimulation(world);
-  if (options.withRestarts === true) return new RestartSimulation(world);
-  if (options.withSummaries === true) return new SummarySimulation(world);
-  if (options.withAbsences === true) return new AbsenceSimulation(world);
+  if (options.withRestarts === true) return new RestartSimulation(world, options);
+  if (options.withSummaries === true) return new SummarySimulation(world, options);
+  if (options.withAbsences === true) return new AbsenceSimulation(world, options);
   if (options.withOperators === true) return new OperatorSimulation(world);
   if (options.withTransactions === true && options.withData !== true) return new Scenario(world);
   return new (options.withMirror === true ? MirrorSimulation : Simulation)(world, options);
@@ -174,24 +122,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   if (simulation instanceof Simulation) world.coverage.count('connection reset', simulation.cluster.network.resets);
   return {
     seed: options.seed,
-    withData: options.withData === true,
-    withTransactions: options.withTransactions === true,
-    withDelays: options.withDelays === true,
-    withShares: options.withShares === true,
-    withTier: options.withTier === true,
-    withHosts: options.withHosts === true,
-    withDamage: options.withDamage === true,
-    withHandoffs: options.withHandoffs === true,
-    withMirror: options.withMirror === true,
-    withDisks: options.withDisks === true,
-    withFlips: options.withFlips === true,
-    withDurability: options.withDurability === true,
-    withSendfile: options.withSendfile === true,
-    withLosses: options.withLosses === true,
-    withRestarts: options.withRestarts === true,
-    withSummaries: options.withSummaries === true,
-    withOperators: options.withOperators === true,
-    withAbsences: options.withAbsences === true,
+    kind: options,
     failure,
     plan: 'plan' in simulation ? simulation.plan : [],
     coverage: world.coverage,
@@ -231,7 +162,7 @@ class Simulation {
     this.#world = world;
     this.#options = options;
     const plain = setupFrom(world.chance(), options);
-    const durable = options.withDurability === true ? withDurability(plain, world.chance()) : plain;
+    const durable = withDurability(plain, world, options);
     const drawn = options.withDamage === true ? withDamage(durable, world.chance()) : durable;
     const tiered = options.withTier === true ? withTiering(drawn, world.chance()) : drawn;
     const flipping = options.withFlips === true ? { ...tiered, hasFlips: true } : tiered;
@@ -240,7 +171,6 @@ class Simulation {
     const sick = options.withDisks === true ? withDegradedDisks(sending, world.chance()) : sending;
     const setup = options.withFlips === true ? { ...sick, faultsMs: 2 * sick.faultsMs } : sick;
     if (setup.controllersOnly.length > 0) world.coverage.count('controllers that are no brokers');
-    // Records survive a power failure only if no other replica is down.
     const hasNoPlan =
       (setup.hasFlips === true && setup.dataPartitions > 0) ||
       setup.disks?.areOnlyFault === true ||
@@ -267,8 +197,9 @@ class Simulation {
     this.#groups = new Groups(this.cluster, this.#client);
     this.#transactions = new Transactions(transactionWorldOf(this.cluster, this.#client));
     if (options.withTier !== true) return;
-    // A power failure loses acknowledged records if another replica is down at the same time.
-    const mayKill = this.plan.every(({ kind }) => kind !== 'power failure') && setup.handoffs?.isFaultless !== true;
+    // With write caching, a power failure loses acknowledged records if another replica is down at the same time.
+    const mayLose = setup.isDurable !== true && this.plan.some(({ kind }) => kind === 'power failure');
+    const mayKill = !mayLose && setup.handoffs?.isFaultless !== true;
     this.#tiering = new Tiering(this.cluster, this.#client, world.chance(), mayKill);
     world.tier = this.#tiering.world;
   }
@@ -279,8 +210,8 @@ class Simulation {
     await cluster.format();
     cluster.start();
     const look = (): void => cluster.look();
-    // Offsets and transactions are not durable before the topic exists that they inherit it from.
-    if (durableConfigs(cluster.setup).length > 0) {
+    // A power failure of all nodes before the first record would only use up the time of the run.
+    if (this.#options.withOutages === true) {
       this.#createDataTopic();
       await scheduler.run(healingMs, look, () => cluster.hasTopic);
     }
@@ -413,7 +344,7 @@ class Simulation {
     if (hasTopic) return;
     const replicationFactor = Math.min(3, brokers.length);
     const configs = (segmentBytes: number) => [
-      { name: 'min.insync.replicas', value: '2' },
+      ...minIsrConfigs(setup),
       { name: 'internal.segment.bytes', value: String(segmentBytes) },
     ];
     const wanted = {

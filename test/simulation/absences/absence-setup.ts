@@ -29,14 +29,14 @@ export function drawAbsenceSetup(random: SeededRandom): Setup {
   };
 }
 
-export function absenceTopic({ dataSegmentBytes }: Setup, allowsUnclean: boolean): object {
+export function absenceTopic({ dataSegmentBytes, hasDefaultMinIsr }: Setup, allowsUnclean: boolean): object {
   const configs = Object.entries({
     'cleanup.policy': 'compact',
     'delete.retention.ms': deleteRetentionMs,
     'min.cleanable.dirty.ratio': 0.05,
     'internal.segment.bytes': dataSegmentBytes,
     'follower.replication.throttled.replicas': '*',
-    'min.insync.replicas': allowsUnclean ? 1 : 2,
+    ...((allowsUnclean || hasDefaultMinIsr !== true) && { 'min.insync.replicas': allowsUnclean ? 1 : 2 }),
     'unclean.leader.election.enable': allowsUnclean,
   }).map(([name, value]) => ({ name, value: String(value) }));
   return { name: compactedTopic, numPartitions: 1, replicationFactor: 3, assignments: [], configs };

@@ -7,7 +7,9 @@ import { pick, pickWeighted, type SeededRandom } from '../../support/samples/see
 import { InvariantViolated } from '../checkers/checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
+import { withDurability } from '../durability/durable-setup.ts';
 import { compactedTopic } from '../losses/loss-setup.ts';
+import type { SeedKind } from '../seed-kind.ts';
 import { AdminClient } from '../workload/admin-client.ts';
 import { topicOf } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
@@ -42,11 +44,11 @@ export class AbsenceSimulation {
   readonly #allowsUnclean: boolean;
   #isWriting = true;
 
-  constructor(world: World) {
+  constructor(world: World, kind: SeedKind) {
     this.#world = world;
     this.#random = world.chance();
     this.#allowsUnclean = this.#random.oneIn(3);
-    this.#cluster = new Cluster(drawAbsenceSetup(world.chance()), world);
+    this.#cluster = new Cluster(withDurability(drawAbsenceSetup(world.chance()), world, kind), world);
     this.#admin = new AdminClient(this.#cluster);
     this.#writer = new KeyedWriter(this.#cluster);
     this.#oldCopies = new OldCopies(this.#cluster, partitionName);

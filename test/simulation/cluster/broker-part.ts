@@ -2,6 +2,7 @@ import type { Clock } from '#engine/base/clock.ts';
 import type { Logger } from '#engine/base/logger.ts';
 import { BrokerRegistration } from '#engine/controller-access/channel/broker-registration.ts';
 import type { SendRequest } from '#engine/controller-access/channel/controller-client.ts';
+import { defaultMinIsrFeature } from '#engine/metadata/config/min-insync-replicas.ts';
 import { flushQuorumFeature } from '#engine/protocol/features.ts';
 import type { ImpairedLogDir } from '#engine/protocol/generated/broker-heartbeat-request.js';
 import type { SilentHost } from '#engine/protocol/silent-hosts.ts';
@@ -12,7 +13,7 @@ export interface BrokerEnvironment {
   readonly nodeId: number;
   readonly isController: boolean;
   /** False stands for an older release, whose followers flush before they fetch. */
-  readonly countsFlushes: boolean;
+  readonly isCurrentRelease: boolean;
   readonly clock: Clock;
   readonly incarnationId: string;
   readonly logger: Logger;
@@ -44,7 +45,9 @@ export class BrokerPart {
       rack: null,
       endpoints: [{ name: 'PLAINTEXT', host: `node${nodeId}`, port: 9092, securityProtocol: 0 }],
       controllerEndpoints: isController ? endpoints.map((each) => ({ ...each, securityProtocol: 0 })) : null,
-      features: environment.countsFlushes ? [...supportedFeatures, flushQuorumFeature] : supportedFeatures,
+      features: environment.isCurrentRelease
+        ? [...supportedFeatures, flushQuorumFeature, defaultMinIsrFeature]
+        : supportedFeatures,
       logDirs: [directoryIdOf(nodeId)],
       previousBrokerEpoch,
       heartbeatIntervalMs: environment.heartbeatIntervalMs ?? 500,

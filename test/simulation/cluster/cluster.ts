@@ -78,7 +78,7 @@ export class Cluster {
     this.world.throwFailure();
     for (const node of this.nodes) node.look();
     this.world.handoffs?.look();
-    if (this.setup.isDurable === true) checkCommittedIsDurable(this);
+    if (this.setup.hasFlushQuorum === true && this.world.checkers.isOn) checkCommittedIsDurable(this);
   }
 
   /** Clears all faults. */

@@ -19,7 +19,7 @@ import type { RaftRequest, RaftResponse } from '#engine/raft/types.ts';
 import { ownIdentity } from '#engine/security/identity.ts';
 import type { SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { ObservedNode } from '../checkers/checker.ts';
-import { countJournalPaths } from '../durability/durable-setup.ts';
+import { brokerProperties, countJournalPaths } from '../durability/durable-setup.ts';
 import type { ThreadOptions } from '../handoffs/several-shards.ts';
 import { ThreadLife } from '../handoffs/thread-life.ts';
 import { PageCache } from '../sendfile/page-cache.ts';
@@ -137,7 +137,7 @@ export class SimulatedNode {
     const logger = this.#world.logger(this.id);
     const random = this.#random;
     const disk = this.disk.open(life, this.#setup.disks !== undefined);
-    const directory = this.#setup.losses && (await readStopMarkers(disk, this.markedEpoch));
+    const directory = this.#setup.stops && (await readStopMarkers(disk, this.markedEpoch));
     if (directory !== undefined) this.#previousBrokerEpoch = directory.previousBrokerEpoch;
     let data: ShardPart | null = null;
     let wire: WirePart | null = null;
@@ -214,7 +214,7 @@ export class SimulatedNode {
     this.broker = new BrokerPart({
       ...shared,
       isController: this.#setup.voters.includes(this.id),
-      countsFlushes: this.#setup.isDurable === true && this.#setup.olderBroker !== this.id,
+      isCurrentRelease: this.#setup.hasFlushQuorum === true && this.#setup.olderBroker !== this.id,
       imageOffset: () => (data?.isPublishing === true ? data.publisher.publishedOffset : quorum.image.committed.offset),
       heartbeatIntervalMs: this.#setup.hosts?.heartbeatIntervalMs,
       silentHosts: () => hosts?.reportableTo(quorum.image.committed.controllers.get(quorum.driver.leaderId())) ?? [],
@@ -293,9 +293,10 @@ export class SimulatedNode {
       random: this.#random,
       logger: this.#world.logger(this.id),
       ...storage,
-      losses: this.#setup.losses,
+      stops: this.#setup.stops,
+      losesFiles: this.#setup.losesFiles === true,
       quorum,
-      properties: this.#setup.properties,
+      properties: brokerProperties(this.#setup),
       tier: this.#world.tier,
       writesCheckpoints: this.#setup.writesCheckpoints,
       threads: this.#setup.handoffs && this.#drawThreads(life),
@@ -303,7 +304,7 @@ export class SimulatedNode {
         this.#network.connect(life, Number(host.slice(4)), port, events, connected),
       forward: (message, onResponse) => wire.toController.forward(message, onResponse),
       reporter:
-        this.#setup.hasDamage === true || this.#setup.losses !== undefined || this.#setup.disks !== undefined
+        this.#setup.hasDamage === true || this.#setup.stops !== undefined || this.#setup.disks !== undefined
           ? {
               brokerEpoch: () => this.broker?.registration.epoch ?? -1,
               send: (...request) => wire.toController.sendOwn(...request),
@@ -377,7 +378,7 @@ export class SimulatedNode {
       );
     };
     if (broker === null) close();
-    else broker.registration.leave(leaveTimeoutMs, this.#setup.losses && data ? closeLogs : close);
+    else broker.registration.leave(leaveTimeoutMs, this.#setup.stops && data ? closeLogs : close);
   }
 
   #end(life: ProcessLife): void {

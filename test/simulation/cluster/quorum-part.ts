@@ -75,11 +75,12 @@ export async function openQuorumPart(disk: Disk, environment: QuorumEnvironment)
   });
   const driver = openDriver(storage, environment);
   const image = new MetadataImage();
+  const minIsr = setup.groups + setup.transactions > 0 ? 2 : 1;
   const controller = new Controller({
     digests,
     log: driver,
     image,
-    settings: { ...settings, nodeId, clusterId, minInsyncReplicas: setup.groups + setup.transactions > 0 ? 2 : 1 },
+    settings: { ...settings, nodeId, clusterId, minInsyncReplicas: setup.hasDefaultMinIsr === true ? null : minIsr },
     configs: setup.properties.has('remote.log.storage.system.enable') ? configsWithTier : configs,
     bootstrap,
     clock,

@@ -53,21 +53,27 @@ export interface Setup {
   /** Bits are flipped in the files of stopped nodes (../faults/bit-flips.ts). */
   readonly hasFlips?: boolean;
   /**
-   * Disks lose pages and files (../losses). Nodes then close their logs when they stop, and know how they last stopped.
-   * Only every `fullCheckpointEvery`th checkpoint includes more than the high watermarks.
+   * Nodes close their logs when they stop, and know how they last stopped. Only every `fullCheckpointEvery`th checkpoint
+   * includes more than the high watermarks.
    */
-  readonly losses?: { readonly checkpointMs: number; readonly fullCheckpointEvery: number };
+  readonly stops?: { readonly checkpointMs: number; readonly fullCheckpointEvery: number };
+  /** Files may vanish under a running shard (../losses). */
+  readonly losesFiles?: boolean;
   /** Disks fill up and hang (../faults/degraded-disks.ts). With `areOnlyFault`, availability is checked too. */
   readonly disks?: { readonly areOnlyFault: boolean };
   /** Brokers have several shards, which hand partitions to each other (../handoffs). */
   readonly handoffs?: { readonly everyMs: number; readonly isFaultless: boolean; readonly killsShards: boolean };
-  /** All topics with records are durable, and brokers have journals (../durability). */
+  /** Brokers have journals, loss markers and a flush quorum (../durability). Otherwise all their logs use write caching. */
+  readonly hasFlushQuorum?: boolean;
+  /** Nobody sets `min.insync.replicas` for the workload's topics or the internal ones. */
+  readonly hasDefaultMinIsr?: boolean;
+  /** The workload's topics are durable. */
   readonly isDurable?: boolean;
-  /** The config that makes them so, if the brokers' own does not. */
+  /** The config that makes them so, if the brokers use write caching. */
   readonly durableConfig?: { readonly name: string; readonly value: string } | undefined;
-  /** The only faults are those of ../durability/faults.ts, so that most of them meet a cluster that commits records. */
-  readonly hasOnlyOutages?: boolean;
-  /** A broker that does not announce that it counts flushes. */
+  /** The share of slow flushes and power failures among the faults, if it is larger than that of any other kind. */
+  readonly outages?: 'many' | 'only';
+  /** A broker that announces neither that it counts flushes nor the default minimum ISR. */
   readonly olderBroker?: number;
   /** Whether a single shard's checkpoint requests are written to disk, as they always are with several shards. */
   readonly writesCheckpoints?: boolean;

@@ -43,7 +43,8 @@ export interface ShardEnvironment {
   readonly disk: Disk;
   /** Only set in runs in which a node knows how it last stopped. */
   readonly directory: NodeDirectory | undefined;
-  readonly losses: Setup['losses'];
+  readonly stops: Setup['stops'];
+  readonly losesFiles: boolean;
   readonly quorum: QuorumPart;
   readonly properties: ReadonlyMap<string, string>;
   readonly tier: TierWorld | undefined;
@@ -71,7 +72,7 @@ export class ShardPart {
   readonly #shared: SharedMetadataWriter;
   readonly #directory: NodeDirectory;
   readonly #checkpoints: LogCheckpoints;
-  /** Only in runs with durable topics. */
+  /** Only in runs with a flush quorum. */
   readonly #journals: DirectoryJournals | undefined;
   readonly #stale: StaleCheckpoints;
 
@@ -148,7 +149,7 @@ export class ShardPart {
   }
 
   #scheduleCheckpoint(number: number): void {
-    const { clock, failed, losses: checkpoints = plainCheckpoints } = this.#environment;
+    const { clock, failed, stops: checkpoints = plainCheckpoints } = this.#environment;
     clock.schedule(checkpoints.checkpointMs, () => {
       const which = number % checkpoints.fullCheckpointEvery === 0 ? undefined : (['highWatermark'] as const);
       this.#checkpoints.write(which).then(() => this.#scheduleCheckpoint(number + 1), failed);

@@ -76,7 +76,7 @@ export class ShardFactory {
     this.#coordinator = coordinator;
     this.#count = count;
     const { nodeId, clock, properties, forward, failed, tier } = coordinator.environment;
-    this.#fullScan = new FullScan(failed, coordinator.environment.losses === undefined);
+    this.#fullScan = new FullScan(failed, !coordinator.environment.losesFiles);
     const arena = {
       ...arenaLimitsFor(1, 2 ** 30),
       largestBytes: 1 << 20,

@@ -7,6 +7,7 @@ import { Soak, type Timeline } from '#bench/soak/soak.ts';
 import { type Link, lastingNode, nodeIds, type SoakEnvironment, soakProperties } from '#bench/soak/soak-environment.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { drawSetup, type Setup } from '../cluster/setup.ts';
+import { withDurability } from '../durability/durable-setup.ts';
 import { TierWorld } from '../tier/tier-world.ts';
 import { clientNodeId } from '../workload/admin-client.ts';
 import { ProcessConnections } from '../workload/process-connections.ts';
@@ -91,7 +92,7 @@ class SimulatedStage implements SoakEnvironment {
   constructor(world: World, options: DayOptions) {
     this.beatMs = options.beatMs;
     this.world = world;
-    this.cluster = new Cluster(setupOf(world, options), world);
+    this.cluster = new Cluster(withDurability(setupOf(world, options), world, {}), world);
     this.tier = new TierWorld(this.cluster, world.chance(), false);
     this.clock = new NodeClock(world.scheduler, new ProcessLife(clientNodeId, 0), { rate: 1, wallOffsetMs: 0 });
     world.tier = this.tier;

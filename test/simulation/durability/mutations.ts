@@ -1,6 +1,6 @@
 import type { Mutation } from '../mutations/list.ts';
 
-const durable = { withDurability: true, seeds: 150 };
+const durable = { withOutages: true, seeds: 150 };
 
 export const durabilityMutations: readonly Mutation[] = [
   {

@@ -17,7 +17,7 @@ export interface Fault {
 export function drawPlan(random: SeededRandom, setup: Setup): Fault[] {
   // Each run uses a random subset of the fault kinds, which also exercises rare combinations of just a few.
   const drawn = faultKinds.filter(() => random.oneIn(2));
-  const kinds = setup.dataPartitions > 0 ? boundedLoss(drawn, setup) : drawn;
+  const kinds = setup.dataPartitions > 0 ? boundedLoss(drawn, setup, random) : drawn;
   if (kinds.length === 0) return [];
   const meanGapMs = 300 + random.below(2_000);
   const faults: Fault[] = [];
@@ -38,16 +38,19 @@ const powerFailures: readonly FaultKind[] = ['power failure of all', 'power fail
 const endings: readonly FaultKind[] = ['kill', 'stop', 'disk full', 'disk error'];
 
 /**
- * Records are acknowledged before they are flushed. With min.insync.replicas=2, one replica at a time may lose
- * unflushed data, provided that no other fails meanwhile (KIP-966). Anything more can legitimately lose records,
- * unless the topics are durable: then about a third of all faults are power failures and slow flushes.
+ * Durable topics survive every fault. With write caching and min.insync.replicas=2, one replica at a time may lose
+ * unflushed data, provided that no other fails meanwhile (KIP-966). A damaged replica is that one already.
  */
-function boundedLoss(
-  kinds: readonly FaultKind[],
-  { hasDamage, isDurable, hasOnlyOutages }: Setup,
-): readonly FaultKind[] {
-  if (isDurable === true) return hasOnlyOutages === true ? outages : [...kinds, ...powerFailures, ...outages];
-  if (hasDamage === true) return kinds.filter((kind) => kind !== 'power failure' && !endings.includes(kind));
+function boundedLoss(kinds: readonly FaultKind[], setup: Setup, random: SeededRandom): readonly FaultKind[] {
+  if (setup.outages === 'only') return outages;
+  if (setup.outages === 'many') return [...kinds, ...powerFailures, ...outages];
+  if (setup.hasDamage === true) {
+    const harmless = kinds.filter((kind) => kind !== 'power failure' && !endings.includes(kind));
+    return setup.isDurable === true
+      ? harmless.map((kind) => (kind === 'power failure of all' ? 'slow flushes' : kind))
+      : harmless;
+  }
+  if (setup.isDurable === true) return [...kinds, ...outages.filter(() => random.oneIn(2))];
   return kinds.includes('power failure') ? kinds.filter((kind) => !endings.includes(kind)) : kinds;
 }
 

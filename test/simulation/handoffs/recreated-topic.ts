@@ -3,7 +3,7 @@ import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { checksum } from '#native/checksum.ts';
 import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { durableConfigs } from '../durability/durable-setup.ts';
+import { durableConfigs, minIsrConfigs } from '../durability/durable-setup.ts';
 import type { AdminClient } from '../workload/admin-client.ts';
 import { DataClient } from '../workload/data-client.ts';
 import { topicOf } from '../workload/records.ts';
@@ -18,9 +18,7 @@ export function keepRecreating(cluster: Cluster, admin: AdminClient, random: See
   builder.append(1_700_000_000_000, null, new Uint8Array(8));
   const batch = builder.build(checksum);
   const wanted = { name: recreatedTopic, numPartitions: 2, replicationFactor: 3, assignments: [] };
-  const topics = [
-    { ...wanted, configs: [{ name: 'min.insync.replicas', value: '2' }, ...durableConfigs(cluster.setup)] },
-  ];
+  const topics = [{ ...wanted, configs: [...minIsrConfigs(cluster.setup), ...durableConfigs(cluster.setup)] }];
   const act = (): void => {
     const { leader, leadersImage: image } = cluster;
     if (leader === undefined || image === undefined) return;

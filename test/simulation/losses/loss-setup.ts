@@ -24,7 +24,8 @@ export function drawLossSetup(random: SeededRandom): Setup {
     dataPartitions: 1,
     dataSegmentBytes: (600 + random.below(1_000)) * (random.oneIn(2) ? 1 : 10),
     writesCheckpoints: true,
-    losses: { checkpointMs: 200 + random.below(1_500), fullCheckpointEvery: 1 + random.below(4) },
+    losesFiles: true,
+    stops: { checkpointMs: 200 + random.below(1_500), fullCheckpointEvery: 1 + random.below(4) },
     properties: new Map([
       ['replica.lag.time.max.ms', '4000'],
       ['log.initial.task.delay.ms', '0'],
@@ -38,10 +39,10 @@ export function drawLossSetup(random: SeededRandom): Setup {
 }
 
 /** The CreateTopics entries of a topic with retention by time and of a compacted one. */
-export function lossTopics({ dataSegmentBytes }: Setup, brokerCount: number): object[] {
+export function lossTopics({ dataSegmentBytes, hasDefaultMinIsr }: Setup, brokerCount: number): object[] {
   return [dataTopic, compactedTopic].map((name) => {
     const configs = {
-      'min.insync.replicas': Math.min(2, brokerCount),
+      ...(hasDefaultMinIsr !== true && { 'min.insync.replicas': Math.min(2, brokerCount) }),
       'internal.segment.bytes': dataSegmentBytes,
       'index.interval.bytes': 150,
       'min.cleanable.dirty.ratio': 0.1,

@@ -7,6 +7,8 @@ import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts'
 import { InvariantViolated } from '../checkers/checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
+import { withDurability } from '../durability/durable-setup.ts';
+import type { SeedKind } from '../seed-kind.ts';
 import { dataTopic } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
 import { CommittedRecords } from './committed-records.ts';
@@ -34,10 +36,10 @@ export class RestartSimulation {
   #wasUncompared = false;
   #precautionCount = 0;
 
-  constructor(world: World) {
+  constructor(world: World, kind: SeedKind) {
     this.#world = world;
     this.#random = world.chance();
-    this.#cluster = new Cluster(drawLossSetup(world.chance()), world);
+    this.#cluster = new Cluster(withDurability(drawLossSetup(world.chance()), world, kind), world);
     const models = [dataTopic, compactedTopic].map((topic) => new CommittedRecords(topic, 0));
     this.#workload = new LossWorkload(this.#cluster, models);
     world.losses = { alarm: (id, what) => this.#fail(`node ${id}: ${what}`), refused: () => false };

@@ -9,7 +9,9 @@ import { pick, type SeededRandom } from '../../support/samples/seeded-random.ts'
 import { InvariantViolated } from '../checkers/checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
+import { withDurability } from '../durability/durable-setup.ts';
 import { checkSameRecords } from '../operators/same-history.ts';
+import type { SeedKind } from '../seed-kind.ts';
 import { dataTopic } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
 import { CommittedRecords } from './committed-records.ts';
@@ -34,14 +36,14 @@ export class SummarySimulation {
   readonly #random: SeededRandom;
   readonly #models = [dataTopic, compactedTopic].map((topic) => new CommittedRecords(topic, 0));
   readonly #workload: LossWorkload;
-  /** The logs of which any node has read or written a file. */
-  readonly #opened = new Set<string>();
+  /** For each node, the logs of which it has read or written a file. */
+  readonly #opened = new Map<number, ReadonlySet<string>>();
   #mayWarn = false;
 
-  constructor(world: World) {
+  constructor(world: World, kind: SeedKind) {
     this.#world = world;
     this.#random = world.chance();
-    const setup = drawLossSetup(world.chance());
+    const setup = withDurability(drawLossSetup(world.chance()), world, kind);
     const properties = new Map([
       ...setup.properties,
       ['millrace.partition.idle.ms', '400'],
@@ -51,6 +53,8 @@ export class SummarySimulation {
     this.#workload = new LossWorkload(this.#cluster, this.#models);
     world.losses = { alarm: (id, what) => this.#warned(id, what), refused: () => false };
     world.onLogged = (id, message) => {
+      // A replay reads the manifests and syncs the segments that a journal names, but it comes before any log is opened.
+      if (message === 'journals were replayed') this.#opened.delete(id);
       const isHarmless = message === strayMessages.powerFailure || message.startsWith('a stray log is deleted');
       if (claims.test(message) && !isHarmless) this.#warned(id, message);
     };
@@ -125,12 +129,13 @@ export class SummarySimulation {
     this.#watch(nodes[0]);
   }
 
-  #watch({ disk }: SimulatedNode, summaryWritten?: () => void): void {
+  #watch({ id, disk }: SimulatedNode, summaryWritten?: () => void): void {
     disk.onOperation = ({ kind, path }) => {
       const name = path.split('/')[0];
       if (path === summaryFileName && kind === 'write') summaryWritten?.();
       const isStat = kind === 'size' || kind === 'modifiedMs';
-      if (!isStat && this.#models.some((model) => model.name === name)) this.#opened.add(name);
+      if (!isStat && this.#models.some((model) => model.name === name))
+        this.#opened.set(id, new Set(this.#opened.get(id)).add(name));
     };
   }
 
@@ -150,7 +155,8 @@ export class SummarySimulation {
   /** The cleaner looks once at a compacted log that has dirty segments. */
   #checkClosed(stoppedCount: number): void {
     for (const { name, topic } of this.#models) {
-      if (!this.#opened.has(name)) this.#world.coverage.count(stayedClosed(name, stoppedCount));
+      if (!this.#opened.values().some((names) => names.has(name)))
+        this.#world.coverage.count(stayedClosed(name, stoppedCount));
       else if (topic === dataTopic) throw new InvariantViolated('a log that has not changed is not opened', name);
     }
   }

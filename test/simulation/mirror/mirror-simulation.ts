@@ -23,8 +23,10 @@ import { MemoryMirrorStore } from '../../support/worlds/memory-mirror-store.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 import { drawSetup } from '../cluster/setup.ts';
+import { withDurability } from '../durability/durable-setup.ts';
 import { drawPlan, type Fault, schedulePlan } from '../faults/plan.ts';
 import { SlotMoves, withHandoffs } from '../handoffs/slot-moves.ts';
+import type { SeedKind } from '../seed-kind.ts';
 import { AdminClient, clientNodeId } from '../workload/admin-client.ts';
 import { ProcessConnections } from '../workload/process-connections.ts';
 import { PartitionMoves } from '../workload/reassignments.ts';
@@ -83,10 +85,10 @@ export class MirrorSimulation {
   readonly #progress = new MemoryMirrorStore();
   #isFailedOver = false;
 
-  constructor(world: World, options: { readonly without?: ReadonlySet<number>; readonly withHandoffs?: boolean }) {
+  constructor(world: World, options: SeedKind & { readonly without?: ReadonlySet<number> }) {
     const random = world.chance();
     const hasFaults = !random.oneIn(5);
-    const drawn = drawSetup(random, true);
+    const drawn = withDurability(drawSetup(random, true), world, options);
     const properties = new Map([...drawn.properties, ['log.cleaner.backoff.ms', '500']]);
     const plain = {
       ...drawn,
@@ -231,7 +233,7 @@ export class MirrorSimulation {
       'delete.retention.ms': deleteRetentionMs,
       [mirrorStartKey]: this.#connections.clock.wallMs(),
       'retention.ms': -1,
-      'min.insync.replicas': 2,
+      ...(this.cluster.setup.hasDefaultMinIsr !== true && { 'min.insync.replicas': 2 }),
       'internal.segment.bytes': this.cluster.setup.dataSegmentBytes,
       'flush.ms': 1e9 + this.#originals.push(topic) - 1,
     };

@@ -17,7 +17,8 @@ const run = fileURLToPath(new URL('../run.ts', import.meta.url));
 
 /** Runs seeds against the mutated code in a child process until one fails. Throws if they cannot run at all. */
 export async function findMutation(mutation: Mutation): Promise<MutationResult> {
-  const kind = kindOf(mutation);
+  // A bug that does not depend on flushes needs no journals, and its seeds run faster without them.
+  const kind = [...kindOf(mutation), ...(mutation.withOutages === true ? [] : ['--caching'])];
   const parameters = ['--import', register, run, '--first', ...kind, '--seeds', `1..${mutation.seeds}`];
   const child = spawn(process.execPath, parameters, { env: { ...process.env, MILLRACE_MUTATION: mutation.name } });
   let output = '';
@@ -44,13 +45,13 @@ export function kindOf({
   withHosts,
   withDamage,
   withHandoffs,
-  withDurability,
+  withOutages,
   withAbsences,
   withSummaries,
 }: Mutation): string[] {
   if (withSummaries === true) return ['--summaries'];
   if (withAbsences === true) return ['--absences'];
-  if (withDurability === true) return withTransactions === true ? ['--durable', '--transactions'] : ['--durable'];
+  if (withOutages === true) return withTransactions === true ? ['--durable', '--transactions'] : ['--durable'];
   if (withHandoffs === true) return ['--handoffs'];
   if (withDamage === true) return ['--damage'];
   if (withHosts === true) return ['--hosts'];

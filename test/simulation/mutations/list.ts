@@ -32,7 +32,7 @@ export interface Mutation {
   /** Uses seeds in which the files of replicas are damaged. */
   readonly withDamage?: boolean;
   readonly withHandoffs?: boolean;
-  readonly withDurability?: boolean;
+  readonly withOutages?: boolean;
   readonly withAbsences?: boolean;
   readonly withSummaries?: boolean;
 }

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freshSeeds, isInSlice, scaled } from '../../support/samples/seeds.ts';
-import { describeFailure, range, runSeeds, type SeedKind, type SeedsResult } from '../run-seeds.ts';
+import { describeFailure, range, runSeeds, type SeedsResult } from '../run-seeds.ts';
+import type { SeedKind } from '../seed-kind.ts';
 import type { TestedKind } from './kinds.ts';
 
 /** Each counter has a range of its own, so that no run repeats the seeds of another. */

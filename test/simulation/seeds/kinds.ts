@@ -2,7 +2,8 @@
 import { firstStreamsSeed } from '../cluster/setup.ts';
 import { delayFlipPath } from '../faults/bit-flips.ts';
 import { tierHandoffPaths } from '../handoffs/slot-moves.ts';
-import { namesToBeSeen, type SeedKind } from '../run-seeds.ts';
+import { namesToBeSeen } from '../run-seeds.ts';
+import type { SeedKind } from '../seed-kind.ts';
 import { streamsPaths } from '../workload/streams-process.ts';
 
 export interface TestedKind {
@@ -31,7 +32,7 @@ function tested(title: string, kind: SeedKind, { fresh, within, paths }: Counts)
 const data = { withData: true };
 const transactions = { ...data, withTransactions: true };
 const handoffs = { ...data, withHandoffs: true };
-const durable = { ...data, withDurability: true };
+const durable = { ...data, withOutages: true };
 const tier = { ...data, withTier: true };
 
 /** The quorum, records, groups and transactions under process, network and power faults. */

@@ -1,13 +1,16 @@
 /** Seeds that have failed, or that reach something rare. Add each fresh seed that fails here, with what it showed. */
 import { test } from 'node:test';
 import { firstStreamsSeed } from '../cluster/setup.ts';
-import type { SeedKind } from '../run-seeds.ts';
+import type { SeedKind } from '../seed-kind.ts';
 import { assertSeedsPass } from './assertions.ts';
 
 const data = { withData: true };
 const transactions = { withTransactions: true };
 
-const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
+type Case = readonly [SeedKind, readonly number[], string];
+
+/** These were found with write caching, and other settings would give them other histories. */
+const cachingCases: readonly Case[] = [
   [data, [737_686], 'static members whose ids were lost with their coordinator are not fenced'],
   [data, [514_576], 'a generation has one assignment, even if a second coordinator failure loses its record'],
   [data, [757_633], 'a record wakes all replicas, even if the leader has had no request since a power failure'],
@@ -127,6 +130,10 @@ const cases: readonly (readonly [SeedKind, readonly number[], string])[] = [
   [{ ...data, withFlips: true, withDelays: true }, [21_001], 'the successor of a stray log is not taken for damaged'],
   [{ withHosts: true }, [29], 'a voter does not take records that its leader has just deleted for a fork'],
   [{ withHosts: true }, [1, 4, 7, 22, 23, 31], 'the seeds that detect the mutations of host failure detection pass'],
+];
+
+const cases: readonly Case[] = [
+  ...cachingCases.map(([kind, ...rest]): Case => [{ ...kind, withCaching: true }, ...rest]),
 ];
 
 for (const [kind, seeds, title] of cases) {

@@ -47,6 +47,8 @@ export interface PartitionRules {
   isLastResort?(id: NodeId): boolean;
   /** The replica's log directory is full or hung, so it does not replace a leader. */
   isUnwritable?(id: NodeId): boolean;
+  /** The broker runs, but without the log directory of its replica. */
+  hasLostDirectory?(id: NodeId): boolean;
   /** The directory that a broker uses for a new replica. */
   defaultDirectory(id: NodeId): DirectoryId;
   /** Any of these replicas, as the leader, tells when those that remain after a reassignment have flushed. */
@@ -89,7 +91,8 @@ export function changePartition(
     change.leader = elected.leader;
     if (elected.isUnclean) {
       const lastKnown = [...partition.lastKnownElr, ...(target.crashedIsr ?? [])];
-      const isAllowed = target.election === 'unclean' || lastKnown.includes(elected.leader);
+      const isAllowed =
+        target.election === 'unclean' || lastKnown.some((id) => id === elected.leader || rules.hasLostDirectory?.(id));
       assert(isAllowed, 'a replica out of sync may lead only where an unclean election is allowed');
       lists.isr = [elected.leader];
       lists.elr = [];
@@ -209,7 +212,10 @@ function isSoleReplica({ leader }: PartitionState, { replicas, isr }: ReplicaLis
   return replicas.length === 1 && replicas[0] === leader && isr.includes(leader);
 }
 
-/** No replica is in sync or eligible. The last leader is better than none; it is marked as recovering (KIP-966). */
+/**
+ * No replica is in sync or eligible. The last leader is better than none; it is marked as recovering (KIP-966). If its disk
+ * is lost and each commit needed two replicas, one of the others has every record, and the new leader compares them all.
+ */
 function lastKnownLeader(
   partition: PartitionState,
   lists: ReplicaLists,
@@ -218,8 +224,12 @@ function lastKnownLeader(
   if (!rules.elrEnabled || lists.isr.length > 0 || lists.elr.length > 0) return undefined;
   if (partition.lastKnownElr.length !== 1) return undefined;
   const [leader] = partition.lastKnownElr;
-  const mayLead = lists.replicas.includes(leader) && rules.isAcceptableLeader(leader);
-  return mayLead ? { leader, isUnclean: true } : undefined;
+  if (!lists.replicas.includes(leader)) return undefined;
+  if (rules.isAcceptableLeader(leader)) return { leader, isUnclean: true };
+  const others = lists.replicas.filter((id) => id !== leader);
+  const hasEveryRecord = rules.minIsr(lists) >= 2 && others.every((id) => rules.isAcceptableLeader(id));
+  const isReplaced = hasEveryRecord && rules.hasLostDirectory?.(leader) && rules.electsWithMajority?.(lists.replicas);
+  return isReplaced && others.length > 0 ? { leader: others[0], isUnclean: true } : undefined;
 }
 
 function recordListChanges(

@@ -140,6 +140,7 @@ export class PartitionChanger {
         const isBack = directory?.broker === id && hasOnlineDirectory(broker, directory.id);
         return mayLead(id) && (isBack || hasOnlineDirectory(broker, directoryOf(partition, id)));
       },
+      hasLostDirectory: (id) => mayLead(id) && !hasOnlineDirectory(image.broker(id), directoryOf(partition, id)),
       isLastResort: (id) =>
         replicaCondition(this.context, topicId, partition, id) >= directoryCondition.slow ||
         (sessions.runsApacheKafka(id) &&

@@ -109,7 +109,7 @@ export class FakeBrokers {
   }
 
   /** Returns the error code. `isClean` means that the previous incarnation shut down cleanly. */
-  register(id: number, incarnation = 0, isClean = false, directories = 1): number {
+  register(id: number, incarnation = 0, isClean = false, directories = 1, firstDirectory = 0): number {
     const response = this.send<{ errorCode: number; brokerEpoch: bigint }>(62, 4, {
       brokerId: id,
       clusterId: settings.clusterId,
@@ -118,7 +118,7 @@ export class FakeBrokers {
       features: this.features,
       rack: null,
       isMigratingZkBroker: false,
-      logDirs: Array.from({ length: directories }, (_, i) => uuid('directory', id, i)),
+      logDirs: Array.from({ length: directories }, (_, i) => uuid('directory', id, firstDirectory + i)),
       previousBrokerEpoch: isClean ? (this.brokers.get(id)?.epoch ?? -1n) : -1n,
     });
     if (response.errorCode === 0) this.brokers.set(id, { id, incarnation, epoch: response.brokerEpoch });

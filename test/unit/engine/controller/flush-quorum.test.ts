@@ -55,6 +55,22 @@ test('one member of a crashed ISR of two is elected when a majority is back, unl
   assert.deepEqual([leaderWith([11, 13], explicit(false)), leaderWith([11, 13], explicit(true))], [11, -1]);
 });
 
+test('a last leader that returns with a new disk is replaced once all others are back, if each commit needed two', () => {
+  const leaderWith = (returning: number[], configs: Record<string, string> = {}) => {
+    const cluster = currentCluster();
+    assert.equal(cluster.createTopic('t', [[11, 12, 13]], configs), 0);
+    for (const id of [12, 13, 11]) cluster.heartbeat(id, { fence: true });
+    cluster.clock.advance(10_000);
+    for (const id of [11, 12, 13]) assert.equal(cluster.register(id, 1, false, 1, id === 11 ? 1 : 0), 0);
+    for (const id of returning) cluster.heartbeat(id);
+    return cluster.partition('t').leader;
+  };
+  assert.deepEqual([leaderWith([11, 12, 13]), leaderWith([13, 12, 11])], [12, 12]);
+  assert.deepEqual([leaderWith([11, 12]), leaderWith([12, 13])], [-1, -1]);
+  assert.equal(leaderWith([11, 12, 13], { 'min.insync.replicas': '1' }), -1);
+  assert.equal(leaderWith([11, 12, 13], { 'min.insync.replicas': '2', 'millrace.write.caching': 'true' }), -1);
+});
+
 test('replicas that are still being added stay so when the target of the reassignment changes', () => {
   const cluster = currentCluster();
   assert.equal(cluster.createTopic('t', [[11]]), 0);

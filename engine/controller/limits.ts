@@ -21,7 +21,7 @@ export const controllerLimits = {
   stopRequestMs: 5000,
   /** How long a command has to stop a node after it was allowed to. */
   stopPermissionMs: 60_000,
-  /** When a node asks to stop, a voter counts as down unless it has fetched within this time, which is three fetches. */
+  /** When a node asks to stop, another counts as down unless it has fetched within this time, which is three fetches. */
   liveVoterMs: 1500,
   /** Producer ids handed to a broker at a time. */
   producerIdBlock: 1000,

@@ -2,6 +2,8 @@
 import { assert } from '../base/assert.ts';
 import type { NodeId, Uuid } from '../base/brands.ts';
 import { metadataLogLimits } from '../base/metadata-limits.ts';
+import { configResourceType } from '../metadata/config/codes.ts';
+import { brokerMinIsr, minIsrKey, registeredMinIsr } from '../metadata/config/min-insync-replicas.ts';
 import type { PartitionShape } from '../metadata/image/partition-state.ts';
 import { controllerRecord } from '../metadata/image/snapshot-records.ts';
 import type { BrokerState, ControllerState } from '../metadata/image/states.ts';
@@ -27,6 +29,8 @@ interface KnownNode {
   /** It was allowed to stop, or has begun a controlled shutdown without asking. It counts as down. */
   readonly isStopping: boolean;
 }
+
+type PartitionWithMinimum = ReplicatedPartition & { readonly minIsr: number };
 
 type StopResponse = { readonly stopVerdict: StopVerdict } | { readonly errorCode: number };
 
@@ -121,11 +125,16 @@ class Cluster {
   readonly context: DecisionContext;
   private readonly members: readonly QuorumMember[];
   private readonly leaderTimeMs: number;
+  private readonly lastFetchMs = new Map<NodeId, number>();
 
   constructor(context: DecisionContext, quorum: QuorumProgress) {
     this.context = context;
     this.members = membersOf(quorum);
     this.leaderTimeMs = this.members.find(({ role }) => role === 'active')!.lastFetchMs;
+    // A node whose disk was replaced is listed with both of its directories.
+    for (const { id, lastFetchMs } of this.members) {
+      if (lastFetchMs > (this.lastFetchMs.get(id) ?? -1)) this.lastFetchMs.set(id, lastFetchMs);
+    }
   }
 
   has(id: NodeId): boolean {
@@ -152,8 +161,9 @@ class Cluster {
   }
 
   risksOf(node: KnownNode): StopRisk[] {
-    const { nowMs } = this.context;
-    // A voter that has stopped without asking appears live for seconds, so it must have fetched since the request.
+    const { image, nowMs } = this.context;
+    // A node that has frozen, or stopped without asking, appears live for seconds. So it must have fetched the metadata
+    // log since the request.
     const maxAgeMs = Math.min(nowMs - (node.request?.sinceMs ?? nowMs), controllerLimits.liveVoterMs);
     const isDown = (voter: QuorumMember): boolean =>
       this.node(voter.id).isStopping || this.leaderTimeMs - voter.lastFetchMs > maxAgeMs;
@@ -163,23 +173,52 @@ class Cluster {
       if (member.id === node.id) return { ...member, role: 'standby' };
       return isDown(member) ? { ...member, role: 'silent' } : member;
     });
-    const changer = new PartitionChanger(this.context);
-    return risksOfStop(node.id, this.partitionsThatNeed(node.id, changer), ({ minIsr }) => minIsr, members);
+    const risksWith = (partitions: Iterable<PartitionWithMinimum>) =>
+      risksOfStop(node.id, partitions, ({ minIsr }) => minIsr, members);
+    if (image.broker(node.id) === undefined) return risksWith([]);
+    const others = [...image.brokers()].map(([, broker]) => broker).filter(({ id }) => id !== node.id);
+    const isGone = ({ id, mayStop }: BrokerState): boolean =>
+      mayStop === true || this.node(id).isStopping || this.msSinceFetch(id) > controllerLimits.liveVoterMs;
+    // Counting such a broker as down would read every partition at each first request, although it fetches in a moment.
+    const awaited = others.find((each) => !each.fenced && !isGone(each) && this.msSinceFetch(each.id) > maxAgeMs);
+    if (awaited !== undefined) {
+      return [
+        ...risksWith([]),
+        { text: `broker ${awaited.id} has not shown yet that it is running`, isLasting: false },
+      ];
+    }
+    return risksWith(this.partitionsThatNeed(node.id, new Set(others.filter(isGone).map(({ id }) => id))));
   }
 
-  private *partitionsThatNeed(
-    id: NodeId,
-    changer: PartitionChanger,
-  ): Generator<ReplicatedPartition & { readonly minIsr: number }> {
+  private msSinceFetch(id: NodeId): number {
+    return this.leaderTimeMs - (this.lastFetchMs.get(id) ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** The min.insync.replicas of each broker. Without eligible leader replicas, it may differ from this controller's. */
+  private minimumsOfBrokers(): Map<NodeId, number> {
     const { image } = this.context;
-    if (image.broker(id) === undefined) return;
-    const isDown = ({ id: other, mayStop }: BrokerState): boolean => mayStop === true || this.node(other).isStopping;
-    const down = new Set(
-      [...image.brokers()].flatMap(([other, broker]) => (other !== id && isDown(broker) ? [other] : [])),
-    );
+    const clusterWide = image.configs(configResourceType.broker, '');
+    const minimums = new Map<NodeId, number>();
+    for (const [id, { features }] of image.brokers()) {
+      const ofBroker = image.configs(configResourceType.broker, String(id));
+      minimums.set(id, brokerMinIsr(registeredMinIsr(features), { clusterWide, ofBroker }) ?? 1);
+    }
+    return minimums;
+  }
+
+  private *partitionsThatNeed(id: NodeId, down: ReadonlySet<NodeId>): Generator<PartitionWithMinimum> {
+    const { image } = this.context;
+    const changer = new PartitionChanger(this.context);
+    const minimums = this.minimumsOfBrokers();
     const inSyncOf = ({ isr }: PartitionShape) => (down.size === 0 ? isr : isr.filter((each) => !down.has(each)));
     for (const [topicId, { name: topic }] of image.topics()) {
-      const minIsrOf = (shape: PartitionShape) => changer.minIsr(topicId, shape);
+      const hasOwnMinimum = image.configs(configResourceType.topic, topic).has(minIsrKey);
+      // Any replica may become the leader, so the highest of their minimums counts.
+      const minIsrOf = (shape: PartitionShape): number =>
+        Math.max(
+          changer.minIsr(topicId, shape),
+          ...(hasOwnMinimum ? [] : shape.replicas.map((each) => minimums.get(each) ?? 1)),
+        );
       // Most topics are skipped by their few shapes, because this is repeated while a node waits.
       if (image.partitionShapes(topicId)?.some((each) => isNeededInSync(id, inSyncOf(each), minIsrOf(each))) === false)
         continue;

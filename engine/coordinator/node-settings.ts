@@ -5,7 +5,7 @@ import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import { isCordoned } from '../metadata/config/cordoned.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
-import { defaultMinIsrFeature, staticMinIsr } from '../metadata/config/min-insync-replicas.ts';
+import { minIsrFeatures, staticMinIsr } from '../metadata/config/min-insync-replicas.ts';
 import { type DynamicBrokerConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import type { ConfigValues } from '../metadata/config/values.ts';
 import type { CommittedView } from '../metadata/image/image-view.ts';
@@ -53,9 +53,9 @@ export function tokenSettings(values: ConfigValues): TokenSettings | undefined {
   };
 }
 
-/** What a broker registers. With `min.insync.replicas=1` in its file, it never applies the default minimum. */
+/** What a broker registers. */
 export function brokerFeatures(config: BrokerConfig): SupportedRange[] {
-  return [...supportedFeatures(), flushQuorumFeature, ...(staticMinIsr(config) === 1 ? [] : [defaultMinIsrFeature])];
+  return [...supportedFeatures(), flushQuorumFeature, ...minIsrFeatures(staticMinIsr(config))];
 }
 
 export function supportedFeatures(): SupportedRange[] {

@@ -49,7 +49,11 @@ export function risksOfStop<Partition extends ReplicatedPartition>(
   for (const partition of partitions) {
     const minimum = minimumOf(partition);
     if (!isNeededInSync(id, partition.inSync, minimum)) continue;
-    (partition.replicas.length <= minimum ? lasting : temporary).add(partition);
+    const { replicas, inSync } = partition;
+    const lacksSpare = replicas.length <= minimum;
+    if (lacksSpare) lasting.add(partition);
+    // Even if every stop interrupts the writes, the reads go on once another replica is in sync.
+    if (!lacksSpare || (inSync.length === 1 && replicas.length > 1)) temporary.add(partition);
   }
   const risks: StopRisk[] = [];
   if (lasting.count > 0) risks.push({ text: `no replica can be spared in ${lasting.text}`, isLasting: true });

@@ -1,5 +1,6 @@
 /** Whether somebody has set `min.insync.replicas`, or its default applies (docs/decisions/0076). */
 import type { ConfiguredMinIsr } from '../../base/min-isr.ts';
+import type { SupportedRange } from '../image/states.ts';
 import type { BrokerConfig } from './broker-config.ts';
 import type { DynamicBrokerConfigs } from './resolve.ts';
 
@@ -28,6 +29,26 @@ export const defaultMinIsrFeature = {
   minSupportedVersion: 0,
   maxSupportedVersion: 1,
 };
+
+const staticMinIsrFeatureName = 'millrace.static.min.isr';
+const maxFeatureVersion = 0x7fff;
+
+/**
+ * The features with which a broker tells the controllers the value in its file, as the highest version of one that is
+ * never finalized. Unlike an extension, a feature is stored by the controllers of Apache Kafka and 0.9.0 too.
+ */
+export function minIsrFeatures(inFile: ConfiguredMinIsr): SupportedRange[] {
+  // With a 1 in its file, a broker never applies the default, and requires no more than any other.
+  if (inFile === 1) return [];
+  if (inFile === null) return [defaultMinIsrFeature];
+  const maxSupportedVersion = Math.min(inFile, maxFeatureVersion);
+  return [defaultMinIsrFeature, { name: staticMinIsrFeatureName, minSupportedVersion: 0, maxSupportedVersion }];
+}
+
+/** The value in a broker's file if that is above 1, and the broker has registered it. */
+export function registeredMinIsr(features: readonly SupportedRange[]): ConfiguredMinIsr {
+  return features.find(({ name }) => name === staticMinIsrFeatureName)?.maxSupportedVersion ?? null;
+}
 
 /** The value in a node's properties file. */
 export function staticMinIsr({ originals, values }: Pick<BrokerConfig, 'originals' | 'values'>): ConfiguredMinIsr {

@@ -53,7 +53,7 @@ export class FakeBrokers {
   features = supportedFeatures;
   readonly #connections = new Map<number, object>();
 
-  constructor(overrides: Partial<ControllerSettings> = {}, probes: BrokerProbes = {}) {
+  constructor(overrides: Partial<ControllerSettings> = {}, probes: BrokerProbes = {}, bootstrap = bootstrapLevels) {
     const { log, image, clock } = this;
     this.controller = new Controller({
       digests,
@@ -61,7 +61,7 @@ export class FakeBrokers {
       image,
       settings: { ...settings, ...overrides },
       configs: rulesOfDefinitions(parseBrokerConfig(serverProperties)),
-      bootstrap: bootstrapLevels,
+      bootstrap,
       clock,
       random: new SeededRandom(3),
       logger: new MemoryLogger(),

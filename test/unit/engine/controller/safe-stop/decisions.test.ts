@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { minIsrFeatures } from '#engine/metadata/config/min-insync-replicas.ts';
 import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
+import { bootstrapLevels } from '../../../../support/worlds/controller-fixture.ts';
 import { dumpCommitted } from '../../../../support/worlds/dump-image.ts';
+import { FakeBrokers } from '../../../../support/worlds/fake-brokers.ts';
 import { brokers, combined, StopWorld, voters } from './world.ts';
 
 test('a permission is in the snapshot, and ends when the node registers its next process', () => {
@@ -101,4 +104,52 @@ test('a new controller does not let all nodes stop before a starting broker can 
   assert.ok(world.start(world.node(3)));
   world.failOver(world.node(2));
   assert.notEqual(world.ask(world.node(2)).reason, 'all remaining nodes were asked to stop');
+});
+
+/** A dedicated controller without eligible leader replicas stores no minimum, so that of the brokers' files applies. */
+function withMinimumInFiles(minimum: number, ...ids: number[]): StopWorld {
+  const cluster = new FakeBrokers({}, {}, bootstrapLevels.slice(0, 1));
+  cluster.features = [...cluster.features, ...minIsrFeatures(minimum)];
+  return new StopWorld([...voters(2), ...brokers(...ids)], cluster);
+}
+
+test("the minimum in the brokers' files counts, unless the topic has its own", () => {
+  const secondMayStop = (inFile: number, configs: Record<string, string> = {}): boolean => {
+    const world = withMinimumInFiles(inFile, 3, 4, 5, 6);
+    assert.equal(world.cluster.createTopic('t', [[3, 4, 5, 6]], configs), 0);
+    assert.equal(world.settle(3).mayStop, true);
+    return world.settle(4).mayStop;
+  };
+  const ofTopic = { 'min.insync.replicas': '2' };
+  assert.deepEqual([secondMayStop(2), secondMayStop(3), secondMayStop(3, ofTopic)], [true, false, true]);
+});
+
+test('with a minimum of two, the last of two replicas waits for the other', () => {
+  const world = withMinimumInFiles(2, 3, 4);
+  const restarted = world.node(3);
+  world.cluster.createTopic('t', [[4, 3]]);
+  assert.match(world.settle(3).reason, /^waiting cannot help, because no replica can be spared/);
+  assert.equal(world.settle(4).mayStop, false);
+  world.end(restarted);
+  world.advance(1000);
+  assert.ok(world.start(restarted) && world.unfence(restarted));
+  assert.equal(world.settle(4).mayStop, false);
+  world.cluster.alterIsr('t', 0, [4, 3]);
+  assert.equal(world.settle(4).mayStop, true);
+});
+
+test('a broker that has frozen counts as down before it is fenced, and no partition is read until that is known', (t) => {
+  const world = new StopWorld([...voters(2), ...brokers(3, 4, 5)]);
+  world.cluster.createTopic('t', [[3, 4, 5]], { 'min.insync.replicas': '2' });
+  const read = t.mock.method(world.cluster.image.written, 'topics').mock;
+  world.node(5).isRunning = false;
+  world.advance(10);
+  assert.deepEqual(world.settle(3), { mayStop: false, reason: 'broker 5 has not shown yet that it is running' });
+  assert.equal(read.callCount(), 0);
+  world.advance(3000);
+  assert.equal(world.cluster.image.written.broker(5)!.fenced, false);
+  assert.match(world.ask(world.node(3)).reason, /^too few other replicas are in sync/);
+  world.node(5).isRunning = true;
+  world.advance(500);
+  assert.equal(world.ask(world.node(3)).mayStop, true);
 });

@@ -237,8 +237,10 @@ class History {
     if (node.isVoter && all.length > 2 && 2 * left.length <= all.length) return false;
     return this.topics.every(({ name, minimum }) => {
       const { replicas, isr } = world.cluster.partition(name);
-      if (!isr.includes(node.id) || replicas.length <= minimum) return true;
-      return isr.filter((id) => stays(world.node(id))).length >= minimum;
+      if (!isr.includes(node.id)) return true;
+      // If the writes cannot go on without this replica, the reads must.
+      const needed = replicas.length > minimum ? minimum : Math.min(1, replicas.length - 1);
+      return isr.filter((id) => stays(world.node(id))).length >= needed;
     });
   }
 }

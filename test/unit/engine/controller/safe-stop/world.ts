@@ -24,11 +24,12 @@ export const brokers = (...ids: number[]): Roles[] => ids.map((id) => ({ id, isB
 export const voters = (...ids: number[]): Roles[] => ids.map((id) => ({ id, isBroker: false, isVoter: true }));
 
 export class StopWorld {
-  readonly cluster = new FakeBrokers();
+  readonly cluster: FakeBrokers;
   readonly nodes: readonly NodeProcess[];
   leader: NodeProcess;
 
-  constructor(roles: readonly Roles[]) {
+  constructor(roles: readonly Roles[], cluster = new FakeBrokers()) {
+    this.cluster = cluster;
     this.nodes = roles.map((each) => ({ ...each, incarnation: 0, isRunning: false, lastFetchMs: -1 }));
     this.leader = this.nodes.find(({ isVoter }) => isVoter)!;
     Object.assign(this.cluster.log, { describeQuorum: () => this.describeQuorum() });

@@ -25,6 +25,7 @@ test('a broker may stop if every partition keeps its minimum ISR', () => {
   assert.deepEqual(risks([1, 2], [1], 1), passing);
   assert.deepEqual(risks([1], [1], 1), lasting);
   assert.deepEqual(risks([1, 2], [1, 2], 2), lasting);
+  assert.deepEqual(risks([1, 2], [1], 2), [...lasting, ...passing]);
 });
 
 test('a controller may stop if a majority of the voters remains available', () => {

@@ -74,6 +74,12 @@ export interface Quorum {
   readonly network: RaftNetwork;
 }
 
+/** If nobody has set controller.quorum.auto.join.enable, a controller joins only in the place of its former directory. */
+export function joinOptions({ values, originals }: BrokerConfig): { autoJoin: boolean; replacesVoter: boolean } {
+  const key = 'controller.quorum.auto.join.enable';
+  return { autoJoin: values.boolean(key), replacesVoter: !originals.has(key) };
+}
+
 function isAlone(config: BrokerConfig): boolean {
   return config.isController && config.voters.length <= 1 && config.bootstrapServers.length <= 1;
 }
@@ -108,7 +114,7 @@ export async function openQuorum(
       local: { id: nodeId as NodeId, directoryId: metadataDirectoryId },
       endpoints,
       canBeVoter: config.isController,
-      autoJoin: values.boolean('controller.quorum.auto.join.enable'),
+      ...joinOptions(config),
       bootstrapServers: bootstrapServers.length,
     },
     clusterId,

@@ -45,7 +45,7 @@ import { connectToController } from './connect-to-controller.ts';
 import type { ControllerSockets } from './controller-sockets.ts';
 import { exitStatus } from './exit.ts';
 import { interBrokerEndpoint } from './inter-broker-endpoint.ts';
-import { openQuorum, prepareStorage, type Quorum } from './metadata-quorum.ts';
+import { joinOptions, openQuorum, prepareStorage, type Quorum } from './metadata-quorum.ts';
 import { withAdvice } from './new-directories.ts';
 import type { NodeOptions } from './node-options.ts';
 import { controllerSettings, tokenSettings } from './node-settings.ts';
@@ -293,7 +293,7 @@ export class MetadataSide {
         kraftVersion: raft.kraftVersion,
         leaderId: raft.leaderId(),
       }),
-      joins: config.values.boolean('controller.quorum.auto.join.enable'),
+      ...joinOptions(config),
       file,
     });
     this.voterMonitor.start();

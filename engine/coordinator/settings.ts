@@ -86,11 +86,17 @@ function propertiesOf({ file, overrides, port }: CommandLine): Map<string, strin
     listeners: saslListeners(given.get('listener.security.protocol.map')),
     mechanisms: mechanismNames,
   });
-  const properties = new Map([...ofJava, ...given]);
+  const properties = new Map([...ofSupervisor(), ...ofJava, ...given]);
   const ofProcess = strimziOverrides(process.env, systemProperties(javaOptions()));
   if (ofProcess !== null) properties.set(strimziOverridesKey, `${given.get(strimziOverridesKey) ?? ''}&${ofProcess}`);
   allowStrimziUrls(properties);
   return port === undefined ? properties : withClientPort(properties, port);
+}
+
+/** Only the supervisor knows how long it lets a node take to stop. Unlike `--override`, its value yields to the file. */
+function ofSupervisor(): [string, string][] {
+  const timeoutMs = process.env.MILLRACE_SAFE_SHUTDOWN_TIMEOUT_MS;
+  return timeoutMs ? [['millrace.safe.shutdown.timeout.ms', timeoutMs]] : [];
 }
 
 function readFile(path: string): Buffer {

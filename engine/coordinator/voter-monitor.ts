@@ -3,14 +3,13 @@ import type { Clock, Timer } from '../base/clock.ts';
 import { hostAndPort } from '../base/host-address.ts';
 import type { Logger } from '../base/logger.ts';
 import { type LocalQuorumView, type MissingVote, missingVote } from '../quorum/missing-vote.ts';
+import type { RaftOptions } from '../raft/types.ts';
 import { quoted } from './first-start.ts';
 
-export interface VoterMonitorOptions {
+export interface VoterMonitorOptions extends Pick<RaftOptions, 'autoJoin' | 'replacesVoter'> {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly place: () => LocalQuorumView & { readonly leaderId: NodeId };
-  /** Whether the node joins the voter set automatically. */
-  readonly joins: boolean;
   /** The configuration file. */
   readonly file: string | undefined;
 }
@@ -25,6 +24,7 @@ export class VoterMonitor {
   private timer: Timer | undefined;
   private checks = 0;
   private hasWarned = false;
+  private isJoining = false;
 
   constructor(options: VoterMonitorOptions) {
     this.options = options;
@@ -42,7 +42,7 @@ export class VoterMonitor {
 
   /** Once a controller has been a voter, only an administrator can remove it, so monitoring ends. */
   private isSettled(): boolean {
-    const { logger, place, joins } = this.options;
+    const { logger, place, autoJoin = false, replacesVoter = false } = this.options;
     const seen = place();
     if (seen.leaderId < 0 || seen.voters.length === 0) return false;
     const missing = missingVote(seen);
@@ -51,7 +51,8 @@ export class VoterMonitor {
       return true;
     }
     this.checks += 1;
-    if (this.hasWarned || this.checks < checksBeforeWarning[joins ? 'byItself' : 'byCommand']) return false;
+    this.isJoining ||= autoJoin || (replacesVoter && missing.former !== null);
+    if (this.hasWarned || this.checks < checksBeforeWarning[this.isJoining ? 'byItself' : 'byCommand']) return false;
     this.hasWarned = true;
     logger.warn({}, this.adviceFor(missing, seen));
     return false;

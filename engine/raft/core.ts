@@ -34,6 +34,8 @@ export type Role =
       readonly leaderId: NodeId;
       fetchDeadlineMs: number;
       hasFetched: boolean;
+      /** The log has reached the leader's high watermark at the last fetch, so it has the committed voters. */
+      isCaughtUp: boolean;
       /** The comparison with the leader's log since the last loss of contact (leader-comparison.ts). */
       comparison: ForkSearch<ComparedSample> | undefined;
       /** The leader's snapshot, if it has replaced the batches that this comparison asked for. */
@@ -106,6 +108,8 @@ export class RaftCore {
   parked: ParkedFetch[] = [];
   /** Requests to change the voters, which complete when the record at `offset` is committed. */
   pendingVoterChanges: { readonly id: number; readonly offset: Offset; readonly deadlineMs: number }[] = [];
+  /** A process replaces a voter at most once, so that it undoes neither its own removal nor its own replacement. */
+  voterReplacement: 'undecided' | 'begun' | 'over' = 'undecided';
   #effects: RaftEffect[] = [];
   #persisted: ElectionState;
   #obstacle: Obstacle | null = null;
@@ -198,6 +202,7 @@ export class RaftCore {
       leaderId,
       fetchDeadlineMs: this.nowMs + this.options.fetchTimeoutMs,
       hasFetched: false,
+      isCaughtUp: false,
       comparison: undefined,
       coveringSnapshot: null,
       // The first few fetches may bring a newer voter set.
@@ -410,6 +415,9 @@ export class RaftCore {
     assert(offset <= this.end.offset, 'the high watermark must not pass the end of the log');
     this.highWatermark = offset;
     this.voters.trim(offset);
+    if (this.voterReplacement === 'begun' && this.isVoter() && this.voters.committedBefore === undefined) {
+      this.voterReplacement = 'over';
+    }
     this.emit({ type: 'high-watermark', offset });
   }
 

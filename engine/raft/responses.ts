@@ -140,6 +140,7 @@ function handleFetchResponse(core: RaftCore, request: FetchRequest, response: Fe
     boundLoss(core, response.highWatermark);
     appendAsFollower(core, response.batches);
     core.advanceHighWatermark(Math.min(response.highWatermark, core.end.offset));
+    role.isCaughtUp = response.highWatermark >= 0 && core.end.offset >= response.highWatermark;
   }
 }
 

@@ -354,6 +354,8 @@ export interface RaftOptions {
   readonly canBeVoter: boolean;
   /** controller.quorum.auto.join.enable: a node that is not a voter asks to become one. */
   readonly autoJoin?: boolean;
+  /** Without `autoJoin`, a node that is not a voter takes the place of one that has its node ID. */
+  readonly replacesVoter?: boolean;
   /** How many bootstrap servers can be asked while no leader is known. */
   readonly bootstrapServers: number;
   /** controller.quorum.election.timeout.ms */

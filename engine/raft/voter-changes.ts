@@ -1,7 +1,7 @@
 /** The voters change one at a time, as records of the log (KIP-853). */
 import { assert } from '../base/assert.ts';
 import { zeroUuid } from '../base/brands.ts';
-import type { RaftCore, Role } from './core.ts';
+import type { Follower, RaftCore } from './core.ts';
 import type { RaftLeadership } from './leadership.ts';
 import { leaderError, respondToParked } from './requests.ts';
 import type {
@@ -108,14 +108,14 @@ export function expireVoterChanges(core: RaftCore): void {
 }
 
 /**
- * The request by which a follower updates its outdated endpoints or joins the voter set
- * (controller.quorum.auto.join.enable). Null if neither is needed.
+ * The request by which a follower updates its outdated endpoints, or joins the voter set (`autoJoin` and
+ * `replacesVoter`). Null if neither is needed.
  */
 function ownVoterChange(
   core: RaftCore,
-  hasToldLeader: boolean,
+  { hasToldLeader, isCaughtUp }: Follower,
 ): UpdateVoterRequest | AddVoterRequest | RemoveVoterRequest | null {
-  const { local, endpoints, canBeVoter, autoJoin, requestTimeoutMs } = core.options;
+  const { local, endpoints, canBeVoter, autoJoin, replacesVoter, requestTimeoutMs } = core.options;
   if (!canBeVoter || endpoints.length === 0) return null;
   const own = core.ownVoter;
   const set = core.voters.latest;
@@ -123,21 +123,25 @@ function ownVoterChange(
   if (core.voters.kraftVersion < 1) {
     return hasToldLeader || !set.has(local) ? null : { kind: 'update-voter', epoch: core.epoch, voter: own };
   }
+  const former: ReplicaKey | undefined = set.has(local) ? undefined : set.byId(local.id);
+  // A log that lags may still list a voter that an operator has removed since.
+  if (isCaughtUp && core.voterReplacement === 'undecided') {
+    core.voterReplacement = replacesVoter && former !== undefined ? 'begun' : 'over';
+  }
   if (set.has(local)) {
     const isAsTold = set.updated(own)?.equals(set) ?? true;
     return isAsTold ? null : { kind: 'update-voter', epoch: core.epoch, voter: own };
   }
-  if (!autoJoin) return null;
-  const former: ReplicaKey | undefined = set.byId(local.id);
+  if (!autoJoin && core.voterReplacement !== 'begun') return null;
   // The node's disk was replaced, so the voter with the old directory ID will not return.
   if (former !== undefined) return { kind: 'remove-voter', voter: former, timeoutMs: requestTimeoutMs };
   return { kind: 'add-voter', voter: own, ackWhenCommitted: false, timeoutMs: requestTimeoutMs };
 }
 
 /** Periodically sends the request from `ownVoterChange`. @returns whether it is in flight instead of a fetch. */
-export function sendOwnVoterUpdate(core: RaftCore, role: Extract<Role, { name: 'follower' }>): boolean {
+export function sendOwnVoterUpdate(core: RaftCore, role: Follower): boolean {
   if (!role.hasFetched || !core.due(role.nextVoterChangeMs)) return false;
-  const request = ownVoterChange(core, role.hasToldLeader);
+  const request = ownVoterChange(core, role);
   // Usually a fetch is in flight: this is sent after its response.
   if (request !== null && !core.send(role.leaderId, request)) return false;
   role.nextVoterChangeMs = core.nowMs + core.options.fetchTimeoutMs;

@@ -89,7 +89,7 @@ test('auto-joining controllers become voters, and the quorum survives the loss o
 });
 
 test('a non-voting controller logs working commands for adding it as a voter', async (t) => {
-  const nodes = await startDynamic(t, {});
+  const nodes = await startDynamic(t, { 'controller.quorum.auto.join.enable': 'false' });
   const places = nodes.map(({ place }) => place);
   const [first, , third] = nodes as [ClusterNode, ClusterNode, ClusterNode];
   const adviceOf = (node: ClusterNode): Promise<string> =>

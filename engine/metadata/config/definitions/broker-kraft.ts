@@ -12,7 +12,7 @@ broker.session.timeout.ms | INT | 9000 | | medium | read-only | The controller f
 config.providers | LIST | | list | low | cluster-wide | The names of providers that resolve \${provider:path:key} at startup from the environment, a properties file or a directory (docs/operations/security.md).
 controller.listener.names | LIST | required | non-empty list | high | read-only | The names of the controller's listeners. A broker uses the first to connect to the controllers.
 controller.quorum.append.linger.ms | INT | 25 | [0,...] | medium | read-only, no effect | How long the metadata leader batches records while another write is in flight.
-controller.quorum.auto.join.enable | BOOLEAN | false | | low | read-only | Whether an observer controller automatically joins a dynamic quorum as a voter.
+controller.quorum.auto.join.enable | BOOLEAN | false | | low | read-only | Whether an observer controller automatically joins a dynamic quorum as a voter. If it is not set, a controller joins only to replace a voter that has its node ID, as after the loss of its disk.
 controller.quorum.bootstrap.servers | LIST | | bootstrap servers | high | read-only | The host:port addresses used to discover a dynamic quorum.
 controller.quorum.election.backoff.max.ms | INT | 1000 | [0,...] | high | read-only | The maximum random backoff after a failed election.
 controller.quorum.election.timeout.ms | INT | 1000 | [0,...] | high | read-only | How long a candidate waits for a majority before retrying.

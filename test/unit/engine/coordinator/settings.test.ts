@@ -7,6 +7,7 @@ import { noDynamicConfigs, resolveBroker } from '#engine/metadata/config/resolve
 import { listenerValues } from '#engine/security/protocols.ts';
 import { parseJaas } from '#engine/security/sasl/jaas.ts';
 import { plainUsers } from '#engine/security/sasl/plain.ts';
+import { readSource } from '#tools/source-files.ts';
 import { tempDirFor } from '../../../support/nodes/temp-dir.ts';
 
 const read = (line: string): ReturnType<typeof readSettings> => readSettings(line.split(' ').filter(Boolean));
@@ -106,4 +107,16 @@ test('invalid arguments are rejected in one sentence', () => {
     [`--port 0 --override listeners=${two}`, /listeners has 2: use --override listeners=/],
   ];
   for (const [line, message] of errors) assert.throws(() => read(line), { message });
+});
+
+test("the package's unit turns the safe shutdown on within its own timeout, unless the properties set it", (t) => {
+  const unit = readSource('tools/release/debian/millrace.service');
+  const [, name, value] = /^Environment=(\w+)=(.*)$/m.exec(unit)!;
+  const key = 'millrace.safe.shutdown.timeout.ms';
+  const timeoutMs = (more = '') => read(`tools/release/debian/server.properties ${more}`).config.values.number(key);
+  assert.equal(timeoutMs(), 0);
+  process.env[name] = value;
+  t.after(() => delete process.env[name]);
+  assert.equal(timeoutMs(), Number(/^TimeoutStopSec=(\d+)$/m.exec(unit)![1]) * 1000 - 60_000);
+  assert.equal(timeoutMs(`--override ${key}=0`), 0);
 });

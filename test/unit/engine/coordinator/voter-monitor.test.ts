@@ -10,11 +10,11 @@ function voter(id: number, directoryId: string): Voter {
   return { id, directoryId, endpoints, minKraftVersion: 0, maxKraftVersion: 1 };
 }
 
-function watched(voters: readonly Voter[], kraftVersion = 1) {
+function watched(voters: readonly Voter[], kraftVersion = 1, replacesVoter = false) {
   const clock = new SteppedClock();
   const logger = new MemoryLogger();
   const place = { local: { id: 3, directoryId: 'new' }, leaderId: 1, voters, kraftVersion };
-  const watch = new VoterMonitor({ clock, logger, place: () => place, joins: false, file: 'a b.properties' });
+  const watch = new VoterMonitor({ clock, logger, place: () => place, replacesVoter, file: 'a b.properties' });
   watch.start();
   const said = (afterMs: number): string[] => {
     clock.advance(afterMs);
@@ -47,4 +47,13 @@ test('a new controller logs the add-controller command, but static and current v
   assert.deepEqual(watched([voter(1, 'one'), voter(3, 'new')]).said(100_000), []);
   assert.deepEqual(watched([voter(1, 'one'), voter(3, 'old')], 0).said(100_000), []);
   assert.deepEqual(watched([]).said(100_000), []);
+});
+
+test('a controller that is replacing its former directory gets time for both steps', () => {
+  const { place, said } = watched([voter(1, 'one'), voter(3, 'old')], 1, true);
+  assert.deepEqual(said(10_000), []);
+  place.voters = [voter(1, 'one')];
+  assert.deepEqual(said(10_000), []);
+  assert.match(said(60_000)[0]!, /add-controller$/);
+  assert.match(watched([voter(1, 'one')], 1, true).said(10_000)[0]!, /add-controller$/);
 });

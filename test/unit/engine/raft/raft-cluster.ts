@@ -50,6 +50,7 @@ export interface ClusterOptions {
   /** Controllers that are not voters. Spares wait to be added, and joiners add themselves. */
   readonly spares?: readonly number[];
   readonly joiners?: readonly number[];
+  readonly replacesVoter?: boolean;
   readonly dynamic?: boolean;
   /** Gives the initial voters' addresses to all nodes, not only to voters. */
   readonly bootstrap?: boolean;
@@ -130,6 +131,7 @@ export class Node {
         endpoints: voterOf(this.id, this.port).endpoints,
         canBeVoter: [...voters, ...spares, ...joiners].includes(this.id),
         autoJoin: joiners.includes(this.id),
+        replacesVoter: this.cluster.options.replacesVoter === true,
         bootstrapServers: bootstrap === true ? voters.length - this.retiredCount : 0,
       },
       log: this.log,

@@ -172,7 +172,10 @@ test('init names the limits of small clusters, and the directories that the unit
   assert.equal(await init('three', 'a', 'b', 'c'), '');
   assert.equal(await init('three', '--add', 'd'), '');
   const disks = ['a', '--log-dirs', '/var/lib/millrace, /mnt/disk 1,/var/lib/millrace2'];
-  assert.match(await init('unit', ...disks), /ReadWritePaths="\/mnt\/disk 1" "\/var\/lib\/millrace2" under/);
+  assert.match(
+    await init('unit', ...disks),
+    /RequiresMountsFor=("\/mnt\/disk 1" "\/var\/lib\/millrace2") under \[Unit\] and ReadWritePaths=\1 under/,
+  );
   assert.equal(await init('own', ...disks, '--config-dir', '/opt/node'), '');
 });
 

@@ -15,6 +15,8 @@ export class PartitionFiles {
   isMade = false;
   /** Files were created, renamed or removed since the directory was last made durable. */
   areNamesDirty = false;
+  /** That was so when another thread handed the log off. */
+  inheritsDirtyNames = false;
 
   constructor(disk: Disk, directory: string, topicId: Uuid) {
     this.disk = disk;

@@ -4,6 +4,8 @@ import { journalLimits } from '#engine/base/io-limits.ts';
 import { completed } from '#engine/base/promised.ts';
 import { defaultLogConfig } from '#engine/log/common/config.ts';
 import { isJournalName } from '#engine/log/journal/journal-file.ts';
+import type { LogData } from '#engine/log/lifecycle/log-transfer.ts';
+import { resumeLog } from '#engine/log/open-log.ts';
 import { claimDirectory, type LoadedStorage } from '#engine/quorum/kraft-storage.ts';
 import { decodeMetaProperties } from '#engine/quorum/meta-properties.ts';
 import { manifestIn } from '../../../../support/samples/manifests.ts';
@@ -101,6 +103,20 @@ test('a journaled append is not acknowledged before the flush of an earlier one'
   held.pop()!();
   await turn();
   assert.deepEqual([acknowledged, log.flushedOffset], [[1, 2], 3]);
+});
+
+test('a segment that the former shard has created keeps the records that the next one has checkpointed', async () => {
+  const disk = new SimulatedDisk({ files: formattedFiles });
+  const journals = testJournals(disk, logFixture(), { maxJournalCount: 2 });
+  const former = await openTestLog(disk, await shardWithJournal(disk, logFixture(), journals), { config });
+  await appendTo(former);
+  let data!: LogData;
+  await completed((done) => (data = structuredClone(former.lifecycle.export(done))));
+  const { environment, counts } = await shardWithJournal(disk, logFixture(), journals, 1);
+  const place = { disk, environment, topic: 'topic', partition: 0, topicId: testTopicId };
+  const log = resumeLog({ ...place, config: { ...defaultLogConfig, ...config } }, data);
+  while (counts.checkpoints < 2) await appendTo(log);
+  assert.equal((await recover({ ...disk.crashImage({ survives: () => false }).files })).logEndOffset, log.logEndOffset);
 });
 
 test('turning the setting on flushes the records before the next append', async () => {

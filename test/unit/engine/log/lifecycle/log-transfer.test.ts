@@ -19,7 +19,10 @@ const leftOutOfLog = {
   'set by the new owner': ['observer'],
 };
 
-const leftOutOfFiles = { 'given by the new thread': ['disk', 'directory', 'topicId'] };
+const leftOutOfFiles = {
+  'given by the new thread': ['disk', 'directory', 'topicId'],
+  'set by the import': ['inheritsDirtyNames'],
+};
 
 const leftOutOfSegment = {
   'made from the path on the new thread': ['directory', 'file'],

@@ -1,4 +1,5 @@
 import type { NodeId } from '../base/brands.ts';
+import { originalReplicas, targetReplicas } from '../base/reassignment.ts';
 import type { PartitionState } from '../metadata/image/partition-state.ts';
 
 /**
@@ -40,16 +41,6 @@ export function completedReassignment(
   const awaited = coming.length < removingReplicas.length ? replicas : coming;
   const isComplete = isr.length > 0 && replicas.length > 0 && awaited.every((id) => isr.includes(id));
   return isComplete ? { replicas, isr } : null;
-}
-
-/** The replicas that remain when the reassignment completes. */
-export function targetReplicas({ replicas, removingReplicas }: Reassignment): readonly NodeId[] {
-  return replicas.filter((id) => !removingReplicas.includes(id));
-}
-
-/** The replicas without those that a reassignment is adding. */
-function originalReplicas({ replicas, addingReplicas }: PartitionState): readonly NodeId[] {
-  return replicas.filter((id) => !addingReplicas.includes(id));
 }
 
 /**

@@ -76,6 +76,7 @@ export class BrokerSide {
   /** The broker epoch in the running markers that this process has written; undefined before that. */
   private markedEpoch: number | undefined;
   private loss: BrokerLoss | undefined;
+  private readonly lossEnded = new Int32Array(new SharedArrayBuffer(4));
   private publisher!: Publisher;
   private thread!: CoordinatorThread;
   private registration!: BrokerRegistration;
@@ -117,6 +118,7 @@ export class BrokerSide {
         metadataOffset: metadata.raft.inheritedEndOffset,
         isOutdated: isOutdated(previousBrokerEpoch(options.directories), this.registrations.formerEpoch),
         loss: this.loss,
+        lossEnded: this.lossEnded,
         journalLosses: this.journals.reduce((sum, { lossCount }) => sum + lossCount, 0),
       }),
       writeCheckpoints: async (which) => this.checkpoints?.write(which === 'all' ? undefined : ['logStartOffset']),
@@ -250,7 +252,12 @@ export class BrokerSide {
   private async recordRecovery(): Promise<void> {
     const { directories, node } = this.options;
     await this.checkpoints!.write(['highWatermark']);
-    const watch = { nodeId: node.config.nodeId, metadata: this.columns!, clock: systemClock };
+    const watch = {
+      nodeId: node.config.nodeId,
+      metadata: this.columns!,
+      clock: systemClock,
+      lossEnded: this.lossEnded,
+    };
     if (this.loss !== undefined) await unmarkLossWhenInSync(directories, { ...watch, isClosed: () => this.isLeaving });
   }
 

@@ -53,6 +53,8 @@ export interface SyncWatch {
   readonly nodeId: NodeId;
   readonly metadata: SharedMetadata;
   readonly clock: Clock;
+  /** See `LastStop.lossEnded`. */
+  readonly lossEnded: Int32Array;
   isClosed(): boolean;
 }
 
@@ -74,6 +76,7 @@ export async function unmarkLossWhenInSync(directories: readonly NodeDirectory[]
   }
   for (const name of Object.values(lossMarkerNames))
     await eachOnline(directories, ({ disk }) => completed((done) => disk.remove(name, done)));
+  Atomics.store(watch.lossEnded, 0, 1);
 }
 
 /** A directory in which the task fails goes offline, and has no result. */

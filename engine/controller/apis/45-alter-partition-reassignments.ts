@@ -1,5 +1,6 @@
 import type { NodeId, TopicId } from '../../base/brands.ts';
 import { pendingReplicas } from '../../base/min-isr.ts';
+import { targetReplicas } from '../../base/reassignment.ts';
 import type { PartitionState } from '../../metadata/image/partition-state.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type {
@@ -15,7 +16,7 @@ import { controllerLimits } from '../limits.ts';
 import type { PartitionTarget } from '../partition-change.ts';
 import { electionOf, PartitionChanger } from '../partition-changer.ts';
 import { manualAssignmentProblem } from '../placement.ts';
-import { isReassigning, planReassignment, revertedReassignment, targetReplicas } from '../reassignment.ts';
+import { isReassigning, planReassignment, revertedReassignment } from '../reassignment.ts';
 
 type Response = Init<AlterPartitionReassignmentsResponse>;
 

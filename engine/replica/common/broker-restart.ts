@@ -1,3 +1,4 @@
+import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isDurable, type LogConfig } from '../../base/log-config.ts';
 
@@ -14,6 +15,8 @@ export interface LastStop {
   /** The log directories are not as that process left them, so they may lack records without showing it. */
   readonly isOutdated: boolean;
   readonly loss?: BrokerLoss | undefined;
+  /** A word in shared memory, which becomes 1 when the broker has made up for that loss. */
+  readonly lossEnded?: Int32Array;
   /** How many of its journals were lost or damaged in a system crash. */
   readonly journalLosses?: number;
 }
@@ -26,12 +29,19 @@ export function isOutdated(epochOfDirectories: number, registeredEpoch: number |
   return registeredEpoch !== undefined && epochOfDirectories !== registeredEpoch;
 }
 
+/**
+ * Without eligible leader replicas, the last member of an ISR stays in it whatever it has lost, and its election counts as
+ * clean. A partition in its first epoch has had no election.
+ */
+export function mayLeadAsLastMember({ isr, leaderEpoch }: { isr: readonly NodeId[]; leaderEpoch: number }): boolean {
+  return isr.length === 1 && leaderEpoch > 0;
+}
+
 /** How this broker came back, which decides what its replicas may lack and which leaders they can trust. */
 export class BrokerRestart {
-  loss: BrokerLoss | undefined = undefined;
+  private lastStop: LastStop | undefined = undefined;
   private readonly clock: Clock;
   private readonly timeoutMs: () => number;
-  private stoppedAtOffset = 0;
   private crashRecoveredMs = Number.NEGATIVE_INFINITY;
   private outdatedSinceMs = Number.NEGATIVE_INFINITY;
 
@@ -41,10 +51,15 @@ export class BrokerRestart {
     this.timeoutMs = timeoutMs;
   }
 
-  started({ metadataOffset, isOutdated: mayLackRecords, loss }: LastStop): void {
-    this.loss = loss;
-    this.stoppedAtOffset = metadataOffset;
-    if (mayLackRecords) this.outdatedSinceMs = this.clock.monotonicMs();
+  started(lastStop: LastStop): void {
+    this.lastStop = lastStop;
+    if (lastStop.isOutdated) this.outdatedSinceMs = this.clock.monotonicMs();
+  }
+
+  /** Undefined again once all replicas have been in sync. */
+  get loss(): BrokerLoss | undefined {
+    const ended = this.lastStop?.lossEnded;
+    return ended !== undefined && Atomics.load(ended, 0) === 1 ? undefined : this.lastStop?.loss;
   }
 
   /** See `LastStop.isOutdated`. */
@@ -59,7 +74,7 @@ export class BrokerRestart {
 
   /** Whether a broker has been running since before this node stopped. Its epoch is the offset of its registration. */
   hasKeptRunning(brokerEpoch: number | undefined): boolean {
-    return brokerEpoch !== undefined && brokerEpoch < this.stoppedAtOffset;
+    return brokerEpoch !== undefined && brokerEpoch < (this.lastStop?.metadataOffset ?? 0);
   }
 
   /**

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.ts';
-import { fetcherWriteLimits, journalLimits } from '../../base/io-limits.ts';
+import { fetcherWriteLimits } from '../../base/io-limits.ts';
 import type { FetcherPartitions, FollowedEntry } from './fetcher-partitions.ts';
 
 /** The flushes that began between two requests. */
@@ -31,8 +31,7 @@ export class FetcherFlushes {
   /** The entry's log may have changed. */
   track(entry: FollowedEntry): void {
     const { log } = entry.followed;
-    if (entry.isRemoved || !log.needsFlush || entry.awaitedFlushCount >= journalLimits.pendingCommits) return;
-    entry.awaitedFlushCount += 1;
+    if (entry.isRemoved || !log.needsFlush || !entry.awaitedFlushes.tryAdd()) return;
     this.round ??= { beganMs: this.clock.monotonicMs(), openCount: 0 };
     const { round } = this;
     round.openCount += 1;
@@ -43,7 +42,7 @@ export class FetcherFlushes {
         if (round === this.round) this.endRound();
       }
       if (round !== this.round) this.report();
-      if (entry.awaitedFlushCount-- === journalLimits.pendingCommits && log.isOnline) this.track(entry);
+      if (entry.awaitedFlushes.remove() && log.isOnline) this.track(entry);
     });
   }
 

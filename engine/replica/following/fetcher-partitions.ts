@@ -1,5 +1,6 @@
 import type { PartitionRow, TopicId } from '../../base/brands.ts';
 import { Deadline, Deadlines } from '../../base/deadlines.ts';
+import { AwaitedFlushes } from '../common/awaited-flushes.ts';
 import type { FollowedLog } from './followed-log.ts';
 
 /** A followed partition in one leader epoch. */
@@ -44,7 +45,7 @@ export class FollowedEntry {
   backoff: Deadline | undefined = undefined;
   /** How often the leader has rejected the partition in this epoch. */
   rejectionCount = 0;
-  awaitedFlushCount = 0;
+  readonly awaitedFlushes = new AwaitedFlushes();
   /** No request has included the partition yet. */
   isNew = true;
   isChanged = false;

@@ -3,19 +3,14 @@
  * a system crash. Any two such groups share a replica (docs/internals/replication.md).
  */
 import type { NodeId } from '../../base/brands.ts';
-
-export interface AssignedReplicas {
-  readonly replicas: readonly NodeId[];
-  readonly addingReplicas?: readonly NodeId[];
-  readonly removingReplicas?: readonly NodeId[];
-}
+import { type AssignedReplicas, originalReplicas, targetReplicas } from '../../base/reassignment.ts';
 
 export type QuorumSets = readonly (readonly NodeId[])[];
 
 /** A reassignment may be completed or cancelled at any moment, so its target and its original replicas each need a quorum. */
-export function quorumSetsOf({ replicas, addingReplicas = [], removingReplicas = [] }: AssignedReplicas): QuorumSets {
-  if (addingReplicas.length + removingReplicas.length === 0) return [replicas];
-  return [removingReplicas, addingReplicas].map((left) => replicas.filter((id) => !left.includes(id)));
+export function quorumSetsOf(assigned: AssignedReplicas): QuorumSets {
+  const isReassigning = assigned.addingReplicas?.length || assigned.removingReplicas?.length;
+  return isReassigning ? [targetReplicas(assigned), originalReplicas(assigned)] : [assigned.replicas];
 }
 
 export function majorityOf({ length }: readonly NodeId[]): number {

@@ -1,10 +1,11 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brands.ts';
 import { type ConfiguredMinIsr, minIsr, pendingReplicas } from '../../base/min-isr.ts';
+import type { AssignedReplicas } from '../../base/reassignment.ts';
 import type { SentExpansion } from '../../metadata/columns/sent-expansions.ts';
 import type { BrokerStates } from '../common/host.ts';
 import type { AlterPartitionResult, IsrMember, ProposedChange } from '../common/isr-change.ts';
-import { type AssignedReplicas, majorityOf, type QuorumSets, quorumOffset, quorumSetsOf } from './flush-quorum.ts';
+import { majorityOf, type QuorumSets, quorumOffset, quorumSetsOf } from './flush-quorum.ts';
 import {
   beginEpoch,
   type FollowerReport,
@@ -264,18 +265,26 @@ export class Leadership {
       flushed = Math.min(flushed, follower.flushedOffset);
     }
     if (written <= highWatermark) return highWatermark;
-    if (flushed >= written && this.isFullyReplicated) return written;
-    let committed = written;
-    let hasMajorities = true;
-    for (const set of this.quorumSets) {
-      const offsets = this.flushedOffsets(set, log, (follower) => this.isAwaited(follower, logEndOffset, nowMs));
-      committed = Math.min(committed, quorumOffset(set, offsets));
-      hasMajorities &&= offsets.length >= majorityOf(set);
-    }
+    let committed = flushed >= written ? written : Math.min(written, this.flushedByQuorums(log, nowMs));
     // Without a record of this epoch, an elected replica that lacks these could prefer another log for its later epoch.
     if (committed <= this.epochStartOffset) committed = Math.min(committed, flushed);
-    if (!hasMajorities) this.minorityOffset = Math.max(this.minorityOffset, committed);
+    if (!this.isFullyReplicated && !this.awaitsMajorities(logEndOffset, nowMs))
+      this.minorityOffset = Math.max(this.minorityOffset, committed);
     return Math.max(committed, highWatermark);
+  }
+
+  private flushedByQuorums(log: LeaderOffsets, nowMs: number): number {
+    const counts = (follower: FollowerState) => this.isAwaited(follower, log.logEndOffset, nowMs);
+    return Math.min(...this.quorumSets.map((set) => quorumOffset(set, this.flushedOffsets(set, log, counts))));
+  }
+
+  private awaitsMajorities(endOffset: number, nowMs: number): boolean {
+    for (const set of this.quorumSets) {
+      let count = set.includes(this.nodeId) ? 1 : 0;
+      for (const each of this.followers) if (set.includes(each.id) && this.isAwaited(each, endOffset, nowMs)) count++;
+      if (count < majorityOf(set)) return false;
+    }
+    return true;
   }
 
   /** What all replicas have written that may be in the ISR. `endOffset` is the leader's. */

@@ -1,10 +1,10 @@
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brands.ts';
-import { journalLimits } from '../../base/io-limits.ts';
 import { flushesEveryAppend, type LogConfig } from '../../base/log-config.ts';
 import type { ConfiguredMinIsr } from '../../base/min-isr.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { Append } from '../appending/append.ts';
+import { AwaitedFlushes } from '../common/awaited-flushes.ts';
 import { submitAlterPartition } from '../leading/alter-partition.ts';
 import type { FollowerReport } from '../leading/follower-state.ts';
 import { type Assignment, Leadership } from '../leading/leadership.ts';
@@ -21,6 +21,8 @@ export type ReplicaRole = 'leader' | 'follower';
 
 /** Consumers that have missed this many high watermarks of a follower are gone, or have enough to read. */
 const maxUnreadCommits = 16;
+/** The controller rejects the confirmation of a removal for as long as a member of the ISR is not eligible. */
+const removalBackoffMs = 500;
 
 /** What replication needs from its partition. */
 interface ReplicatedPartition extends LeadingReplica {
@@ -71,7 +73,8 @@ export class PartitionReplication {
   private isSoleReplica = false;
   private markersKnownMs: number;
   private lagCount = 0;
-  private awaitedFlushCount = 0;
+  private readonly awaitedFlushes = new AwaitedFlushes();
+  private isRemovalBackingOff = false;
   private holds: PurgeHolds | undefined;
   /** As a follower: how often the high watermark has advanced since a consumer last fetched. */
   private unreadCommitCount = maxUnreadCommits;
@@ -294,10 +297,9 @@ export class PartitionReplication {
   awaitFlush(): void {
     const { partition } = this;
     const { log } = partition;
-    if (log.committableOffset >= log.logEndOffset || this.awaitedFlushCount >= journalLimits.pendingCommits) return;
-    this.awaitedFlushCount += 1;
+    if (log.committableOffset >= log.logEndOffset || !this.awaitedFlushes.tryAdd()) return;
     log.whenCommittable((error) => {
-      const wasAtLimit = this.awaitedFlushCount-- === journalLimits.pendingCommits;
+      const wasAtLimit = this.awaitedFlushes.remove();
       if (error !== null) partition.goOffline(errorCode.KAFKA_STORAGE_ERROR);
       else if (this.currentRole === 'leader' && partition.isOnline) this.advanceHighWatermark('appended');
       if (wasAtLimit && partition.isOnline) this.awaitFlush();
@@ -342,9 +344,16 @@ export class PartitionReplication {
 
   /** A sleeping leader does not know what its followers have flushed. */
   private confirmRemoval(followers: Leadership): void {
-    const removal = followers.confirmRemoval(this.partition.log);
-    if (removal === 'proposed') this.submitAlterPartition();
-    else if (removal === 'early') this.partition.sleepState.wake();
+    const { log, host, sleepState } = this.partition;
+    const removal = this.isRemovalBackingOff ? 'early' : followers.confirmRemoval(log);
+    if (removal === 'early') sleepState.wake();
+    if (removal !== 'proposed') return;
+    this.isRemovalBackingOff = true;
+    host.clock.schedule(removalBackoffMs, () => {
+      this.isRemovalBackingOff = false;
+      if (this.followers !== null && this.partition.isOnline) this.confirmRemoval(this.followers);
+    });
+    this.submitAlterPartition();
   }
 
   /** The lowest log start offset of the live replicas and of any future log. */

@@ -11,6 +11,7 @@ import type { PeerEnd, PeerLogs, PeerRecords } from '../comparing/peer-logs.ts';
 import { FollowedPartition } from '../following/follower.ts';
 import { meetsEveryMajority, type QuorumSets } from '../leading/flush-quorum.ts';
 import type { Partition } from '../partition/partition.ts';
+import { type Divergence, divergenceFrom } from './divergence.ts';
 import { SourceComparison } from './source-comparison.ts';
 
 export interface ComparisonOptions {
@@ -40,6 +41,9 @@ export interface ComparisonOptions {
 /** Committed and flushed records that the comparison has not found. */
 export interface MissingEnd extends OffsetSpan, Pick<Corruption, 'state' | 'detail'> {}
 
+export const undecidedMessage =
+  'the logs of two replicas end with different records, and either may be committed; `millrace scrub accept-loss --all` continues with the later ones';
+
 const firstRetryMs = 20;
 const maxRetryMs = 1000;
 /** Brokers that start together are not reported as absent. */
@@ -68,6 +72,9 @@ export class LogComparison implements ComparedLog {
   private readonly progressedMs = new Map<NodeId, number>();
   /** The peers whose logs do not continue this one. They give up their other records when they follow. */
   private readonly forked = new Set<NodeId>();
+  /** The peers that are not ahead, but may have committed records in place of the last ones here. */
+  private readonly diverging = new Map<NodeId, Divergence['kind']>();
+  private hasReportedDivergence = false;
   private copiedOffset = 0;
   private missing: MissingEnd | null = null;
   private isWaitEnded = false;
@@ -119,6 +126,7 @@ export class LogComparison implements ComparedLog {
         pause(host.clock, maxRetryMs),
       ]);
       await this.copyFromPeers();
+      if (this.hasLostFlushed) await this.settleDivergences();
       if (this.isCurrent && this.mayLead()) {
         this.report(fromOffset);
         if (this.unknown.length > 0) await this.options.noteUncompared();
@@ -134,7 +142,7 @@ export class LogComparison implements ComparedLog {
     if (this.asking.has(node) || (this.ends.has(node) && this.missing === null)) return undefined;
     const { peers, isUnclean } = this.options;
     const own = { offset: this.partition.log.logEndOffset, epoch: this.ownEpoch };
-    const asking = peers.endOf(node, this, own, isUnclean ? 0 : own.offset).then((end) => {
+    const asking = peers.endOf(node, this, own, isUnclean || this.hasLostFlushed ? 0 : own.offset).then((end) => {
       this.asking.delete(node);
       if (typeof end !== 'number' && !this.progressedMs.has(node)) this.noteProgress(node);
       if (typeof end !== 'number') this.ends.set(node, end);
@@ -148,6 +156,10 @@ export class LogComparison implements ComparedLog {
 
   private noteProgress(node: NodeId): void {
     this.progressedMs.set(node, this.partition.host.clock.monotonicMs());
+  }
+
+  private get hasLostFlushed(): boolean {
+    return this.options.quorum?.countsSelf === false;
   }
 
   private get ownEpoch(): number {
@@ -172,6 +184,24 @@ export class LogComparison implements ComparedLog {
     for (const node of ahead.sort((a, b) => this.order(this.ends.get(b)!, this.ends.get(a)!))) {
       let hasProgressed = this.isCurrent && this.isAhead(node) && (await this.prepareToCopy(node));
       while (hasProgressed && this.isCurrent && this.isAhead(node)) hasProgressed = await this.copyFrom(node);
+    }
+  }
+
+  /** The log with the highest epoch has been copied. It is given up again if another one proves to be committed. */
+  private async settleDivergences(): Promise<void> {
+    this.diverging.clear();
+    const ends = new Map<NodeId, PeerEnd>();
+    for (const [node, end] of this.ends) if (end !== null && !this.forked.has(node)) ends.set(node, end);
+    // The comparison waits for an unsettled peer anyway, and its records may decide.
+    if (!this.isCurrent || this.unsettled.length > 0) return;
+    for (const node of ends.keys()) {
+      const found = await divergenceFrom(node, this, ends, this.options.peers);
+      if (found.kind !== 'none') this.diverging.set(node, found.kind);
+      if (!this.isCurrent) return;
+      if (found.kind !== 'lost') continue;
+      for (const loser of found.losers) this.forked.add(loser);
+      await new Promise((done) => this.follower.truncateToOffset(found.offset, done));
+      return;
     }
   }
 
@@ -221,11 +251,13 @@ export class LogComparison implements ComparedLog {
   /**
    * A leader also commits records of earlier epochs, so a later epoch does not prove that a diverging log is the better one.
    * This replica was in sync, and has therefore written every committed record and truncated whatever contradicts one. Only
-   * a restored copy has not, which the peer's high watermark then shows.
+   * a restored copy has not, which the peer's high watermark then shows. Any other replica needs its own as the proof.
    */
   private hasOnlyUncommitted({ diverging, highWatermark }: PeerRecords): boolean {
-    const sharedOffset = truncationOffsetFor(this.partition.log, diverging!.epoch, diverging!.endOffset);
-    return this.options.quorum?.countsSelf === true && highWatermark <= sharedOffset;
+    const { log } = this.partition;
+    const { quorum } = this.options;
+    const sharedOffset = truncationOffsetFor(log, diverging!.epoch, diverging!.endOffset);
+    return quorum !== null && (quorum.countsSelf || log.highWatermark > sharedOffset) && highWatermark <= sharedOffset;
   }
 
   /** The peers that have not responded, or whose records could not be copied. */
@@ -233,10 +265,12 @@ export class LogComparison implements ComparedLog {
     return this.options.others.filter((node) => !this.ends.has(node) || this.isAhead(node));
   }
 
-  /** Those peers, and the ones whose replicas are offline. */
+  /** Those peers, the diverging ones, and the ones whose replicas are offline. */
   private get unknown(): NodeId[] {
     const { unsettled } = this;
-    return this.options.others.filter((node) => unsettled.includes(node) || this.ends.get(node) === null);
+    return this.options.others.filter(
+      (node) => unsettled.includes(node) || this.diverging.has(node) || this.ends.get(node) === null,
+    );
   }
 
   /**
@@ -282,6 +316,7 @@ export class LogComparison implements ComparedLog {
     const awaited = unsettled.filter((node) => this.isAwaited(node));
     const isQuiet = host.clock.monotonicMs() < this.startedMs + quietMs;
     this.absent = isQuiet ? [] : awaited.filter((node) => !host.replication.brokers.isAlive(node));
+    if (!isQuiet) this.reportDivergence();
     const nextOffset = log.evidence.expectedEnd?.flushedOffset ?? 0;
     const mayGiveUp = this.isWaitEnded || host.settingsOf(identity.topicRow).allowsUncleanElection === true;
     if (log.logEndOffset >= nextOffset || unknown.length === 0 || mayGiveUp) {
@@ -296,6 +331,13 @@ export class LogComparison implements ComparedLog {
     if (detail !== this.missing?.detail) host.suspectLog(identity, log.logEndOffset);
     this.missing = { firstOffset: log.logEndOffset, nextOffset, state: 'pending', detail };
     return false;
+  }
+
+  private reportDivergence(): void {
+    const brokers = [...this.diverging].filter(([, kind]) => kind === 'undecided').map(([node]) => node);
+    if (brokers.length === 0 || this.hasReportedDivergence) return;
+    this.hasReportedDivergence = true;
+    this.partition.host.logger.warn({ partition: this.partition.name, brokers }, undecidedMessage);
   }
 
   private report(fromOffset: number): void {

@@ -4,7 +4,7 @@ import { DiskError } from '../../base/disk.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import type { UncleanEpochs } from '../../log/manifest/manifest.ts';
 import type { ReplicaWaits } from '../../protocol/scrub-report.ts';
-import { BrokerRestart } from '../common/broker-restart.ts';
+import { BrokerRestart, mayLeadAsLastMember } from '../common/broker-restart.ts';
 import { type PeerCalls, PeerLogs } from '../comparing/peer-logs.ts';
 import { confirmEnd } from '../copying/confirm-end.ts';
 import type { FollowedPartition } from '../following/follower.ts';
@@ -138,12 +138,13 @@ export class UncleanRecovery implements PartitionRecovery {
     const { log, host } = partition;
     const noteUncompared = () =>
       raiseUncleanEpochs(partition, leaderEpoch, { [this.kindOfDoubt(partition, isRecovering === true)]: leaderEpoch });
-    const isInDoubt = log.evidence.expectedEnd !== null || (isRecovering === true && log.epochs.latest < leaderEpoch);
-    if (!isInDoubt || !partition.isOnline || this.comparedEpochs.get(partition) === leaderEpoch) return false;
-    const timeoutMs = this.options.timeoutMs();
     // A log that has been in sync since the restart lacks nothing. An empty one cannot show that.
     const mayLackCommits = log.evidence.expectedEnd !== null || log.logEndOffset === 0;
     const needsQuorum = mayLackCommits && this.restart.needsQuorum(host.settingsOf(partition.identity.topicRow));
+    const mayBeUnclean = isRecovering === true || (needsQuorum && mayLeadAsLastMember(assignment));
+    const isInDoubt = log.evidence.expectedEnd !== null || (mayBeUnclean && log.epochs.latest < leaderEpoch);
+    if (!isInDoubt || !partition.isOnline || this.comparedEpochs.get(partition) === leaderEpoch) return false;
+    const timeoutMs = this.options.timeoutMs();
     if (replicas.length === 1 || (timeoutMs === 0 && !needsQuorum && log.evidence.expectedEnd?.loss !== 'evident')) {
       if (replicas.length > 1) void noteUncompared();
       confirmEnd(partition);

@@ -1,8 +1,10 @@
 import type { NodeId, PartitionRow } from '../../base/brands.ts';
 import { sleepLimits } from '../../base/partition-limits.ts';
+import type { AssignedReplicas } from '../../base/reassignment.ts';
 import type { SharedMetadata } from '../../metadata/columns/shared-metadata.ts';
+import { mayLeadAsLastMember } from '../common/broker-restart.ts';
 import { type IsrPartition, submitAlterPartition } from '../leading/alter-partition.ts';
-import { type AssignedReplicas, meetsEveryMajority, quorumSetsOf } from '../leading/flush-quorum.ts';
+import { meetsEveryMajority, quorumSetsOf } from '../leading/flush-quorum.ts';
 import { Leadership } from '../leading/leadership.ts';
 import type { Partition, PartitionHost } from '../partition/partition.ts';
 
@@ -37,7 +39,7 @@ export class ClosedReplicaJoins {
   private readonly host: PartitionHost;
   private readonly peek: (row: PartitionRow) => Partition | undefined;
   private readonly joining = new Map<PartitionRow, JoiningPartition>();
-  /** The followers that have asked to join a leader that was elected uncleanly. */
+  /** The followers that have asked to join a leader that may lack records. */
   private readonly knownEmpty = new Map<PartitionRow, readonly NodeId[]>();
 
   constructor(metadata: SharedMetadata, host: PartitionHost, peek: (row: PartitionRow) => Partition | undefined) {
@@ -58,7 +60,9 @@ export class ClosedReplicaJoins {
     const term = partitions.leaderAndIsrOf(row);
     this.check(row);
     if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
-    if (term.isRecovering && !this.areAllEmpty(row, term, follower)) return;
+    const mayLackRecords =
+      term.isRecovering || (offsets === noLog && mayLeadAsLastMember(term) && this.needsQuorum(row));
+    if (mayLackRecords && !this.areAllEmpty(row, term, follower)) return;
     // The number is limited, because other ISR changes queue behind these at the controller.
     if (this.joining.size >= sleepLimits.joinsAtOnce) return;
     const leadership = new Leadership(nodeId, brokers, lagTimeMaxMs);
@@ -88,11 +92,14 @@ export class ClosedReplicaJoins {
     const empty = known.includes(follower) ? known : [...known, follower];
     this.knownEmpty.set(row, empty);
     const restart = this.host.uncleanRecovery?.restart;
-    const settings = this.host.settingsOf(this.metadata.partitions.topicRow(row));
     const hasQuorum = restart?.loss !== 'flushed' && meetsEveryMajority(quorumSetsOf(assigned), empty);
-    const awaitsAbsent =
-      restart?.awaitsAbsentBrokers === true || (!hasQuorum && restart?.needsQuorum(settings) === true);
+    const awaitsAbsent = restart?.awaitsAbsentBrokers === true || (!hasQuorum && this.needsQuorum(row));
     return assigned.replicas.every((id) => empty.includes(id) || !(awaitsAbsent || brokers.isAlive(id)));
+  }
+
+  private needsQuorum(row: PartitionRow): boolean {
+    const settings = this.host.settingsOf(this.metadata.partitions.topicRow(row));
+    return this.host.uncleanRecovery?.restart.needsQuorum(settings) === true;
   }
 
   /** The partition's leader or ISR has changed. */

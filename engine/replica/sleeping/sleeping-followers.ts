@@ -4,6 +4,7 @@ import { isDirectoryGone } from '../../metadata/columns/assigned-directory.ts';
 import type { PartitionLeaderAndIsr } from '../../metadata/columns/partition-table.ts';
 import { summaryFlag } from '../../metadata/columns/summary-table.ts';
 import type { EmptyReplicaJoin, WakeListPartition } from '../../protocol/wake-list.ts';
+import { mayLeadAsLastMember } from '../common/broker-restart.ts';
 import { stalledAfterMs } from '../following/fetcher.ts';
 import type { Partition, PartitionHost } from '../partition/partition.ts';
 import type { ReplicaTable } from '../storage/replica-table.ts';
@@ -265,8 +266,10 @@ export class SleepingFollowers {
     if (runtime.logDirectory(row) !== -1) return false;
     // A recovering leader would conclude that no record was ever flushed here. If it is opened, it asks, and learns better.
     const restart = this.host.uncleanRecovery?.restart;
-    const isUnreliable = restart?.loss === 'flushed' && partitions.leaderRecoveryState(row) !== 0;
-    if (isUnreliable && restart.needsQuorum(this.host.settingsOf(partitions.topicRow(row)))) return false;
+    if (restart?.loss === 'flushed' && restart.needsQuorum(this.host.settingsOf(partitions.topicRow(row)))) {
+      const term = partitions.leaderAndIsrOf(row);
+      if (term.isRecovering || mayLeadAsLastMember(term)) return false;
+    }
     const { ids } = this.replicas.choice;
     return ids.length === 0 || !isDirectoryGone(partitions, row, this.nodeId, ids);
   }

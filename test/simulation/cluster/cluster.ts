@@ -32,6 +32,16 @@ export class Cluster {
     );
     const ids = [...setup.voters, ...setup.observers];
     this.nodes = ids.map((id) => new SimulatedNode(id, setup, world, this.network, (each) => this.node(each)));
+    world.onUndecided = (id, name) => world.scheduler.after(1_000, () => this.#chooseLaterLog(id, name));
+  }
+
+  /** Disks are emptied only while all replicas are in sync, so neither of two diverging logs is committed. */
+  #chooseLaterLog(nodeId: number, name: string): void {
+    this.world.coverage.count('an operator chooses between two logs');
+    for (const { replicas } of this.node(nodeId).data?.threads.shards ?? []) {
+      for (const each of replicas.table.live())
+        if (each.name === name) replicas.uncleanRecovery?.comparisonOf(each)?.endWait();
+    }
   }
 
   find(id: number): SimulatedNode | undefined {

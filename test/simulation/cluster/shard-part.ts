@@ -132,7 +132,13 @@ export class ShardPart {
     await finder.find();
     const { reporter, directory } = this.#environment;
     const isOld = directory !== undefined && isOutdated(directory.previousBrokerEpoch, this.registrations?.formerEpoch);
-    const lastStop = { metadataOffset: this.#environment.quorum.driver.inheritedEndOffset, isOutdated: isOld, loss };
+    const lossEnded = new Int32Array(1);
+    const lastStop = {
+      metadataOffset: this.#environment.quorum.driver.inheritedEndOffset,
+      isOutdated: isOld,
+      loss,
+      lossEnded,
+    };
     if (reporter === undefined) this.threads.recover([], lastStop);
     else {
       const directoryIds = [directoryIdOf(nodeId)];
@@ -144,7 +150,7 @@ export class ShardPart {
     this.threads.serve();
     this.#scheduleCheckpoint(1);
     if (knowsStop) await this.#checkpoints.write(['highWatermark']);
-    const watch = { nodeId, metadata: this.columns, clock, isClosed: () => false };
+    const watch = { nodeId, metadata: this.columns, clock, lossEnded, isClosed: () => false };
     if (loss !== undefined) unmarkLossWhenInSync([this.#directory], watch).catch(this.#environment.failed);
   }
 

@@ -1,5 +1,6 @@
 import { offsetsTopic } from '#engine/broker/group-requests.ts';
 import { LogError } from '#engine/log/common/log-error.ts';
+import { undecidedMessage } from '#engine/replica/recovery/log-comparison.ts';
 import { SeededRandom } from '../../support/samples/seeded-random.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { Checkers } from '../checkers/all.ts';
@@ -43,6 +44,8 @@ export class World {
   handoffs: SlotMoves | undefined;
   /** Gets every message of the nodes above the debug level. */
   onLogged: ((nodeId: number, message: string, fields: object) => void) | undefined;
+  /** A leader waits until an operator chooses between two logs. */
+  onUndecided: ((nodeId: number, partition: string) => void) | undefined;
   readonly #random: SeededRandom;
 
   constructor(seed: number, echo: ((line: string) => void) | null) {
@@ -113,6 +116,8 @@ class TracingLogger extends MemoryLogger {
   override warn(fields: object, message: string): void {
     this.#trace.note(`${this.#nodeId}: ${message} ${JSON.stringify(fields, showErrors)}`);
     this.#count(message, fields);
+    if (message === undecidedMessage && 'partition' in fields)
+      this.#world.onUndecided?.(this.#nodeId, String(fields.partition));
     if (message === 'fencing a broker')
       this.#world.hosts?.fences(this.#nodeId, fields as Parameters<Hosts['fences']>[1]);
   }

@@ -4,6 +4,7 @@ import type { NodeDirectory } from '#engine/coordinator/log-directories.ts';
 import { markLoss, unmarkLossWhenInSync } from '#engine/coordinator/loss-marker.ts';
 import { checkpointFileNames } from '#engine/log/files/checkpoints.ts';
 import { endDoubt } from '#engine/metadata/columns/partition-runtime.ts';
+import { BrokerRestart } from '#engine/replica/common/broker-restart.ts';
 import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 import { SteppedClock } from '../../../support/worlds/stepped-clock.ts';
 
@@ -59,17 +60,23 @@ test('the markers stay until each replica is in an ISR with another one, and is 
     ...{ hasReplica: (row: number) => row > 0, replicaCount: (row: number) => (row === 1 ? 1 : 3) },
   };
   const metadata = { partitions, runtime: { endDoubt: () => replica.doubt } } as never;
+  const lossEnded = new Int32Array(1);
+  const restart = new BrokerRestart(clock, () => 0);
+  restart.started({ metadataOffset: 0, isOutdated: true, loss: 'flushed', lossEnded });
   const unmarking = unmarkLossWhenInSync([directoryOn(disk, -1)], {
     nodeId: 1,
     metadata,
     clock,
+    lossEnded,
     isClosed: () => false,
   });
   const lossWith = async (change: Partial<typeof replica>) => {
     Object.assign(replica, change);
     clock.advance(1000);
     await new Promise(setImmediate);
-    return start(disk, epoch);
+    const loss = await start(disk, epoch);
+    assert.equal(restart.loss, loss, 'the shards agree with the markers');
+    return loss;
   };
   for (const change of [{}, { isr: [1] }, { isr: [1, 2], doubt: endDoubt.mayLackRecords }])
     assert.equal(await lossWith(change), 'flushed');

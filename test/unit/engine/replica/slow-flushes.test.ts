@@ -8,6 +8,7 @@ import { errorCode } from '#engine/protocol/errors.ts';
 import type { BrokerLoss } from '#engine/replica/common/broker-restart.ts';
 import { testBatch } from '../../../support/worlds/log-fixture.ts';
 import { clusterTopic, ReplicaCluster } from '../../../support/worlds/replica-cluster.ts';
+import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 
 const timeoutMs = 200;
 
@@ -116,6 +117,19 @@ for (const state of ['open', 'closed']) {
   });
 }
 
+test('a leader backs off while the controller rejects its confirmation of a removal, and keeps trying', async (t) => {
+  const { cluster } = await durableCluster();
+  const requests = t.mock.method(cluster.controller, 'alterPartition').mock;
+  cluster.controller.beginRemoval(2);
+  cluster.publish();
+  const unchanged = cluster.view();
+  t.mock.method(cluster, 'view', () => unchanged);
+  cluster.controller.brokers.get(3)!.fenced = true;
+  await cluster.run(2000);
+  assert.ok(requests.callCount() >= 3 && requests.callCount() <= 8, `${requests.callCount()} requests`);
+  assert.equal(cluster.state(0).partitionEpoch, 1);
+});
+
 /** The last of the nodes stays in the ISR. Returns a function that starts one again. */
 function cutPower(cluster: ReplicaCluster, ids: readonly number[]) {
   for (const id of ids) {
@@ -166,7 +180,14 @@ for (const emptied of [1, 2]) {
   });
 }
 
-test('a record that was committed in a later epoch than its own beats an uncommitted one of an epoch between', async () => {
+const empty = (cluster: ReplicaCluster, id: number) =>
+  cluster.disks.set(id, new SimulatedDisk({ root: `/node-${id}` }));
+
+/**
+ * Offset 1 has a record of epoch 0 on node 1, and one of a later epoch on node 3. Node 2 has followed `winner`, whose record
+ * is thus committed. All nodes then lose power.
+ */
+async function afterTwoFailovers(winner: 1 | 3, isCheckpointed: boolean) {
   const { cluster, replica, produce } = await durableCluster();
   const { controller } = cluster;
   const leadAlone = async (id: number, former: number) => {
@@ -182,18 +203,69 @@ test('a record that was committed in a later epoch than its own beats an uncommi
   cluster.kill(2);
   await leadAlone(3, 1);
   assert.equal((await cluster.produceAndWait(3, 0, testBatch(), { acks: 1 }))?.baseOffset, 1);
-  await leadAlone(2, 3);
-  await cluster.restart(1);
-  await cluster.until(() => replica(2).log.highWatermark === 2 && cluster.state(0).isr.length === 2, 'it is committed');
-  const boot = cutPower(cluster, [1, 2]);
-  for (const id of [3, 1]) await boot(id);
-  await boot(2, 'unflushed', () => controller.electRecovering(2));
-  await cluster.until(() => cluster.state(0).isr.length === 3, 'all replicas are in sync');
-  assert.deepEqual(
-    [1, 2, 3].map((id) => replica(id).log.epochs.forOffset(1)),
-    [0, 0, 0],
-  );
+  if (winner === 3) await cluster.startNode(2);
+  else {
+    await leadAlone(2, 3);
+    await cluster.restart(1);
+  }
+  const isCommitted = () => replica(winner).log.highWatermark === 2 && cluster.state(0).isr.length === 2;
+  await cluster.until(isCommitted, 'it is committed');
+  const committedEpoch = replica(winner).log.epochs.forOffset(1);
+  if (isCheckpointed) await cluster.nodes.get(winner)!.writeCheckpoints();
+  const boot = cutPower(cluster, [winner, 2]);
+  const elect = async (loss: BrokerLoss) => {
+    if (loss === 'flushed') empty(cluster, 2);
+    for (const id of [3, 1]) await boot(id);
+    await boot(2, loss, () => controller.electRecovering(2));
+  };
+  const epochsInSync = async () => {
+    await cluster.until(() => cluster.state(0).isr.length === 3, 'all replicas are in sync');
+    return [...new Set([1, 2, 3].map((id) => replica(id).log.epochs.forOffset(1)))];
+  };
+  return { cluster, replica, committedEpoch, elect, epochsInSync };
+}
+
+test('a record that was committed in a later epoch than its own beats an uncommitted one of an epoch between', async () => {
+  const { elect, epochsInSync } = await afterTwoFailovers(1, false);
+  await elect('unflushed');
+  assert.deepEqual(await epochsInSync(), [0]);
 });
+
+for (const winner of [1, 3] as const) {
+  test(`an emptied replica copies the diverging log of node ${winner} if its high watermark shows a commit`, async () => {
+    const { committedEpoch, elect, epochsInSync } = await afterTwoFailovers(winner, true);
+    await elect('flushed');
+    assert.deepEqual(await epochsInSync(), [committedEpoch]);
+  });
+}
+
+test('an emptied replica leaves the choice between two logs that may be committed to an operator', async () => {
+  const { cluster, replica, elect, epochsInSync } = await afterTwoFailovers(1, false);
+  await elect('flushed');
+  await cluster.run(15 * timeoutMs, 10);
+  const recovery = cluster.nodes.get(2)!.shards[0].replicas.uncleanRecovery!;
+  assert.deepEqual([replica(2).role, recovery.waits().brokers], ['follower', [1]]);
+  recovery.endWaits();
+  assert.notDeepEqual(await epochsInSync(), [0]);
+  const isSetAside = Object.keys(cluster.disks.get(1)!.contents()).some((path) => /-stray\/\d+\.log$/.test(path));
+  assert.ok(isSetAside);
+});
+
+for (const losses of [
+  ['flushed', 'unflushed'],
+  ['unflushed', 'flushed'],
+] as const) {
+  test(`the last member of an ISR has no files, and waits for the replica that has (${losses})`, async () => {
+    const { cluster, boot, ledEnd } = await afterPowerFailure();
+    for (const id of [1, 2]) empty(cluster, id);
+    for (const id of [1, 2]) await boot(id, losses[id - 1]);
+    await cluster.run(15 * timeoutMs, 10);
+    assert.deepEqual([cluster.state(0).isr, cluster.state(0).leaderRecoveryState], [[1], 0]);
+    assert.equal(await ledEnd(), null);
+    await boot(3);
+    assert.equal(await ledEnd(), 2);
+  });
+}
 
 test('an operator ends the wait for a quorum', async () => {
   const { boot, ledEnd, recovery } = await afterPowerFailure();

@@ -105,7 +105,10 @@ export function changePartition(
   // Bump the leader epoch, so that the leader cannot count a removed follower again before it learns of the removal.
   if (change.leader === undefined && !containsAll(lists.replicas, partition.replicas)) change.leader = partition.leader;
   recordListChanges(partition, lists, change, rules);
-  noteLastKnownLeader(partition, change, rules);
+  const keepsLastKnown = elected.isUnclean
+    ? elected.isSubstitute
+    : hasSubstitute(partition) && target.leaderRecoveryState !== 0;
+  if (keepsLastKnown !== true) noteLastKnownLeader(partition, change, rules);
   recordDirectoryChanges(partition, lists.replicas, target, change, rules);
   const recovery = target.leaderRecoveryState;
   if (recovery !== undefined && recovery !== partition.leaderRecoveryState) change.leaderRecoveryState = recovery;
@@ -173,6 +176,8 @@ function restoreIsr(partition: PartitionState, lists: ReplicaLists, leader: Node
 interface ElectionResult {
   readonly leader: NodeId;
   readonly isUnclean: boolean;
+  /** It is elected in place of the last known leader. */
+  readonly isSubstitute?: boolean;
 }
 
 function elect(
@@ -229,7 +234,7 @@ function lastKnownLeader(
   const others = lists.replicas.filter((id) => id !== leader);
   const hasEveryRecord = rules.minIsr(lists) >= 2 && others.every((id) => rules.isAcceptableLeader(id));
   const isReplaced = hasEveryRecord && rules.hasLostDirectory?.(leader) && rules.electsWithMajority?.(lists.replicas);
-  return isReplaced && others.length > 0 ? { leader: others[0], isUnclean: true } : undefined;
+  return isReplaced && others.length > 0 ? { leader: others[0], isUnclean: true, isSubstitute: true } : undefined;
 }
 
 function recordListChanges(
@@ -249,6 +254,15 @@ function recordListChanges(
   if (!sameList(lists.replicas, partition.replicas)) change.replicas = lists.replicas;
   if (!sameList(lists.removingReplicas, partition.removingReplicas)) change.removingReplicas = lists.removingReplicas;
   if (!sameList(lists.addingReplicas, partition.addingReplicas)) change.addingReplicas = lists.addingReplicas;
+}
+
+/**
+ * A substitute may have been out of sync, so it must not trust its own log. The last known leader stays recorded until the
+ * substitute has recovered, which tells it so, also after another crash.
+ */
+function hasSubstitute({ leaderRecoveryState, lastKnownElr, elr, leader }: PartitionState): boolean {
+  const candidates = leader === noLeader ? elr : [leader];
+  return leaderRecoveryState !== 0 && lastKnownElr.length === 1 && candidates.some((id) => id !== lastKnownElr[0]);
 }
 
 function noteLastKnownLeader(partition: PartitionState, change: Mutable<PartitionChange>, rules: PartitionRules): void {

@@ -61,7 +61,7 @@ export class Committer {
     // Only the former shard's journal knows that a segment is new. This one's checkpoint would not sync its name, and a
     // replay would create it again without the records that the checkpoint has freed.
     const isCovered = fromOffset <= this.#coveredOffset && !state.files.inheritsDirtyNames;
-    state.files.inheritsDirtyNames = false;
+    state.files.noteInheritedNames(false);
     const isSmall = writes.every(({ batches }) => batches.totalBytes < journalLimits.largeAppendBytes);
     const journal = isSmall ? (state.environment.journalOf?.(state.disk.root) ?? null) : null;
     const journalId = state.journalId.value;

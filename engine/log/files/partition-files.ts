@@ -41,6 +41,10 @@ export class PartitionFiles {
     this.areNamesDirty = areDirty;
   }
 
+  noteInheritedNames(areDirty: boolean): void {
+    this.inheritsDirtyNames = areDirty;
+  }
+
   /**
    * Creates the directory with its `partition.metadata`. With `isHurried` that takes one flush instead of three, but a
    * crash may leave the file under a name that only Millrace knows.

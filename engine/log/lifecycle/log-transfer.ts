@@ -68,7 +68,7 @@ export function importLog(state: LogState, data: LogData): void {
   state.manifest.import(data.manifest);
   if (data.files.isMade) state.files.found();
   state.files.noteNames(data.files.areNamesDirty);
-  state.files.inheritsDirtyNames = data.files.areNamesDirty;
+  state.files.noteInheritedNames(data.files.areNamesDirty);
   for (const name of stateFiles) state[name].adopt(data.values[name] as never);
   for (const segment of data.segments)
     state.replaceSegments(state.segments.length, 0, importSegment(state.disk, state.directory, segment));

@@ -16,6 +16,8 @@ export interface PartitionLeaderAndIsr {
   readonly isr: readonly NodeId[];
   /** The leader was elected uncleanly, and no follower has joined it yet (KIP-704). */
   readonly isRecovering: boolean;
+  /** The last known leader, if it has lost its disk and the recovering one was elected in its place. */
+  readonly replacedLeader?: NodeId;
 }
 
 /**
@@ -89,7 +91,7 @@ export class PartitionTable {
 
   leaderAndIsrOf(row: PartitionRow): PartitionLeaderAndIsr {
     const words = this.wordsOf(row);
-    return {
+    const term = {
       leader: words[partitionColumn.leader],
       leaderEpoch: words[partitionColumn.leaderEpoch],
       partitionEpoch: words[partitionColumn.partitionEpoch],
@@ -99,6 +101,9 @@ export class PartitionTable {
       isr: this.listAt(words[partitionColumn.isr]),
       isRecovering: words[partitionColumn.leaderRecoveryState] !== 0,
     };
+    if (!term.isRecovering || term.leader < 0) return term;
+    const replacedLeader = this.listAt(words[partitionColumn.lastKnownElr]).find((id) => id !== term.leader);
+    return replacedLeader === undefined ? term : { ...term, replacedLeader };
   }
 
   /** Changes with every write of the row. */

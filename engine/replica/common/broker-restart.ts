@@ -37,6 +37,13 @@ export function mayLeadAsLastMember({ isr, leaderEpoch }: { isr: readonly NodeId
   return isr.length === 1 && leaderEpoch > 0;
 }
 
+type CommitSettings = { readonly log: LogConfig; readonly allowsUncleanElection?: boolean };
+
+/** Whether such a topic must stay unavailable rather than lose a committed record. */
+export function keepsCommits({ log, allowsUncleanElection }: CommitSettings): boolean {
+  return isDurable(log) && allowsUncleanElection !== true;
+}
+
 /** How this broker came back, which decides what its replicas may lack and which leaders they can trust. */
 export class BrokerRestart {
   private lastStop: LastStop | undefined = undefined;
@@ -68,8 +75,8 @@ export class BrokerRestart {
   }
 
   /** Whether only other replicas may have flushed what such a topic has committed, and it must not lose that. */
-  needsQuorum({ log, allowsUncleanElection }: { log: LogConfig; allowsUncleanElection?: boolean }): boolean {
-    return this.loss !== undefined && isDurable(log) && allowsUncleanElection !== true;
+  needsQuorum(settings: CommitSettings): boolean {
+    return this.loss !== undefined && keepsCommits(settings);
   }
 
   /** Whether a broker has been running since before this node stopped. Its epoch is the offset of its registration. */

@@ -25,6 +25,8 @@ export interface Assignment extends AssignedReplicas {
   readonly partitionEpoch: number;
   /** The election was unclean. */
   readonly isRecovering?: boolean;
+  /** See `PartitionLeaderAndIsr.replacedLeader`. */
+  readonly replacedLeader?: NodeId;
 }
 
 /** The offsets of the leader's own log. */

@@ -22,9 +22,11 @@ export interface ComparisonOptions {
   readonly isUnclean: boolean;
   /**
    * Set if this replica may not have flushed every committed record. It then waits without a timeout until it has compared
-   * one replica of every majority. `countsSelf` is false if it may have lost flushed records too.
+   * one replica of every majority. `countsSelf` is false if it may have lost flushed records too, or been out of sync.
    */
   readonly quorum: { readonly sets: QuorumSets; readonly countsSelf: boolean } | null;
+  /** This replica may have been out of sync, but it may also have the only copy of committed records. */
+  readonly isSubstitute: boolean;
   readonly peers: PeerLogs;
   /** How long an unfenced broker is waited for, counted from its last progress. */
   readonly timeoutMs: number;
@@ -42,7 +44,7 @@ export interface ComparisonOptions {
 export interface MissingEnd extends OffsetSpan, Pick<Corruption, 'state' | 'detail'> {}
 
 export const undecidedMessage =
-  'the logs of two replicas end with different records, and either may be committed; `millrace scrub accept-loss --all` continues with the later ones';
+  'the logs of two replicas end with different records, and either may be committed; `millrace scrub accept-loss --all` keeps those that this broker has';
 
 const firstRetryMs = 20;
 const maxRetryMs = 1000;
@@ -74,6 +76,8 @@ export class LogComparison implements ComparedLog {
   private readonly forked = new Set<NodeId>();
   /** The peers that are not ahead, but may have committed records in place of the last ones here. */
   private readonly diverging = new Map<NodeId, Divergence['kind']>();
+  /** The peers with a later epoch for which a substitute does not give up its own records without a proof. */
+  private readonly unproven = new Set<NodeId>();
   private hasReportedDivergence = false;
   private copiedOffset = 0;
   private missing: MissingEnd | null = null;
@@ -126,7 +130,7 @@ export class LogComparison implements ComparedLog {
         pause(host.clock, maxRetryMs),
       ]);
       await this.copyFromPeers();
-      if (this.hasLostFlushed) await this.settleDivergences();
+      if (this.doubtsOwnLog) await this.settleDivergences();
       if (this.isCurrent && this.mayLead()) {
         this.report(fromOffset);
         if (this.unknown.length > 0) await this.options.noteUncompared();
@@ -142,7 +146,7 @@ export class LogComparison implements ComparedLog {
     if (this.asking.has(node) || (this.ends.has(node) && this.missing === null)) return undefined;
     const { peers, isUnclean } = this.options;
     const own = { offset: this.partition.log.logEndOffset, epoch: this.ownEpoch };
-    const asking = peers.endOf(node, this, own, isUnclean || this.hasLostFlushed ? 0 : own.offset).then((end) => {
+    const asking = peers.endOf(node, this, own, isUnclean || this.doubtsOwnLog ? 0 : own.offset).then((end) => {
       this.asking.delete(node);
       if (typeof end !== 'number' && !this.progressedMs.has(node)) this.noteProgress(node);
       if (typeof end !== 'number') this.ends.set(node, end);
@@ -158,7 +162,7 @@ export class LogComparison implements ComparedLog {
     this.progressedMs.set(node, this.partition.host.clock.monotonicMs());
   }
 
-  private get hasLostFlushed(): boolean {
+  private get doubtsOwnLog(): boolean {
     return this.options.quorum?.countsSelf === false;
   }
 
@@ -174,7 +178,7 @@ export class LogComparison implements ComparedLog {
   }
 
   private isAhead(node: NodeId): boolean {
-    const end = this.forked.has(node) ? null : this.ends.get(node);
+    const end = this.forked.has(node) || this.unproven.has(node) ? null : this.ends.get(node);
     return end != null && this.order(end, { offset: this.partition.log.logEndOffset, epoch: this.ownEpoch }) > 0;
   }
 
@@ -237,6 +241,7 @@ export class LogComparison implements ComparedLog {
     else if (diverging === null)
       await new Promise((done) => follower.append({ ...read, recordsStart: 0, recordsEnd: bytes.length }, done, node));
     else if (this.hasOnlyUncommitted(read)) this.forked.add(node);
+    else if (this.options.isSubstitute && read.highWatermark <= this.sharedOffset(read)) this.unproven.add(node);
     else if (!this.hasLaterEpoch(node))
       await new Promise((done) => follower.truncateTo(diverging.epoch, diverging.endOffset, done));
     const { logEndOffset } = partition.log;
@@ -253,11 +258,15 @@ export class LogComparison implements ComparedLog {
    * This replica was in sync, and has therefore written every committed record and truncated whatever contradicts one. Only
    * a restored copy has not, which the peer's high watermark then shows. Any other replica needs its own as the proof.
    */
-  private hasOnlyUncommitted({ diverging, highWatermark }: PeerRecords): boolean {
-    const { log } = this.partition;
+  private hasOnlyUncommitted(read: PeerRecords): boolean {
     const { quorum } = this.options;
-    const sharedOffset = truncationOffsetFor(log, diverging!.epoch, diverging!.endOffset);
-    return quorum !== null && (quorum.countsSelf || log.highWatermark > sharedOffset) && highWatermark <= sharedOffset;
+    const sharedOffset = this.sharedOffset(read);
+    const isTrusted = quorum !== null && (quorum.countsSelf || this.partition.log.highWatermark > sharedOffset);
+    return isTrusted && read.highWatermark <= sharedOffset;
+  }
+
+  private sharedOffset({ diverging }: PeerRecords): number {
+    return truncationOffsetFor(this.partition.log, diverging!.epoch, diverging!.endOffset);
   }
 
   /** The peers that have not responded, or whose records could not be copied. */

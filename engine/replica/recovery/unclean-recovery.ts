@@ -4,7 +4,7 @@ import { DiskError } from '../../base/disk.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import type { UncleanEpochs } from '../../log/manifest/manifest.ts';
 import type { ReplicaWaits } from '../../protocol/scrub-report.ts';
-import { BrokerRestart, mayLeadAsLastMember } from '../common/broker-restart.ts';
+import { BrokerRestart, keepsCommits, mayLeadAsLastMember } from '../common/broker-restart.ts';
 import { type PeerCalls, PeerLogs } from '../comparing/peer-logs.ts';
 import { confirmEnd } from '../copying/confirm-end.ts';
 import type { FollowedPartition } from '../following/follower.ts';
@@ -134,13 +134,16 @@ export class UncleanRecovery implements PartitionRecovery {
   }
 
   private compares(partition: Partition, assignment: Assignment): boolean {
-    const { leaderEpoch, replicas, isRecovering } = assignment;
+    const { leaderEpoch, replicas, isRecovering, replacedLeader } = assignment;
     const { log, host } = partition;
     const noteUncompared = () =>
       raiseUncleanEpochs(partition, leaderEpoch, { [this.kindOfDoubt(partition, isRecovering === true)]: leaderEpoch });
     // A log that has been in sync since the restart lacks nothing. An empty one cannot show that.
     const mayLackCommits = log.evidence.expectedEnd !== null || log.logEndOffset === 0;
-    const needsQuorum = mayLackCommits && this.restart.needsQuorum(host.settingsOf(partition.identity.topicRow));
+    const settings = host.settingsOf(partition.identity.topicRow);
+    // A substitute may have been out of sync, so it counts no more than an emptied replica does.
+    const isSubstitute = replacedLeader !== undefined && keepsCommits(settings);
+    const needsQuorum = isSubstitute || (mayLackCommits && this.restart.needsQuorum(settings));
     const mayBeUnclean = isRecovering === true || (needsQuorum && mayLeadAsLastMember(assignment));
     const isInDoubt = log.evidence.expectedEnd !== null || (mayBeUnclean && log.epochs.latest < leaderEpoch);
     if (!isInDoubt || !partition.isOnline || this.comparedEpochs.get(partition) === leaderEpoch) return false;
@@ -154,7 +157,7 @@ export class UncleanRecovery implements PartitionRecovery {
     if (this.isComparing(partition)) return true;
     // The comparison may be interrupted when it has copied some records, and the next one needs the quorum too.
     if (needsQuorum) log.evidence.doubtEnd();
-    const others = replicas.filter((id) => id !== host.replication.nodeId);
+    const others = replicas.filter((id) => id !== host.replication.nodeId && id !== replacedLeader);
     const absentUntilMs = this.absentUntilMs(partition, timeoutMs);
     const comparison = new LogComparison({
       partition,
@@ -162,8 +165,9 @@ export class UncleanRecovery implements PartitionRecovery {
       others,
       isUnclean: isRecovering === true,
       quorum: needsQuorum
-        ? { sets: quorumSetsOf(assignment), countsSelf: !this.hasLostFlushedRecords(partition) }
+        ? { sets: quorumSetsOf(assignment), countsSelf: !isSubstitute && !this.hasLostFlushedRecords(partition) }
         : null,
+      isSubstitute,
       peers: this.peers,
       timeoutMs,
       absentUntilMs,

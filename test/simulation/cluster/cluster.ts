@@ -32,11 +32,11 @@ export class Cluster {
     );
     const ids = [...setup.voters, ...setup.observers];
     this.nodes = ids.map((id) => new SimulatedNode(id, setup, world, this.network, (each) => this.node(each)));
-    world.onUndecided = (id, name) => world.scheduler.after(1_000, () => this.#chooseLaterLog(id, name));
+    world.onUndecided = (id, name) => world.scheduler.after(1_000, () => this.#chooseLog(id, name));
   }
 
   /** Disks are emptied only while all replicas are in sync, so neither of two diverging logs is committed. */
-  #chooseLaterLog(nodeId: number, name: string): void {
+  #chooseLog(nodeId: number, name: string): void {
     this.world.coverage.count('an operator chooses between two logs');
     for (const { replicas } of this.node(nodeId).data?.threads.shards ?? []) {
       for (const each of replicas.table.live())

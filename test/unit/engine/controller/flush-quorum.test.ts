@@ -71,6 +71,29 @@ test('a last leader that returns with a new disk is replaced once all others are
   assert.equal(leaderWith([11, 12, 13], { 'min.insync.replicas': '2', 'millrace.write.caching': 'true' }), -1);
 });
 
+test('the last known leader stays recorded until its substitute has recovered, also if that fails meanwhile', () => {
+  const cluster = currentCluster();
+  assert.equal(cluster.createTopic('t', [[11, 12, 13]]), 0);
+  for (const id of [12, 13, 11]) cluster.heartbeat(id, { fence: true });
+  cluster.clock.advance(10_000);
+  for (const id of [11, 12, 13]) assert.equal(cluster.register(id, 1, false, 1, id === 11 ? 1 : 0), 0);
+  const afterReturn = (id: number) => {
+    cluster.heartbeat(id);
+    const { leader, lastKnownElr } = cluster.partition('t');
+    return [leader, lastKnownElr];
+  };
+  assert.deepEqual([11, 12, 13].map(afterReturn).at(-1), [12, [11]]);
+  cluster.heartbeat(12, { fence: true });
+  assert.deepEqual(afterReturn(12), [12, [11]]);
+  cluster.heartbeat(12, { fence: true });
+  cluster.clock.advance(10_000);
+  assert.equal(cluster.register(12, 2), 0);
+  for (const id of [11, 13]) cluster.heartbeat(id);
+  assert.deepEqual(afterReturn(12), [12, [11]]);
+  assert.equal(cluster.alterIsr('t', 0, [12, 13]), 0);
+  assert.deepEqual(afterReturn(12), [12, []]);
+});
+
 test('replicas that are still being added stay so when the target of the reassignment changes', () => {
   const cluster = currentCluster();
   assert.equal(cluster.createTopic('t', [[11]]), 0);

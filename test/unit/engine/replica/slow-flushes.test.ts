@@ -222,7 +222,7 @@ async function afterTwoFailovers(winner: 1 | 3, isCheckpointed: boolean) {
     await cluster.until(() => cluster.state(0).isr.length === 3, 'all replicas are in sync');
     return [...new Set([1, 2, 3].map((id) => replica(id).log.epochs.forOffset(1)))];
   };
-  return { cluster, replica, committedEpoch, elect, epochsInSync };
+  return { cluster, replica, boot, committedEpoch, elect, epochsInSync };
 }
 
 test('a record that was committed in a later epoch than its own beats an uncommitted one of an epoch between', async () => {
@@ -236,6 +236,23 @@ for (const winner of [1, 3] as const) {
     const { committedEpoch, elect, epochsInSync } = await afterTwoFailovers(winner, true);
     await elect('flushed');
     assert.deepEqual(await epochsInSync(), [committedEpoch]);
+  });
+}
+
+for (const [winner, substitute, isCheckpointed] of [
+  [1, 3, true],
+  [3, 1, true],
+  [1, 1, false],
+] as const) {
+  test(`node ${substitute} is elected in place of a leader without a disk, and keeps what node ${winner} has committed`, async () => {
+    const { cluster, replica, boot, committedEpoch } = await afterTwoFailovers(winner, isCheckpointed);
+    for (const id of [1, 3]) await boot(id);
+    cluster.controller.electRecovering(substitute);
+    cluster.controller.topics[0].partitions[0] = { ...cluster.state(0), lastKnownElr: [2] };
+    cluster.publish();
+    await cluster.run(15 * timeoutMs, 10);
+    const { role, log } = replica(substitute);
+    assert.deepEqual([role, log.epochs.forOffset(1)], [isCheckpointed ? 'leader' : 'follower', committedEpoch]);
   });
 }
 

@@ -324,7 +324,7 @@ const durable = { 'flush.messages': '1' };
 const powerFailures = [
   { name: 'a durable replica that another one confirms', configs: durable, waits: false },
   { name: 'a durable replica that was never written', configs: durable, count: 0, waits: false },
-  { name: 'a replica that is not durable', configs: {}, waits: true },
+  { name: 'a replica that is not durable', configs: { 'millrace.write.caching': 'true' }, waits: true },
   { name: 'a durable replica that is alone', configs: durable, back: [1], waits: true },
   { name: 'a durable replica that shows a loss', configs: durable, damaged: 1, waits: true },
   { name: 'a durable replica whose peer lacks committed records', configs: durable, damaged: 2, waits: true },

@@ -72,7 +72,7 @@ test('an uncleanly elected leader adds an empty follower only when all live repl
 test('after a system crash, the empty replicas of a durable partition must be a quorum without an emptied leader', () => {
   const joinsWith = (loss: BrokerLoss | undefined, replicas: number[]) => {
     const { joins, proposed, restart, brokers } = leading({ isRecovering: true, replicas });
-    restart.loss = loss;
+    restart.started({ metadataOffset: 0, isOutdated: false, loss });
     brokers.isAlive = () => false;
     joins.join(0, 5, 2, brokerEpoch);
     return proposed.length > 0;

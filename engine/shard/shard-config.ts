@@ -128,7 +128,8 @@ export class ShardConfig {
     return settings;
   }
 
-  private get defaultSettings(): TopicSettings {
+  /** Those of a topic without overrides. */
+  get defaultSettings(): TopicSettings {
     return (this.defaults ??= this.derive(new Map()));
   }
 

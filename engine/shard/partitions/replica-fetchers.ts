@@ -27,6 +27,7 @@ export interface ReplicaFetchersOptions extends BrokerConnectionOptions {
   readonly allocateResponse?: AllocateFrame | undefined;
   /** The number of fetchers per leader on this thread. More are added if a fetcher would get too many partitions. */
   fetchersPerLeader(): number;
+  isDurableByDefault(): boolean;
   /** Whether the broker responds to a waiting fetch at once when another request follows it. */
   canInterruptFetch(leader: NodeId): boolean;
 }
@@ -59,8 +60,8 @@ export class ReplicaFetchers implements Followers {
   private readonly changed = new Set<string>();
   /** Fetchers that stay connected while they have no partitions. */
   private kept = new Set<string>();
-  /** Whether fetchers wait for the disk: false, and also true once a durable partition has been followed. */
-  private readonly kinds = new Set([false]);
+  /** Whether fetchers wait for the disk: as topics do by default, and as any partition does that has been followed. */
+  private readonly kinds = new Set<boolean>();
   /** Includes every partition that lags. */
   private readonly lagging = new Set<PartitionRow>();
   private readonly onLag = ({ identity }: Partition): void => void this.lagging.add(identity.row);
@@ -183,6 +184,7 @@ export class ReplicaFetchers implements Followers {
    */
   keepConnectedTo(leaders: readonly NodeId[], directoryCount = 1): void {
     if (this.isClosed) return;
+    this.kinds.add(this.options.isDurableByDefault());
     const before = this.kept;
     this.kept = new Set();
     for (const leader of leaders) {

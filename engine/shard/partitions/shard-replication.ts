@@ -2,6 +2,7 @@ import type { NodeId } from '../../base/brands.ts';
 import type { Clock } from '../../base/clock.ts';
 import { PeerFailures } from '../../base/failure-log.ts';
 import { limits } from '../../base/limits.ts';
+import { isDurable } from '../../base/log-config.ts';
 import { loggerOf } from '../../base/logger.ts';
 import type { Slices } from '../../base/slices.ts';
 import type { ClusterView } from '../../metadata/delta.ts';
@@ -159,6 +160,7 @@ export class ShardReplication {
           1,
           Math.ceil(config.number('num.replica.fetchers') / parts.shard.replicas.metadata.placement.homeShards),
         ),
+      isDurableByDefault: () => isDurable(config.defaultSettings.log),
       canInterruptFetch: (id) =>
         this.host.brokers.countsFlushes(id) || parts.shard.replicas.sleepManager?.followers.isListeningTo(id) === true,
     });

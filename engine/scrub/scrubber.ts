@@ -27,7 +27,7 @@ export interface ScrubberOptions
 }
 
 /** The rate for verifications that no operator has asked for. They continue if the background scrub is disabled. */
-export function repairBytesPerSecond(config: ScrubberOptions['config']): number {
+function repairBytesPerSecond(config: ScrubberOptions['config']): number {
   return config.number('millrace.scrub.bytes.per.second') || 8 * 1024 * 1024;
 }
 

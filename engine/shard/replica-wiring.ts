@@ -35,7 +35,6 @@ export interface ReplicaParts {
   readonly recoveryCalls: BrokerCalls | undefined;
   readonly suspectLog: ReplicaHost['suspectLog'];
   readonly abandoned: ReplicaHost['abandoned'];
-  readonly mayVerify: ReplicaHost['mayVerify'];
   readonly needsTicks: NonNullable<PartitionHost['needsTicks']>;
   /** A getter, because the tier is created after the replicas. */
   readonly tier: () => ReplicaTier | undefined;
@@ -101,7 +100,6 @@ export function shardReplicas(parts: ReplicaParts): ShardReplicas {
       logLost: (row) => environment.logLost(row),
       suspectLog: parts.suspectLog,
       abandoned: parts.abandoned,
-      mayVerify: parts.mayVerify,
       volumeSpace: environment.volumeSpace,
       isCordoned: (root) => isCordoned(config.effective, root),
       countAppended: (topicRow, generation, bytes, records) =>

@@ -18,7 +18,7 @@ import type { StrayLogQuery } from '../protocol/stray-report.ts';
 import type { UncleanRecovery } from '../replica/recovery/unclean-recovery.ts';
 import { type AskShard, LocalLogs, type LogName } from '../scrub/local-logs.ts';
 import { type ReplicaScrubRequest, ReplicaScrubs } from '../scrub/replica-scrubs.ts';
-import { repairBytesPerSecond, Scrubber } from '../scrub/scrubber.ts';
+import { Scrubber } from '../scrub/scrubber.ts';
 import { noStrayLog, StrayLogs } from '../scrub/stray-logs.ts';
 import type { BrokerCalls } from './broker-calls.ts';
 import type { CoordinatorParts } from './coordinator-wiring.ts';
@@ -75,8 +75,6 @@ export class ShardScrubbing {
   private readonly self: number;
   private readonly recovery: UncleanRecovery | undefined;
   private reportedWaits = '';
-  /** See `ReplicaHost.mayVerify`. */
-  readonly mayVerify: (bytes: number) => boolean;
 
   constructor({ shard, start, environment, metrics, cluster }: CoordinatorParts) {
     const { clock, checksum, fatal } = environment;
@@ -109,13 +107,6 @@ export class ShardScrubbing {
     this.fatal = fatal;
     this.self = start.memory.mesh.self;
     this.recovery = replicas.uncleanRecovery;
-    let verifiesAtMs = Number.NEGATIVE_INFINITY;
-    this.mayVerify = (bytes) => {
-      if (clock.monotonicMs() < verifiesAtMs) return false;
-      const { shardsInUse } = replicas.metadata.placement;
-      verifiesAtMs = clock.monotonicMs() + (1000 * bytes * shardsInUse) / repairBytesPerSecond(config);
-      return true;
-    };
     if (start.memory.mesh.self !== scrubberShard) return;
     const askShard: AskShard = (owner, request) =>
       new Promise((resolve) => requests.ask(owner, request, (response) => resolve(response ?? null)));

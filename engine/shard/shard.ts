@@ -359,7 +359,6 @@ export class Shard {
       deadLetters: { write: (...what) => this.shares.deadLetters.write(...what) },
       suspectLog: (log, offset) => this.scrubbing.suspect(log, offset),
       abandoned: (log, offsets, reason) => this.scrubbing.abandoned(log, offsets, reason),
-      mayVerify: (bytes) => this.scrubbing.mayVerify(bytes),
       needsTicks: (partition) => this.maintenance.checkEveryTick(partition),
       needsSubmit: (submittable) => {
         this.dirty.push(submittable);

@@ -28,9 +28,10 @@ export class LogLookup {
   pin(
     location: ReadLocation,
     minOneBatch: boolean,
+    verifies: boolean,
     done: (range: FileRegion | null, nextOffset: number) => void,
   ): void {
-    pinRecords(this.state, location, minOneBatch, done);
+    pinRecords(this.state, location, minOneBatch, verifies, done);
   }
 
   hasLastBatchOf(summary: LogSummary, done: (has: boolean) => void): void {

@@ -152,6 +152,7 @@ export class Appender {
       segment = rollSegment(state, Math.max(state.offsets.stagedEndOffset, lastOffset - maxOffsetDelta), nowMs);
     }
     segment.times.noteWrite(nowMs);
+    state.trusted.noteAppend(state.offsets.stagedEndOffset, nowMs);
     if (writes.at(-1)?.segment !== segment)
       writes.push({ segment, positionBytes: segment.size.stagedBytes, batches: new ByteRanges() });
     return writes.at(-1)!;

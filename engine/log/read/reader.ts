@@ -1,13 +1,18 @@
 import { assert } from '../../base/assert.ts';
 import { logLimits } from '../../base/limits.ts';
 import { batchHeaderBytes } from '../../protocol/batch-layout.ts';
-import { batchBaseOffset, batchSizeBytes } from '../../protocol/records/batch-view.ts';
-import { hasBatchHeader, isLegacyBatch, minBatchBytes, storedLastOffset } from '../../protocol/records/old-batches.ts';
+import { batchBaseOffset, batchMagic, batchSizeBytes, magicV2 } from '../../protocol/records/batch-view.ts';
+import {
+  hasBatchHeader,
+  isIntactStoredBatch,
+  isLegacyBatch,
+  minBatchBytes,
+  storedLastOffset,
+} from '../../protocol/records/old-batches.ts';
 import { closedError, type Finished, type LogDone, LogError } from '../common/log-error.ts';
 import { corruptAt, findBatch, offsetAt, readLimit } from '../lookup/find-batch.ts';
 import { missingRecords } from '../lookup/gaps.ts';
 import { loadIndexes } from '../lookup/index-loader.ts';
-import { scanOrFail, scanRequest } from '../segments/batch-scanner.ts';
 import { type Segment, segmentIndexFor } from '../segments/segment.ts';
 import type { LogState } from '../state/log-state.ts';
 import type { TailRange } from '../tail/log-tail.ts';
@@ -49,8 +54,6 @@ interface Search {
   readonly minOneBatch: boolean;
   readonly done: LogDone<ReadLocation>;
 }
-
-export const verifiedBytes = 1024 * 1024;
 
 const outOfRange: ReadLocation = emptyLocation('out-of-range');
 const nothing: ReadLocation = emptyLocation('empty');
@@ -118,8 +121,12 @@ export class LogReader {
     return Math.max(bytes, 1);
   }
 
-  /** Reads the located range. `target` should have `location.lengthBytes`; a shorter one gets fewer batches. */
-  readInto(location: ReadLocation, target: Uint8Array, done: LogDone<ReadResult>) {
+  /**
+   * Reads the located range. `target` should have `location.lengthBytes`; a shorter one gets fewer batches.
+   *
+   * @param verifies ends the read before a batch that fails its CRC, for a reader that may not check that itself.
+   */
+  readInto(location: ReadLocation, target: Uint8Array, done: LogDone<ReadResult>, verifies = false) {
     const state = this.#state;
     const segment = location.segment;
     assert(segment !== null, 'a read needs a location');
@@ -145,20 +152,11 @@ export class LogReader {
         return done(new LogError('corrupt', where), noResult);
       }
       // Positions from the tail say nothing about the file, so its headers are checked.
-      if (tail === null && read === location.lengthBytes && location.endOffset >= 0)
+      const checksCrcs = verifies && !state.trusted.isFresh(location.fetchOffset, state.environment.clock.wallMs());
+      if (!checksCrcs && tail === null && read === location.lengthBytes && location.endOffset >= 0)
         return this.#endRead(location, read, location.endOffset, done);
-      return this.#wholeBatches(location, segment, into, read, done);
+      return this.#wholeBatches(location, into, read, checksCrcs, done);
     });
-  }
-
-  /** Verifies the checksums of the batches that a read at `location` returns, up to the first megabyte. */
-  verify({ segment, positionBytes, lengthBytes }: ReadLocation, done: Finished) {
-    const { disk, environment, isClosed } = this.#state;
-    if (segment === null || segment.isGone || isClosed) return done(null);
-    const endBytes = positionBytes + Math.min(lengthBytes, verifiedBytes);
-    const request = scanRequest(segment, positionBytes, logLimits.scanChunkBytes, environment.checksum);
-    const finish: Finished = segment.held((error) => done(segment.isGone ? null : error));
-    return scanOrFail(disk, request, (_bytes, _at, sizeBytes, position) => position + sizeBytes < endBytes, finish);
   }
 
   /** Fills `target` from the located batch, `skipBytes` after its start. */
@@ -174,7 +172,15 @@ export class LogReader {
     });
   }
 
-  #wholeBatches(location: ReadLocation, segment: Segment, bytes: Uint8Array, read: number, done: LogDone<ReadResult>) {
+  #wholeBatches(
+    location: ReadLocation,
+    bytes: Uint8Array,
+    read: number,
+    checksCrcs: boolean,
+    done: LogDone<ReadResult>,
+  ) {
+    const segment = location.segment!;
+    const { checksum } = this.#state.environment;
     let at = 0;
     let nextOffset = location.fetchOffset;
     // Where the last batch begins, if a gap precedes it, and the offset at which that gap begins.
@@ -185,7 +191,10 @@ export class LogReader {
       const lastOffset = storedLastOffset(bytes, at);
       if (at + size > read || lastOffset >= location.upToOffset) break;
       const baseOffset = batchBaseOffset(bytes, at);
-      if (size < minBatchBytes(bytes, at) || (at > 0 ? baseOffset : lastOffset) < nextOffset) {
+      const failsCrc = checksCrcs && (batchMagic(bytes, at) > magicV2 || !isIntactStoredBatch(bytes, at, checksum));
+      if (failsCrc || size < minBatchBytes(bytes, at) || (at > 0 ? baseOffset : lastOffset) < nextOffset) {
+        // The repair may then be done before the reader asks for this batch.
+        if (failsCrc && at > 0) this.#state.suspect(nextOffset);
         // The good batches before this one are returned. The next read begins here and reports the problem.
         if (at > 0) break;
         return done(corruptAt(segment, location.positionBytes), noResult);

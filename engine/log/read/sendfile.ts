@@ -8,23 +8,19 @@ import { findEntry } from '../lookup/index-lookup.ts';
 import { returnLookupBuffer, takeLookupBuffer } from '../lookup/lookup-buffers.ts';
 import type { LogState } from '../state/log-state.ts';
 import { isRecent, type ReadLocation } from './reader.ts';
-
-/** The end of a file region: its position in the segment, and the offset of the first record after it. */
-interface RegionEnd {
-  readonly endBytes: number;
-  readonly nextOffset: number;
-}
+import { type RegionEnd, verifyRegion } from './verify-region.ts';
 
 /**
  * Pins the records at `location` as a `FileRegion`, so that sendfile can send them without a read (zero-copy). The
  * region consists of whole batches, as far as the offset index shows where they begin, and never exceeds the location's
- * bound. Only the header of the last batch is read. `nextOffset` is the offset after the region. Returns null if
+ * bound. Unless it `verifies`, only the header of the last batch is read. `nextOffset` is the offset after the region. Returns null if
  * reading is better: there are few bytes, the disk cannot pin them, or the index is too coarse.
  */
 export function pinRecords(
   state: LogState,
   location: ReadLocation,
   minOneBatch: boolean,
+  verifies: boolean,
   done: (range: FileRegion | null, nextOffset: number) => void,
 ) {
   const { segment, positionBytes, lengthBytes, endOffset } = location;
@@ -34,14 +30,19 @@ export function pinRecords(
   const range = state.disk.pin?.(segment.file, positionBytes, lengthBytes, recent) ?? null;
   if (range === null) return done(null, -1);
   state.tail.wasPinned();
-  if (endOffset >= 0) {
-    state.positions.remember(endOffset, segment, positionBytes + lengthBytes);
-    return done(range, endOffset);
-  }
   const refuse = () => {
     range.release();
     done(null, -1);
   };
+  const send = (end: RegionEnd | null) => {
+    if (end === null) return refuse();
+    range.lengthBytes = end.endBytes - positionBytes;
+    state.positions.remember(end.nextOffset, segment, end.endBytes);
+    return done(range, end.nextOffset);
+  };
+  const endAt = (end: RegionEnd | null) =>
+    verifies && end !== null ? verifyRegion(state, location, end, send) : send(end);
+  if (endOffset >= 0) return endAt({ endBytes: positionBytes + lengthBytes, nextOffset: endOffset });
   // Fall back to a plain read. The next offset lookup will load the indexes.
   if (segment.indexes === null) return refuse();
   const { offsets } = segment.indexes;
@@ -54,10 +55,7 @@ export function pinRecords(
       if (error !== null || read < batchHeaderBytes || segment.isGone) return refuse();
       const regionEnd = regionEndAt(header, at, location, minOneBatch, segment.sizeBytes);
       returnLookupBuffer(header);
-      if (regionEnd === null) return refuse();
-      range.lengthBytes = regionEnd.endBytes - positionBytes;
-      state.positions.remember(regionEnd.nextOffset, segment, regionEnd.endBytes);
-      return done(range, regionEnd.nextOffset);
+      return endAt(regionEnd);
     });
   });
 }

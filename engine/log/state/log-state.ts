@@ -26,6 +26,7 @@ import { LogEnd } from './log-end.ts';
 import type { LogEnvironment } from './log-environment.ts';
 import { newOffsets } from './log-offsets.ts';
 import { Maintenance } from './maintenance.ts';
+import { TrustedRecords } from './trusted-records.ts';
 
 /** Where a log is, and what it belongs to. */
 export interface LogPlace {
@@ -85,6 +86,7 @@ class State {
   /** By ascending base offset; the last one is active. Empty until the first append. */
   segments: readonly Segment[] = [];
   readonly positions = new ResumePositions();
+  readonly trusted = new TrustedRecords();
   readonly tail: LogTail;
   readonly loadedIndexes: LoadedIndexes;
   /** While producers are replayed, the open transactions are unknown, so the last stable offset stays at this one. */

@@ -171,8 +171,6 @@ export interface ReplicaHost {
   suspectLog(log: { readonly topic: string; readonly partition: number }, offset: number): void;
   /** Raises an alert: the partition goes on without records that may have been committed. */
   abandoned(log: { readonly topic: string; readonly partition: number }, offsets: OffsetSpan, reason: string): void;
-  /** Whether the scrub rate allows this shard to verify `bytes` now. If so, they are counted. */
-  mayVerify(bytes: number): boolean;
   /** Absent if free space cannot be measured. */
   readonly volumeSpace?:
     | ((

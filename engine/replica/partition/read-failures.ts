@@ -1,5 +1,4 @@
 import { LogError, TransactionIndexError } from '../../log/common/log-error.ts';
-import { type ReadLocation, verifiedBytes } from '../../log/read/reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { LocalReplica, ReadableReplica } from '../common/local-replica.ts';
 
@@ -9,8 +8,6 @@ const unreadableIntervalMs = 10_000;
 const stuckFetches = 3;
 const stuckMs = 500;
 const suspicionIntervalMs = 1000;
-/** How many offsets are tracked to which consumers have sought. */
-const trackedSeeks = 4;
 
 /** How often one offset has been fetched in a row. */
 class RepeatedFetch {
@@ -36,12 +33,8 @@ class RepeatedFetch {
   }
 }
 
-/** The offsets that the readers of one partition keep fetching. */
-export interface RepeatedFetches {
-  byReplica: Map<number, RepeatedFetch> | undefined;
-  /** The first entry is for consumers that continue where a read has ended, so that they do not displace the others. */
-  byConsumers: RepeatedFetch[] | undefined;
-}
+/** The offsets that the followers and mirrors of one partition keep fetching, by replica ID. */
+export type RepeatedFetches = Map<number, RepeatedFetch>;
 
 /** Handles read failures in one partition's log. */
 export class ReadFailures {
@@ -50,7 +43,6 @@ export class ReadFailures {
   private readonly partition: ReadableReplica & { readonly isDamaged: boolean };
   private saysUnreadableAtMs = Number.NEGATIVE_INFINITY;
   private suspectsAtMs = Number.NEGATIVE_INFINITY;
-  private seekCount = 0;
 
   constructor(partition: ReadableReplica & { readonly isDamaged: boolean }) {
     this.partition = partition;
@@ -91,40 +83,12 @@ export class ReadFailures {
    * release and Apache Kafka then fetch the same offset again. The intervals between verifications grow.
    */
   fetched(replicaId: number, offset: number): void {
-    this.repeated ??= newRepeatedFetches();
-    const byReplica = (this.repeated.byReplica ??= new Map<number, RepeatedFetch>());
+    const byReplica = (this.repeated ??= new Map<number, RepeatedFetch>());
     let last = byReplica.get(replicaId);
     if (last === undefined) byReplica.set(replicaId, (last = new RepeatedFetch()));
     if (!last.add(offset, this.partition) || !this.suspect(offset)) return;
     last.waitMs *= 4;
     last.dueMs = this.partition.host.clock.monotonicMs() + last.waitMs;
-  }
-
-  /**
-   * Tracks what consumers read from the files. Many of them may fetch the same intact records, so only those batches are
-   * verified, once and within the scrub rate.
-   */
-  consumed(location: ReadLocation): void {
-    const { partition } = this;
-    const { fetchOffset, firstBatchBytes, lengthBytes } = location;
-    this.repeated ??= newRepeatedFetches();
-    const all = (this.repeated.byConsumers ??= Array.from({ length: 1 + trackedSeeks }, newRepeatedFetch));
-    let at = 0;
-    while (at < all.length && all[at].offset !== fetchOffset) at++;
-    if (at === all.length) at = firstBatchBytes === 0 ? 0 : 1 + (this.seekCount++ % trackedSeeks);
-    if (!all[at].add(fetchOffset, partition)) return;
-    if (!partition.host.mayVerify(Math.min(lengthBytes, verifiedBytes))) return;
-    this.verify(location, all[at]);
-  }
-
-  private verify(location: ReadLocation, repeated: RepeatedFetch): void {
-    const { fetchOffset } = location;
-    repeated.dueMs = Number.POSITIVE_INFINITY;
-    this.partition.log.reader.verify(location, (error) => {
-      if (error === null) return;
-      if (repeated.offset === fetchOffset) repeated.count = 1;
-      this.partition.readFailed(error, fetchOffset);
-    });
   }
 
   /** A follower has copied a gap. Unless compaction or a mirror explains it, the other replicas are asked about it. */
@@ -143,12 +107,4 @@ export class ReadFailures {
     partition.host.suspectLog(partition.identity, offset);
     return true;
   }
-}
-
-function newRepeatedFetch(): RepeatedFetch {
-  return new RepeatedFetch();
-}
-
-function newRepeatedFetches(): RepeatedFetches {
-  return { byReplica: undefined, byConsumers: undefined };
 }

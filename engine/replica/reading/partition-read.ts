@@ -1,9 +1,9 @@
 import type { FileRegion } from '../../base/disk.ts';
 import { logLimits } from '../../base/limits.ts';
 import { getWide } from '../../base/words.ts';
-import { LogError } from '../../log/common/log-error.ts';
+import { type LogDone, LogError } from '../../log/common/log-error.ts';
 import type { AbortedTransaction } from '../../log/producers/aborted-transaction.ts';
-import type { ReadLocation } from '../../log/read/reader.ts';
+import type { ReadLocation, ReadResult } from '../../log/read/reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { type FetchReader, readsStored } from '../../protocol/fetch-reader.ts';
 import type { TierPage } from '../common/replica-tier.ts';
@@ -38,6 +38,8 @@ export class PartitionReads {
   private readonly reader: FetchReader;
   private readonly memory: FetchMemory;
   private readonly isFromFollower: boolean;
+  /** Followers and mirrors check each CRC themselves, and repairs need the corrupt bytes. Many consumers check nothing. */
+  private readonly verifies: boolean;
   private readonly isSentHere: boolean;
   private readonly supportsSendfile: boolean;
   /** The records that are sent with sendfile, by entry. */
@@ -48,6 +50,7 @@ export class PartitionReads {
     this.words = words;
     this.reader = reader;
     this.isFromFollower = reader.replicaId >= 0;
+    this.verifies = !readsStored(reader);
     this.isSentHere = sender === 'thisThread' || sender === 'thisThreadWithoutFiles';
     this.supportsSendfile = sender === 'thisThread' || sender === 'otherThread';
   }
@@ -135,8 +138,7 @@ export class PartitionReads {
       return;
     }
     const { log } = partition;
-    const isReplicating = this.repeatsOnlyIfRejected(at);
-    if (isReplicating) partition.readFailures.fetched(this.reader.replicaId, fetchOffset);
+    if (this.repeatsOnlyIfRejected(at)) partition.readFailures.fetched(this.reader.replicaId, fetchOffset);
     const bound = readBound(partition, this.reader);
     const pinnable = this.maySendUncommitted(at, partition) ? bound : Math.min(bound, log.highWatermark);
     const isPinnable = pinnable === bound || log.reader.bytesBetween(fetchOffset, pinnable) >= Math.max(wanted, 1);
@@ -153,7 +155,6 @@ export class PartitionReads {
       } else {
         // Reads of a segment that is replaced from now on fail, and are repeated.
         reevaluateCompaction(words, at, partition, this.reader);
-        if (!isReplicating) partition.readFailures.consumed(location);
         // If the segment was replaced or deleted since the lookup, the records are looked up again.
         const again = tries > 1 ? () => this.readFromFile(at, partition, finished, tries - 1) : undefined;
         const read = () =>
@@ -168,7 +169,7 @@ export class PartitionReads {
           );
         if (!maySendFile) read();
         else
-          log.lookup.pin(location, minOneBatch, (range, nextOffset) => {
+          log.lookup.pin(location, minOneBatch, this.verifies, (range, nextOffset) => {
             const isUsable = range !== null && (this.isSentHere || range.share?.() === true);
             if (!isUsable) {
               range?.release();
@@ -296,7 +297,7 @@ export class PartitionReads {
       return;
     }
     const target = memory.view(chunk, Math.min(bytes, memory.largestBatchBytes));
-    partition.log.reader.readInto(location, target, (error, result) => {
+    const take: LogDone<ReadResult> = (error, result) => {
       if (error === null && result.lengthBytes > 0) {
         words[at + fetchEntry.chunk] = chunk;
         const delays = partition.delays === null || readsStored(this.reader) ? null : partition.delays;
@@ -322,15 +323,18 @@ export class PartitionReads {
       } else {
         finished();
       }
-    });
+    };
+    partition.log.reader.readInto(location, target, take, this.verifies);
   }
 
   private failRead(at: number, partition: Partition, error: Error, finished: () => void): void {
     const offset = getWide(this.words, at + fetchEntry.fetchOffset);
     const code = partition.readFailed(error, offset);
-    // The first segments are repaired or skipped without an operator, so a consumer should retry and not give up.
+    // Consumers give up at CORRUPT_MESSAGE, but missing first segments are repaired or skipped without an operator, and so
+    // is a batch that was only just found to be corrupt, if another replica has it.
+    const lookup = partition.hasLog && !readsStored(this.reader) ? partition.log.lookup : undefined;
     const mayRetry =
-      !readsStored(this.reader) && partition.hasLog && partition.log.lookup.precedesStoredRecords(offset);
+      lookup?.precedesStoredRecords(offset) || (partition.hasOtherReplicas && lookup?.isKnownCorrupt(offset) === false);
     failEntry(this.words, at, mayRetry && code === errorCode.CORRUPT_MESSAGE ? errorCode.KAFKA_STORAGE_ERROR : code);
     this.hasFailed = true;
     finished();

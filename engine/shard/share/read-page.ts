@@ -1,6 +1,6 @@
-import { LogError } from '../../log/common/log-error.ts';
+import { type LogDone, LogError } from '../../log/common/log-error.ts';
 import type { AbortedTransaction } from '../../log/producers/aborted-transaction.ts';
-import type { ReadLocation } from '../../log/read/reader.ts';
+import type { ReadLocation, ReadResult } from '../../log/read/reader.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import { emptyBytes } from '../../protocol/types.ts';
 import type { Partition } from '../../replica/partition/partition.ts';
@@ -42,7 +42,7 @@ export function readPage(
   const failed = (error: Error): void => {
     const isReplaced = partition.hasLeft(log, error) || (error instanceof LogError && error.reason === 'gone');
     if (isReplaced && tries > 1) readPage(partition, request, done, tries - 1);
-    else done(partition.readFailed(error));
+    else done(partition.readFailed(error, from));
   };
   const nothing = (upTo: number): void => done({ from, upTo, bytes: emptyBytes, aborted: [], hidesControl: false });
   if (from < log.localLogStartOffset && from >= log.logStartOffset) {
@@ -51,7 +51,7 @@ export function readPage(
   }
   const read = (location: ReadLocation): void => {
     const target = new Uint8Array(location.lengthBytes);
-    log.reader.readInto(location, target, (error, { lengthBytes, nextOffset, requiredBytes }) => {
+    const take: LogDone<ReadResult> = (error, { lengthBytes, nextOffset, requiredBytes }) => {
       const delays = lengthBytes === 0 ? null : partition.delays;
       const bytes = target.subarray(0, delays?.hide(target, lengthBytes, from) ?? lengthBytes);
       const page = { from, upTo: nextOffset, bytes, aborted: [], hidesControl: delays !== null };
@@ -63,7 +63,8 @@ export function readPage(
         log.lookup.abortedAmong(location, nextOffset, (fault, aborted) =>
           fault ? failed(fault) : done({ ...page, aborted }),
         );
-    });
+    };
+    log.reader.readInto(location, target, take, true);
   };
   log.reader.locate(from, maxBytes, bound, true, (error, location) => {
     if (error !== null) failed(error);

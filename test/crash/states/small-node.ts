@@ -149,7 +149,6 @@ export class SmallNode {
         suspectLog: ({ topic, partition }) => assert.fail(`${topic}-${partition} seems to be damaged`),
         abandoned: ({ topic, partition }, _offsets, reason) =>
           assert.fail(`${topic}-${partition} lost records: ${reason}`),
-        mayVerify: () => false,
         countAppended: () => {},
       },
     });

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { completed } from '#engine/base/promised.ts';
 import { toDiskError } from '#engine/io/disk/errors.ts';
 import { strayDirectoryName } from '#engine/log/files/file-names.ts';
+import { freshMs } from '#engine/log/state/trusted-records.ts';
 import { pausedMaxBytes } from '#engine/replica/following/fetcher-session.ts';
 import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import { clusterTopic } from '../../support/worlds/replica-cluster.ts';
@@ -30,20 +31,16 @@ test('the errors with which Linux reports a bad sector count as EIO', () => {
   assert.deepEqual(['ENODATA', 'EILSEQ', 'EBADMSG', 'ENOMEM'].map(codeOf), ['EIO', 'EIO', 'EIO', 'EOTHER']);
 });
 
-test('a batch that a consumer keeps fetching is repaired, and an intact one starts no verification', async () => {
+test('a batch that a consumer would get is repaired, and an intact one starts no repair', async () => {
   const world = await clusterWithRecords();
   const { cluster } = world;
-  const fetchOften = async (offset: number) => {
-    for (let attempt = 0; attempt < 5; attempt++) {
-      await cluster.fetchAndWait(1, 0, offset, '');
-      await cluster.run(250, 50);
-    }
-  };
+  await cluster.run(freshMs + 1, 500);
   await world.flip(1, 6);
-  await fetchOften(4);
+  await cluster.fetchAndWait(1, 0, 4, '');
+  await cluster.run(250, 50);
   assert.deepEqual(findingsOf(await world.ask(1)), ['6-7 repaired']);
   const suspicions = await watchSuspicions(world, 1);
-  await fetchOften(8);
+  assert.deepEqual(await world.consume(1), world.committed);
   assert.deepEqual(suspicions, []);
 });
 

@@ -63,7 +63,6 @@ test('a read that was located before its log closed or its segment was deleted d
       completed((done) => log.reader.readPart(location, 0, target, done)),
       { reason: 'gone' },
     );
-    await completed((done) => log.reader.verify(location, done));
     assert.deepEqual(target, new Uint8Array(batchBytes));
   }
 });

@@ -33,7 +33,7 @@ async function regionFrom(
   upTo = log.logEndOffset,
 ): Promise<SentRegion> {
   const location = await promised<ReadLocation>((done) => log.reader.locate(offset, maxBytes, upTo, true, done));
-  const range = await new Promise<FileRegion | null>((resolve) => log.lookup.pin(location, true, resolve));
+  const range = await new Promise<FileRegion | null>((resolve) => log.lookup.pin(location, true, true, resolve));
   if (range === null) return { range, bytes: Buffer.alloc(0) };
   const bytes = Buffer.alloc(range.lengthBytes);
   assert.equal(readSync(range.fd, bytes, 0, range.lengthBytes, range.positionBytes), range.lengthBytes);
@@ -54,7 +54,7 @@ async function pinnedWhile(
   const location = await promised<ReadLocation>((done) =>
     log.reader.locate(0, 200 * kib, log.logEndOffset, true, done),
   );
-  const range = await new Promise<FileRegion | null>((resolve) => log.lookup.pin(location, true, resolve));
+  const range = await new Promise<FileRegion | null>((resolve) => log.lookup.pin(location, true, true, resolve));
   assert.ok(range !== null);
   let wasTruncated = false;
   range.whenTruncated(() => {

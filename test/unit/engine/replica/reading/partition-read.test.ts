@@ -96,7 +96,7 @@ test('uncommitted records are sent with sendfile only to a follower that would n
   const { partition, log, read } = await leader();
   let releasedCount = 0;
   let isShared = false;
-  const pin: PartitionLog['lookup']['pin'] = ({ lengthBytes }, _minOne, done) =>
+  const pin: PartitionLog['lookup']['pin'] = ({ lengthBytes }, _minOne, _verifies, done) =>
     done({ lengthBytes, release: () => releasedCount++, share: () => isShared } as never, 3);
   t.mock.method(log.lookup, 'pin', pin);
   const sent = (options: Read) => {
@@ -136,7 +136,7 @@ test('a read_committed consumer gets no records without their aborted transactio
 });
 
 test('a read is repeated a few times if its segment is replaced, and fails at once if it is corrupt', async (t) => {
-  const { log, read } = await leader();
+  const { partition, log, read } = await leader();
   const failing = (reason: 'gone' | 'corrupt', times: number) => {
     const original = log.reader.readInto.bind(log.reader);
     let attempts = 0;
@@ -150,6 +150,20 @@ test('a read is repeated a few times if its segment is replaced, and fails at on
   assert.deepEqual(failing('gone', 3), [3, 0, 1, false]);
   assert.deepEqual(failing('gone', 4), [0, errorCode.KAFKA_STORAGE_ERROR, 0, true]);
   assert.deepEqual(failing('corrupt', 1), [0, errorCode.CORRUPT_MESSAGE, 0, true]);
+  Object.defineProperty(partition, 'hasOtherReplicas', { value: true });
+  assert.deepEqual(failing('corrupt', 1), [0, errorCode.KAFKA_STORAGE_ERROR, 0, true], 'another replica may have it');
+  t.mock.method(log.lookup, 'isKnownCorrupt', () => true);
+  assert.deepEqual(failing('corrupt', 1), [0, errorCode.CORRUPT_MESSAGE, 0, true]);
+});
+
+test('only the reads of consumers are verified, because the other readers check each batch themselves', async (t) => {
+  const { log, read } = await leader();
+  const { mock } = t.mock.method(log.reader, 'readInto');
+  for (const reader of [{}, follower, { isMirror: true }, { replicaId: readerId.comparer }]) read({ reader });
+  assert.deepEqual(
+    mock.calls.map((call) => call.arguments[3]),
+    [true, false, false, false],
+  );
 });
 
 test('only a read that failed because its log was replaced is repeated on the new log', async () => {

@@ -40,5 +40,6 @@ WORKDIR /home/appuser
 EXPOSE 9092 8081
 # The node writes only to /opt/kafka/config and /var/lib/kafka/data, so the root may be read-only.
 VOLUME ["/etc/kafka/secrets", "/mnt/shared/config", "/opt/kafka/config", "/var/lib/kafka/data"]
-HEALTHCHECK --interval=10s --timeout=10s --start-period=60s CMD ["/usr/local/lib/millrace/health"]
+# Swarm publishes the name of a container only once it is healthy, and the controllers need those names for a quorum.
+HEALTHCHECK --interval=10s --timeout=10s --start-period=60s CMD ["/usr/local/lib/millrace/health", "MILLRACE_QUORUM_WAIT_SECONDS=30"]
 CMD ["/usr/local/lib/millrace/run"]

@@ -5,6 +5,7 @@ import type { Uuid } from '../base/brands.ts';
 import { errnoOf } from '../io/disk/errors.ts';
 import { cleanShutdownFileName } from '../log/files/checkpoints.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
+import { unnamedDirectoryProblem } from '../metadata/config/default-log-directory.ts';
 import { bootstrapFileName } from '../quorum/bootstrap-checkpoint.ts';
 import { KraftStorageError } from '../quorum/kraft-storage.ts';
 import { metaPropertiesFileName } from '../quorum/meta-properties.ts';
@@ -50,6 +51,9 @@ export function mayFormat(config: BrokerConfig, file: string | undefined): boole
   // start ends there.
   if (found.get(resolve(config.metadataLogDir)) === null) return false;
   if ([...found.values()].some((names) => names?.includes(metaPropertiesFileName))) return false;
+  const unnamed = unnamedDirectoryProblem(config);
+  if (unnamed !== null)
+    throw new KraftStorageError('not-formatted', `No readable meta.properties files found. ${unnamed}`);
   rejectEncodingMismatch([...config.logDirs, config.metadataLogDir]);
   const isAllowed = file === undefined || config.values.boolean('millrace.format.new.directories');
   const used = paths.map((path) => ({ path, names: dataIn(path, found.get(path) ?? []) }));

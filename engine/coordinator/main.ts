@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { Checksum, Compression } from '../base/codec.ts';
 import { hostAndPort, isLoopback } from '../base/host-address.ts';
 import type { Logger } from '../base/logger.ts';
@@ -7,6 +8,7 @@ import { javaOptions } from '../io/java-options.ts';
 import { createLogger, type LogLevel, levelsFrom, logFormats, logLevels, namedLogFormat } from '../io/logger.ts';
 import { keepRotating } from '../io/server-log.ts';
 import { type BrokerConfig, brokerConfigWarnings } from '../metadata/config/broker-config.ts';
+import { unnamedDirectoryProblem } from '../metadata/config/default-log-directory.ts';
 import { javaOptionWarnings } from '../metadata/config/java-network.ts';
 import { trustStoreOfJavaOptions } from '../metadata/config/java-options.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
@@ -56,7 +58,9 @@ export async function main(options: MainOptions): Promise<void> {
   const { properties, file } = options.settings;
   const { config, ports } = await addressesOf(options.settings.config);
   for (const warning of [...brokerConfigWarnings(config), ...protocolWarnings(config)]) logger.warn({}, warning);
-  await warnAboutJavaOptions(logger);
+  const unnamed = unnamedDirectoryProblem(config);
+  if (unnamed !== null) logger.warn({}, unnamed);
+  warnAboutJavaOptions(logger);
   warnAboutThreadLimit(logger);
   if (options.isPortable) logger.info({}, 'portable mode: no native code, and one thread accepts all connections');
   for (const missing of options.missingNatives)
@@ -126,13 +130,14 @@ const ignoredVariables = {
   JMX_PORT: 'there is no JMX, so scrape millrace.metrics.listener instead',
 };
 
-async function warnAboutJavaOptions(logger: Logger): Promise<void> {
+function warnAboutJavaOptions(logger: Logger): void {
   for (const [name, advice] of Object.entries(ignoredVariables))
     if (process.env[name]) logger.warn({}, `${name} has no effect: ${advice}`);
   for (const warning of javaOptionWarnings(javaOptions())) logger.warn({}, warning);
-  if (trustStoreOfJavaOptions(javaOptions()) === null) return;
-  const { problem } = await (await import('../io/tls/default-trust.ts')).defaultClientTrust();
-  if (problem !== null) logger.warn({}, problem);
+  const store = trustStoreOfJavaOptions(javaOptions());
+  if (store !== null && !existsSync(store.location)) {
+    logger.warn({}, `javax.net.ssl.trustStore is ignored: ${store.location} does not exist`);
+  }
 }
 
 /** The pool was sized before there was a log, and the process may have been replaced since. */

@@ -21,6 +21,13 @@ export interface Health {
   readonly metadataLog: { readonly leaderId: number; readonly epoch: number; readonly highWatermark: number };
 }
 
+/** The reasons that a node has while its controllers are missing. */
+export const reasonsWithoutQuorum = {
+  starting: 'the node is starting',
+  fenced: 'the controller has fenced this broker',
+  leaderless: 'the metadata quorum has no leader',
+};
+
 const noVote =
   'this controller is not a voter in the metadata quorum: `millrace status` and the log show the commands that add it';
 const noController =
@@ -40,10 +47,10 @@ export function healthOf(source: MetricsSource, moment: MetricsMoment): Health {
   if (silentMs > limits.lateShardMs) {
     reasons.push(`the coordinator has been unresponsive for ${Math.round(silentMs)} ms`);
   }
-  if (state === brokerState.starting) reasons.push('the node is starting');
+  if (state === brokerState.starting) reasons.push(reasonsWithoutQuorum.starting);
   else if (state !== brokerState.running) reasons.push('the node is shutting down');
-  else if (node.get('isFenced') === 1) reasons.push('the controller has fenced this broker');
-  if (node.get('raftLeader') < 0) reasons.push('the metadata quorum has no leader');
+  else if (node.get('isFenced') === 1) reasons.push(reasonsWithoutQuorum.fenced);
+  if (node.get('raftLeader') < 0) reasons.push(reasonsWithoutQuorum.leaderless);
   for (const { shard, isAlive, lateMs } of shards) {
     if (!isAlive) reasons.push(`shard ${shard} died and is being restarted`);
     else if (lateMs > limits.lateShardMs) reasons.push(`shard ${shard} has been unresponsive for ${lateMs} ms`);

@@ -4,7 +4,7 @@ import { chmodSync, cpSync, rmSync, statSync, symlinkSync, writeFileSync } from 
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { runProgram } from '#tools/release/run-program.ts';
-import { repositoryRoot } from '#tools/source-files.ts';
+import { readSource, repositoryRoot } from '#tools/source-files.ts';
 import { listTopics, metadata } from '../support/clients/calls.ts';
 import { freePorts } from '../support/nodes/free-port.ts';
 import { scrape } from '../support/nodes/read-metrics.ts';
@@ -144,8 +144,8 @@ test("the leader of the quorum reports its own vote to Strimzi's dashboard", asy
   await until(async () => (await scrape(port)).value('kafka_server_raftmetrics_current_vote') === 7, 'it has voted');
 });
 
-test('with MILLRACE_AWAIT_ALL_VOTERS, two empty voters wait for the third, and get its topics', async (t) => {
-  const ports = await freePorts(6);
+test('two empty voters wait for the third, pass the health check for Swarm meanwhile, and get its topics', async (t) => {
+  const ports = await freePorts(7);
   const [ids, data] = [[0, 1, 2], makeTempDir()];
   const images = ids.map(makeImage);
   const startVoter = (id: number, more: Readonly<Record<string, string>> = {}) => {
@@ -159,22 +159,28 @@ test('with MILLRACE_AWAIT_ALL_VOTERS, two empty voters wait for the third, and g
       KAFKA_CONTROLLER_QUORUM_FETCH_TIMEOUT_MS: '1000',
       KAFKA_LOG_DIRS: join(data, String(id)),
       KAFKA_MILLRACE_HTTP_LISTENERS: '',
-      KAFKA_MILLRACE_METRICS_LISTENER: '',
+      KAFKA_MILLRACE_METRICS_LISTENER: id === 0 ? `http://127.0.0.1:${ports[6]}` : '',
       KAFKA_NUM_IO_THREADS: '1',
     };
     return new StartedProgram(t, join(image, 'etc/kafka/docker/run'), [], { env: { ...env, ...variables, ...more } });
   };
   const haveStarted = (nodes: readonly StartedProgram[]) =>
     Promise.all(nodes.map((node) => node.prints(/Kafka Server started/)));
-  // Without the variable, a majority starts a cluster.
-  const first = [startVoter(1, { KAFKA_CREATE_TOPICS: 'orders:1:1' }), startVoter(2)];
+  const first = [startVoter(0), startVoter(1), startVoter(2, { KAFKA_CREATE_TOPICS: 'orders:1:1' })];
   await haveStarted(first);
+  // The third voter keeps its volume, so it must have the topic.
+  await until(async () => (await listTopics(ports[2])).includes('orders'));
   await Promise.all(first.map((node) => node.stop('SIGKILL')));
-  rmSync(join(data, '1'), { recursive: true });
+  for (const id of [0, 1]) rmSync(join(data, String(id)), { recursive: true });
 
-  const awaitsAll = { MILLRACE_AWAIT_ALL_VOTERS: 'true' };
-  const empty = [0, 1].map((id) => startVoter(id, awaitsAll));
+  const empty = [0, 1].map((id) => startVoter(id));
   for (const node of empty) await node.prints(/has no metadata yet.*for node 2\b/);
-  await haveStarted([...empty, startVoter(2, awaitsAll)]);
+  const [, variable] = /^HEALTHCHECK .*health", "(\w+)=\d+"\]$/m.exec(readSource('docker/Dockerfile'))!;
+  for (const { image, env } of images.slice(0, 2)) {
+    const check = (...words: string[]) => runCommand(join(image, 'etc/kafka/docker/health'), words, { env });
+    await until(async () => (await check(`${variable}=0`)).code === 0, 'a waiting node passes the check');
+    assert.deepEqual([(await check()).code, (await check(`${variable}=3600`)).code], [1, 1]);
+  }
+  await haveStarted([...empty, startVoter(2)]);
   assert.deepEqual(await listTopics(ports[0]), ['orders']);
 });

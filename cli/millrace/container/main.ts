@@ -149,7 +149,15 @@ async function create(environment: Environment, logger: Logger): Promise<number>
 }
 
 async function health(environment: Environment): Promise<number> {
-  await checkHealth(readBrokerConfig(propertiesFile(environment)));
+  const file = propertiesFile(environment);
+  const config = readBrokerConfig(file);
+  // Each start writes the file. An ordinary start is over by then, so what depends on this container gets a ready one.
+  const ageSeconds = (Date.now() - statSync(file).mtimeMs) / 1000;
+  const mayWait = ageSeconds >= Number(environment.MILLRACE_QUORUM_WAIT_SECONDS || Number.POSITIVE_INFINITY);
+  if ((await checkHealth(config, mayWait)) === 'waiting') {
+    process.stdout.write('the node is waiting for its controllers\n');
+    return 0;
+  }
   const pending = pendingFile(environment);
   if (!existsSync(pending)) return 0;
   throw new CommandError(`the initial topics do not exist yet: ${readFileSync(pending, 'utf8')}`);

@@ -44,7 +44,8 @@ export async function formatStorage(config: BrokerConfig, file: string, containe
   const run = () => format(config, { ...plan, users: [...plan.users, ...users] }, true, say);
   // A directory that has lost only its meta.properties still has its vote, which must not be overwritten.
   const isEmpty = !isFormatted && !existsSync(join(config.metadataLogDir, metadataLogDirectory));
-  const awaitsVoters = isEmpty && isOn(environment.MILLRACE_AWAIT_ALL_VOTERS) && isOneOfSeveralVoters(config, plan);
+  // An empty directory may be a volume that is lost or not mounted, so its voter must not help to found a second cluster.
+  const awaitsVoters = isEmpty && isOneOfSeveralVoters(config, plan);
   await (awaitsVoters ? withUnknownHistory(resolve(config.metadataLogDir), plan, run) : run());
 }
 

@@ -20,7 +20,6 @@ export function addressOf({ port }: ClusterPlan, host: string, listener: keyof t
 
 /** A new cluster stores these in its plan, so that an added node of an older cluster does not differ from the others. */
 export const newClusterSettings = {
-  'millrace.sasl.revocation.delay.ms': '60000',
   'millrace.schema.subject.acls.enable': 'true',
 };
 

@@ -1,7 +1,7 @@
 import { getCiphers } from 'node:tls';
 import type { TlsMaterial, TlsSettings, UnusedInput } from '../../base/tls.ts';
 import { javaOptions } from '../java-options.ts';
-import { defaultClientTrust, defaultServerTrust } from './default-trust.ts';
+import { defaultTrust } from './default-trust.ts';
 import { readRevocationLists } from './revocation-lists.ts';
 import { KeyStoreError } from './store-error.ts';
 import { readKeyStore, readTrustStore } from './stores.ts';
@@ -15,7 +15,7 @@ export async function loadMaterial(settings: TlsSettings): Promise<TlsMaterial> 
   const entry = await readKeyStore(keyStore, side, found);
   const configured = await readTrustStore(trustStore, found);
   const verifiesClients = side === 'server' && terms.clientCertificates !== 'none';
-  const trusted = configured ?? (verifiesClients ? await defaultServerTrust() : (await defaultClientTrust()).trusted);
+  const trusted = configured ?? (await defaultTrust());
   const crls = verifiesClients
     ? await readRevocationLists(crlLocation, javaOptions(), trusted ?? [], found)
     : undefined;

@@ -1,10 +1,15 @@
 /** The parsed and validated server.properties, with the same derived values as in Kafka. */
-import { isLoopback, normalizeAddress } from '../../base/host-address.ts';
+import { normalizeAddress } from '../../base/host-address.ts';
 import { didYouMean } from '../../base/similar-word.ts';
 import { checkBrokerConfig } from './broker-config-checks.ts';
 import { brokerKeys, nodeKeys } from './definitions.ts';
 import { hasEffect, unnamedKeys } from './effect.ts';
-import { type ConfiguredHttpListener, parseGatewayListeners, parseMetricsListener } from './http-listeners.ts';
+import {
+  type ConfiguredHttpListener,
+  hostsAsOpenAsHttp,
+  parseGatewayListeners,
+  parseMetricsListener,
+} from './http-listeners.ts';
 import {
   type ConfiguredEndpoint,
   effectiveProtocolMap,
@@ -116,18 +121,13 @@ export function parseBrokerConfig(
     gatewayListeners: parseGatewayListeners(
       values.list('millrace.http.listeners'),
       originals,
-      values.boolean('millrace.http.allow.anonymous') && brokerListeners.some(needsNoCertificate),
+      values.boolean('millrace.http.allow.anonymous') ? hostsAsOpenAsHttp(brokerListeners, originals) : [],
     ),
     unknownKeys: [...properties.keys()].filter(isUnknown).sort(),
     inertKeys: [...properties.keys()].filter(isInert).sort(),
   };
   checkBrokerConfig(config);
   return config;
-}
-
-/** Whether other machines can use the listener without a client certificate. */
-function needsNoCertificate({ host, securityProtocol }: ConfiguredEndpoint): boolean {
-  return securityProtocol !== 'SSL' && !isLoopback(host);
 }
 
 /** Configuration files from before Kafka 4.0 may set zookeeper.connect instead of process.roles. Throws ConfigError. */

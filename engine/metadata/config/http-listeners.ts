@@ -1,3 +1,5 @@
+import { isLoopback } from '../../base/host-address.ts';
+import type { ConfiguredEndpoint } from './listeners.ts';
 import { ConfigError, invalidValue } from './types.ts';
 
 export interface ConfiguredHttpListener {
@@ -23,18 +25,39 @@ export function parseMetricsListener(
 /**
  * Parses a list of http://host:port and https://host:port addresses. Throws ConfigError.
  *
- * @param isOpen whether remote clients may use the gateway. If so, the default listener binds to all interfaces.
+ * @param openHosts where remote clients may use the gateway. The default listener binds the widest of them too.
  */
 export function parseGatewayListeners(
   texts: readonly string[],
   originals: ReadonlyMap<string, string>,
-  isOpen = false,
+  openHosts: readonly string[] = [],
 ): readonly ConfiguredHttpListener[] {
   const isDefault = !originals.has(gatewayKey);
-  return texts.map((text) => {
-    const parsed = parse(gatewayKey, text, ['http', 'https']);
-    return { ...parsed, ...(isDefault && isOpen && { host: '0.0.0.0' }), isDefault };
-  });
+  const listeners = texts.map((text) => ({ ...parse(gatewayKey, text, ['http', 'https']), isDefault }));
+  if (!isDefault || openHosts.length === 0) return listeners;
+  const [local] = listeners;
+  if (openHosts.some((host) => ['', '0.0.0.0', '::'].includes(host))) return [{ ...local, host: '0.0.0.0' }];
+  // Two names may have one address, whose port can be bound only once.
+  return [local, { ...local, host: openHosts[0] }];
+}
+
+/**
+ * The remotely reachable hosts on which plain HTTP exposes nothing that a Kafka listener does not. If any listener uses
+ * SASL, the gateway takes the passwords of all such listeners, so each of them must take clear text already.
+ */
+export function hostsAsOpenAsHttp(
+  listeners: readonly ConfiguredEndpoint[],
+  originals: ReadonlyMap<string, string>,
+): string[] {
+  const takesClearText = ({ listener, securityProtocol }: ConfiguredEndpoint): boolean => {
+    const key = 'sasl.enabled.mechanisms';
+    const mechanisms = originals.get(`listener.name.${listener.toLowerCase()}.${key}`) ?? originals.get(key) ?? '';
+    return securityProtocol === 'SASL_PLAINTEXT' && /\bPLAIN\b/.test(mechanisms);
+  };
+  const withSasl = listeners.filter(({ securityProtocol }) => securityProtocol.startsWith('SASL'));
+  if (!withSasl.every(takesClearText)) return [];
+  const open = withSasl.length > 0 ? withSasl : listeners.filter((each) => each.securityProtocol === 'PLAINTEXT');
+  return open.map(({ host }) => host).filter((host) => !isLoopback(host));
 }
 
 function parse(key: string, text: string, schemes: readonly string[]): Omit<ConfiguredHttpListener, 'isDefault'> {

@@ -1,9 +1,11 @@
 /** `kafka-storage.sh format`: formats the empty log directories of a node. */
-import { resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { type Disk, DiskError } from '#engine/base/disk.ts';
 import { systemClock } from '#engine/io/clock.ts';
 import { SystemRandom } from '#engine/io/random.ts';
 import type { BrokerConfig } from '#engine/metadata/config/broker-config.ts';
+import { unnamedDirectoryProblem } from '#engine/metadata/config/default-log-directory.ts';
 import { metadataVersionName } from '#engine/protocol/features.ts';
 import type { MetadataRecord } from '#engine/protocol/record-frame.ts';
 import { randomDirectoryId } from '#engine/protocol/uuid.ts';
@@ -13,7 +15,7 @@ import {
   type KraftStorageEnvironment,
   ownVoter,
 } from '#engine/quorum/kraft-storage.ts';
-import type { MetaProperties } from '#engine/quorum/meta-properties.ts';
+import { type MetaProperties, metaPropertiesFileName } from '#engine/quorum/meta-properties.ts';
 import { loadMetadataRecordCodec } from '#engine/quorum/metadata-record-codec.ts';
 import { checksum } from '#native/checksum.ts';
 import { CommandError } from '../command-error.ts';
@@ -45,6 +47,8 @@ async function formatDirectories(
   environment: KraftStorageEnvironment,
   say: (line: string) => void,
 ): Promise<void> {
+  const unnamed = unnamedDirectoryProblem(config);
+  if (unnamed !== null && !existsSync(join(config.logDirs[0], metaPropertiesFileName))) throw new CommandError(unnamed);
   const metadataPath = resolve(config.metadataLogDir);
   const empty: Disk[] = [];
   for (const path of logDirectoryPaths(config)) {

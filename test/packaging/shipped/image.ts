@@ -82,9 +82,11 @@ describe('the image', () => {
     };
     const node = runImage(t, image, { env, network: [] });
     await node.prints(/"thread":"coordinator"/);
-    const { code, stderr } = await node.exec(image.config.Healthcheck.Test.slice(1));
+    const { code, stderr } = await node.exec(['/etc/kafka/docker/health']);
     assert.equal(code, 1);
     assert.match(stderr, /quorum has no leader|does not respond on port 9644/);
+    const check = image.config.Healthcheck.Test.slice(1).map((word) => word.replace(/=\d+$/, '=0'));
+    await node.until(async () => (await node.exec(check)).code === 0, 'the check for Swarm passes');
     assert.ok([0, 143].includes((await node.stop())!));
   });
 

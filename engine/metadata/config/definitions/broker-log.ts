@@ -17,7 +17,7 @@ log.cleaner.min.cleanable.ratio | DOUBLE | 0.5 | [0,...,1] | medium | cluster-wi
 log.cleaner.min.compaction.lag.ms | LONG | 0 | [0,...] | medium | cluster-wide | The minimum time before a record can be removed by compaction.
 log.cleaner.threads | INT | 1 | [0,...] | medium | cluster-wide | The number of log cleaner threads.
 log.cleanup.policy | LIST | delete | list of [compact, delete] | medium | cluster-wide | The cleanup policy: delete removes old segments by age and size, and compact keeps the latest record for each key. Both can be listed, and an empty list keeps everything.
-log.dir | LIST | /tmp/kafka-logs | non-empty list | high | read-only | The log directory, if log.dirs is not set.
+log.dir | LIST | /tmp/kafka-logs | non-empty list | high | read-only | The log directory, if log.dirs is not set. If it is not set, a node uses the default only if that is formatted already, because systems clean /tmp.
 log.dir.failure.timeout.ms | LONG | 30000 | [1,...] | low | read-only, no effect | A broker shuts down if it cannot report a failed log directory to the controller within this time.
 log.dirs | LIST | null | non-empty list | high | read-only | The comma-separated log directories. Defaults to log.dir.
 log.flush.interval.messages | LONG | 9223372036854775807 | [1,...] | high | cluster-wide | The number of records after which a partition is fsynced.

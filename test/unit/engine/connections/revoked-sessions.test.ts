@@ -18,10 +18,9 @@ node.id=1
 controller.listener.names=C
 controller.quorum.bootstrap.servers=c:1
 sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512
-sasl.jaas.config=m required user_kept="1" user_changed="1" user_deleted="1";
-millrace.sasl.revocation.delay.ms=100`;
+sasl.jaas.config=m required user_kept="1" user_changed="1" user_deleted="1";`;
 
-test('only the sessions of a changed or deleted password or token end, after the delay', async () => {
+test('only the sessions of a changed or deleted password or token end, by default after a minute', async () => {
   const fixed = parseBrokerConfig(parseProperties(properties));
   let config = resolveBroker(fixed, noDynamicConfigs);
   const table = new CredentialTable();
@@ -58,6 +57,6 @@ test('only the sessions of a changed or deleted password or token end, after the
   store('deleted', null);
   const ofBroker = new Map([['sasl.jaas.config', 'm required user_kept="1" user_changed="2";']]);
   config = resolveBroker(fixed, { ...noDynamicConfigs, ofBroker });
-  for (const nowMs of [1000, 1099]) assert.deepEqual(revokedAt(nowMs), []);
-  assert.deepEqual(revokedAt(1100), ['changed', 'changed', 'changed', 'deleted', 'deleted', 'deleted']);
+  for (const nowMs of [1000, 60_999]) assert.deepEqual(revokedAt(nowMs), []);
+  assert.deepEqual(revokedAt(61_000), ['changed', 'changed', 'changed', 'deleted', 'deleted', 'deleted']);
 });

@@ -14,6 +14,7 @@ import { systemClock } from '#engine/io/clock.ts';
 import { tokenChecker } from '#engine/io/jwt.ts';
 import { tokenFetcher } from '#engine/io/oauth-token.ts';
 import { requestFromProvider } from '#engine/io/provider-request.ts';
+import { providerTls } from '#engine/io/provider-tls.ts';
 import { loadMaterial } from '#engine/io/tls/load-material.ts';
 import { builtInProperties, parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { oauthSettings } from '#engine/security/sasl/oauth-settings.ts';
@@ -97,21 +98,22 @@ test('a provider is trusted through the options of the login module or of the JV
   assert.equal(await get({}), 'keys');
 });
 
-test('the trust store of the JVM applies only where none is configured, and may be unreadable', async (t) => {
+test('the trust store of the JVM applies only where none is configured, and may be missing', async (t) => {
   const [ofJvm, own] = [new TestCertificates(), new TestCertificates()];
   const trusts = async (properties: Record<string, string>) =>
     (await loadMaterial(tlsSettings((key) => properties[key] ?? null))).trusted?.includes(ofJvm.authority.certificate);
   setJavaOptions(t, `-Djavax.net.ssl.trustStore=${ofJvm.trustStore}`);
   assert.equal(await trusts({}), true);
+  assert.deepEqual((await providerTls({})).material?.trusted, [ofJvm.authority.certificate]);
   assert.equal(await trusts(own.properties()), false);
   process.env.KAFKA_OPTS = '-Djavax.net.ssl.trustStore=/absent';
   assert.equal(await trusts({}), undefined);
 });
 
-test('a CA that both Node and the JVM trust is listed once, so that the list fits in a handshake with Java', async (t) => {
+test('a CA that the store of the JVM has twice is listed once, so that the list fits in a handshake with Java', async (t) => {
   const store = join(makeTempDir(), 'cacerts.pem');
   const ofNode = getCACertificates().map((text) => new X509Certificate(text).toString());
-  writeFileSync(store, ofNode.join(''));
+  writeFileSync(store, [...ofNode, ofNode[0]].join(''));
   setJavaOptions(t, `-Djavax.net.ssl.trustStore=${store}`);
   const { trusted } = await loadMaterial(tlsSettings(() => null));
   assert.equal(trusted?.length, new Set(ofNode).size);

@@ -100,18 +100,31 @@ test('the HTTP gateway listens on all interfaces, unless the user restricts it',
   assert.deepEqual(places({}, 'millrace.http.allow.anonymous=false'), ['127.0.0.1:8081']);
 });
 
-test("a container's gateway cannot bypass client certificates", () => {
-  const placeWith = (listeners: string): string | undefined =>
-    parseBrokerConfig(
-      read({
-        KAFKA_LISTENERS: listeners,
-        KAFKA_ADVERTISED_LISTENERS: 'LOCAL://127.0.0.1:9092',
-        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'LOCAL:PLAINTEXT,OUTER:SSL',
-        KAFKA_INTER_BROKER_LISTENER_NAME: 'LOCAL',
-      }),
-    ).gatewayListeners[0]?.host;
-  assert.equal(placeWith('LOCAL://127.0.0.1:9092,OUTER://:9093'), '127.0.0.1');
-  assert.equal(placeWith('LOCAL://:9092,OUTER://:9093'), '0.0.0.0');
+test("a container's gateway is no weaker than the listeners on its address", () => {
+  const hostsWith = (inner: string, outer: string, mechanisms = 'PLAIN,SCRAM-SHA-512'): string => {
+    const [[innerProtocol, innerHost], [outerProtocol, outerHost]] = [inner.split('@'), outer.split('@')];
+    const properties = read({
+      KAFKA_LISTENERS: `INNER://${innerHost}:9092,OUTER://${outerHost}:9094`,
+      KAFKA_ADVERTISED_LISTENERS: 'INNER://127.0.0.1:9092',
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: `INNER:${innerProtocol},OUTER:${outerProtocol}`,
+      KAFKA_INTER_BROKER_LISTENER_NAME: 'INNER',
+      KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: 'PLAIN',
+      KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN',
+      KAFKA_LISTENER_NAME_OUTER_SASL_ENABLED_MECHANISMS: mechanisms,
+    });
+    return parseBrokerConfig(properties)
+      .gatewayListeners.map(({ host }) => host)
+      .join();
+  };
+  assert.equal(hostsWith('PLAINTEXT@127.0.0.1', 'SSL@'), '127.0.0.1');
+  assert.equal(hostsWith('PLAINTEXT@10.0.0.1', 'SSL@192.0.2.1'), '127.0.0.1,10.0.0.1');
+  assert.equal(hostsWith('PLAINTEXT@10.0.0.1', 'PLAINTEXT@[::]'), '0.0.0.0');
+  assert.equal(hostsWith('PLAINTEXT@', 'SSL@'), '0.0.0.0');
+  assert.equal(hostsWith('PLAINTEXT@', 'SASL_SSL@'), '127.0.0.1');
+  assert.equal(hostsWith('SASL_PLAINTEXT@', 'SASL_SSL@'), '127.0.0.1');
+  assert.equal(hostsWith('PLAINTEXT@', 'SASL_PLAINTEXT@', 'SCRAM-SHA-512'), '127.0.0.1');
+  assert.equal(hostsWith('PLAINTEXT@', 'SASL_PLAINTEXT@10.0.0.1'), '127.0.0.1,10.0.0.1');
+  assert.equal(hostsWith('SASL_PLAINTEXT@', 'SASL_PLAINTEXT@'), '0.0.0.0');
 });
 
 test('the Compose example configures a broker for both the host and other containers', () => {

@@ -112,11 +112,11 @@ test('a controller of a folder from 0.7.0 moves to another host, and no ID is gi
 
 test('an added node of a cluster from 0.7.0 does not get the settings of new clusters', async (t) => {
   const { run, properties, path, age } = await folderOf(t, 'a');
-  assert.equal(properties('a')['millrace.sasl.revocation.delay.ms'], '60000');
+  assert.equal(properties('a')['millrace.schema.subject.acls.enable'], 'true');
   age();
   rmSync(path('a'), { recursive: true });
   await run('init --add b');
-  assert.equal(properties('b')['millrace.sasl.revocation.delay.ms'], undefined);
+  assert.equal(properties('b')['millrace.schema.subject.acls.enable'], undefined);
 });
 
 test('further names and a listener for outside clients survive renewals and additions', async (t) => {

@@ -58,16 +58,16 @@ test('a listener and its outbound connections each use the valid key for their p
   assert.deepEqual(await chosenOf(bareCertificate('first'), bareCertificate('second')), ['first', 'first']);
 });
 
-test('the trust store of the JVM replaces the public CAs for clients, but not for servers', async (t) => {
+test('the trust store of the JVM replaces the public CAs for clients and for servers', async (t) => {
   const { authority, trustStore } = new TestCertificates();
   setJavaOptions(t, `-Djavax.net.ssl.trustStore=${trustStore}`);
   const required = { 'ssl.client.auth': 'required' };
   const material = await ofListener(required);
   assert.deepEqual(material.trusted, [authority.certificate]);
-  assert.ok(clientSideOf(material).trusted!.length > 10);
+  assert.deepEqual(clientSideOf(material).trusted, [authority.certificate]);
   process.env.KAFKA_OPTS = `-Djavax.net.ssl.trustStore=${fileOf('no certificates')}`;
   await assert.rejects(ofListener(required), /is not in PEM/);
-  assert.equal((await ofListener({})).trusted, null);
+  await assert.rejects(ofListener({}), /is not in PEM/);
   // Java falls back to its own CAs too.
   process.env.KAFKA_OPTS = '-Djavax.net.ssl.trustStore=/absent';
   assert.equal((await ofListener(required)).trusted, null);

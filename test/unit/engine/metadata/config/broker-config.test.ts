@@ -67,7 +67,7 @@ test('a start without a configuration file has no warnings', () => {
 test('the config files in this repository cause no warnings about their keys', () => {
   const directory = join(import.meta.dirname, '../../../../../config');
   const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) =>
-    name.endsWith('.properties'),
+    /(broker|controller|server)\.properties$/.test(name),
   );
   assert.ok(files.includes('server.properties') && files.includes('kraft/server.properties'));
   for (const file of files) {

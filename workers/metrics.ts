@@ -139,6 +139,7 @@ class MetricsThread {
       host,
       port,
       allowedHosts: this.task.allowedHosts,
+      tokenFileOf: (path) => (isPage(path) ? this.task.tokenFile : ''),
       respond: (path, accept, query) => (isPage(path) ? this.page(formatFor(accept)) : this.health(path, query)),
       failed: (error) =>
         this.report({ kind: 'failed', message: error instanceof Error ? String(error.stack) : String(error) }),

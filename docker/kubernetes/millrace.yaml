@@ -58,7 +58,8 @@ spec:
   replicas: 3
   # No node is ready before a majority of the controllers runs.
   podManagementPolicy: Parallel
-  minReadySeconds: 30
+  # The nodes pause by themselves. With minReadySeconds, Kubernetes 1.37 would delete all outdated pods at once if they
+  # had been ready for less than that.
   selector:
     matchLabels: {"app.kubernetes.io/name":"millrace"}
   template:
@@ -78,16 +79,11 @@ spec:
         runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
+      affinity: {"podAntiAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"podAffinityTerm":{"labelSelector":{"matchLabels":{"app.kubernetes.io/name":"millrace"}},"topologyKey":"kubernetes.io/hostname"},"weight":100}]}}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector: {"matchLabels":{"app.kubernetes.io/name":"millrace"}}
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          # Otherwise a tainted machine counts as one with 0 pods, and no other machine may get a second pod.
-          nodeTaintsPolicy: Honor
           labelSelector: {"matchLabels":{"app.kubernetes.io/name":"millrace"}}
       containers:
         - name: millrace
@@ -113,8 +109,6 @@ spec:
             - name: CLUSTER_ID
               valueFrom:
                 configMapKeyRef: {name: millrace-cluster, key: id}
-            # An empty volume may replace a lost one, so its voter must not help to start a new cluster.
-            - {name: MILLRACE_AWAIT_ALL_VOTERS, value: "true"}
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
@@ -155,8 +149,6 @@ spec:
               value: "30000"
             - name: KAFKA_MILLRACE_SAFE_SHUTDOWN_TIMEOUT_MS
               value: "240000"
-            - name: KAFKA_MIN_INSYNC_REPLICAS
-              value: "2"
           ports:
             - {name: kafka, containerPort: 9092}
             - {name: http, containerPort: 8081}

@@ -67,10 +67,10 @@ export async function main(options: MainOptions): Promise<void> {
     logger.warn({}, `using a JavaScript fallback for a native package: ${missing}`);
   for (const endpoint of unauthenticatedListeners(config)) warnAboutAccess(config, endpoint, logger);
   const metrics = config.metricsListener;
-  if (metrics !== null && !isLoopback(metrics.host)) {
+  if (metrics !== null && !isLoopback(metrics.host) && config.values.text('millrace.metrics.token.file') === '') {
     logger.warn(
       { host: metrics.host },
-      'any client that reaches the metrics listener may read the metrics, including names of topics',
+      'any client that reaches the metrics listener may read the metrics, including names of topics: set millrace.metrics.token.file',
     );
   }
   const { threads, shardEntry, metricsEntry, gatewayEntry, remoteEntry, mirrorEntry } = options;

@@ -138,6 +138,7 @@ export class NodeObserver {
       otlp,
       exporter,
       allowedHosts: allowedHosts(config),
+      tokenFile: values.text('millrace.metrics.token.file'),
       nodeId: config.nodeId,
       clusterId,
       version: millraceVersion(),

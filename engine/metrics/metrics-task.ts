@@ -13,6 +13,8 @@ export interface MetricsTask {
   readonly otlp: OtlpSettings | null;
   /** Additional host names that the listener accepts. */
   readonly allowedHosts: readonly string[];
+  /** millrace.metrics.token.file; empty if metrics need no token. */
+  readonly tokenFile: string;
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly version: string;

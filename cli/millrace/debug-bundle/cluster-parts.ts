@@ -10,6 +10,7 @@ import { measureLoad } from '#client/load.ts';
 import { quorumRequest } from '#client/quorum.ts';
 import { listReassignments } from '#client/reassignments.ts';
 import { isLoopback } from '#engine/base/host-address.ts';
+import { readToken } from '#engine/io/net/bearer-token.ts';
 import { millraceKeys } from '#engine/metadata/config/definitions.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { DescribeConfigsResourceResult } from '#engine/protocol/generated/describe-configs-response.js';
@@ -125,15 +126,22 @@ export async function addPages(
   addressOf: () => string,
   expected?: { readonly nodeId: number; readonly clusterId: string },
 ): Promise<void> {
-  const get = (path: string) =>
-    fetch(new URL(path, addressOf()), { redirect: 'error', signal: AbortSignal.timeout(pageMs) });
+  const get = (path: string, headers: Record<string, string> = {}) =>
+    fetch(new URL(path, addressOf()), { headers, redirect: 'error', signal: AbortSignal.timeout(pageMs) });
   const health = await bundle.add(`${folder}/health.json`, async () => {
     const page = (await (await get('/healthz')).json()) as { nodeId?: number; clusterId?: string };
     const { nodeId, clusterId } = expected ?? page;
     if (nodeId !== undefined && page.nodeId === nodeId && page.clusterId === clusterId) return page;
     throw new Error(`${addressOf()} is not the address of this node's metrics`);
   });
-  if (health !== undefined) await bundle.add(`${folder}/metrics.txt`, async () => (await get('/metrics')).text());
+  if (health === undefined) return;
+  await bundle.add(`${folder}/metrics.txt`, async () => {
+    const tokenFile = process.env.MILLRACE_METRICS_TOKEN_FILE;
+    const page = await get('/metrics', tokenFile ? { authorization: `Bearer ${await readToken(tokenFile)}` } : {});
+    if (page.ok) return page.text();
+    const advice = page.status === 401 ? ': name the file with its token in MILLRACE_METRICS_TOKEN_FILE' : '';
+    throw new Error(`/metrics responds with status ${page.status}${advice}`);
+  });
 }
 
 async function topicsOf(client: Client): Promise<object[]> {

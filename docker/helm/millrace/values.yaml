@@ -76,6 +76,8 @@ external:
   # The port of every load balancer. With NodePort, a broker has the port firstNodePort + ID instead.
   port: 9094
   firstNodePort: 30090
+  # If true, outside clients need neither SASL nor a certificate.
+  allowAnonymous: false
   annotations: {}
   # As in a Service.
   loadBalancerSourceRanges: []
@@ -93,6 +95,11 @@ monitoring:
   enabled: false
   # The labels by which your Prometheus selects both, such as {release: kube-prometheus-stack}.
   labels: {}
+  # With TLS or SASL, metrics need a bearer token, for which the chart creates the Secret NAME-metrics. A Secret of your
+  # own, with the key `token`, replaces it.
+  secretName: ""
+  # If true, the chart creates no token.
+  allowAnonymous: false
 
 # For all resources. The labels are also those of the pods.
 commonLabels: {}

@@ -20,6 +20,8 @@ export interface HttpServerOptions {
   readonly port: number;
   /** Additional host names to accept on a loopback address, besides this machine's own. */
   readonly allowedHosts?: readonly string[];
+  /** The file with the bearer token that a path needs; empty if it needs none. */
+  readonly tokenFileOf?: (path: string) => string;
   /** Handles GET for a path; undefined if there is no such page. */
   readonly respond: (
     path: string,
@@ -107,9 +109,15 @@ async function respond(options: HttpServerOptions, request: IncomingMessage, res
     send(response, { status: 421, contentType: plain, body: 'this host name is not allowed\n' });
     return;
   }
-  const [path, query] = (request.url ?? '').split(/\?(.*)/s, 2);
+  const [path = '', query] = (request.url ?? '').split(/\?(.*)/s, 2);
   try {
-    const page = await options.respond(path ?? '', headers.accept, new URLSearchParams(query));
+    const tokenFile = options.tokenFileOf?.(path);
+    if (tokenFile && !(await (await import('./bearer-token.ts')).hasToken(headers.authorization, tokenFile))) {
+      response.setHeader('WWW-Authenticate', 'Bearer');
+      send(response, { status: 401, contentType: plain, body: 'this page needs its bearer token\n' });
+      return;
+    }
+    const page = await options.respond(path, headers.accept, new URLSearchParams(query));
     send(response, page ?? { status: 404, contentType: plain, body: 'no such page\n' });
   } catch (error) {
     options.failed(error);

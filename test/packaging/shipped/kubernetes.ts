@@ -44,7 +44,10 @@ describe('the Kubernetes manifests', () => {
     const ofChart = requireHelm(t) ? renderChart(secured).map((each) => JSON.stringify(each)) : [];
     const { code, stderr } = await validate([text, ...ofChart].join('\n---\n'));
     assert.equal(code, 0, stderr);
-    assert.match((await validate(text.replace('minReadySeconds', 'minReady'))).stderr, /'minReady' was unexpected/);
+    assert.match(
+      (await validate(text.replace('podManagementPolicy', 'podPolicy'))).stderr,
+      /'podPolicy' was unexpected/,
+    );
   });
 
   test('are consistent with each other, and use this version', () => {
@@ -61,13 +64,8 @@ describe('the Kubernetes manifests', () => {
     assert.equal(/newTag: (.*)/.exec(readSource('docker/kubernetes/kustomization.yaml'))![1], manifest.version);
   });
 
-  test('exclude tainted nodes from spread constraints that can keep a pod pending', () => {
-    const { topologySpreadConstraints } = set.spec.template.spec as unknown as Record<string, Record<string, string>[]>;
-    const strict = topologySpreadConstraints.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
-    assert.deepEqual(
-      strict.map(({ nodeTaintsPolicy }) => nodeTaintsPolicy),
-      ['Honor'],
-    );
+  test('have no rule that can keep a pod pending beside its volume', () => {
+    assert.doesNotMatch(text, /DoNotSchedule|requiredDuringScheduling/);
   });
 
   test("update a cluster from the last release's, whose pods stop cleanly, and restart at new addresses with their records", async (t) => {

@@ -12,10 +12,15 @@
 {{- $pod := first . }}
 {{- $selector := dict "matchLabels" (last .) }}
 {{- $affinity := deepCopy ($pod.affinity | default dict) }}
-{{- if $pod.separateMachines }}
+{{- if or $pod.separateMachines (not $pod.topologySpreadConstraints) }}
   {{- $key := "requiredDuringSchedulingIgnoredDuringExecution" }}
-  {{- $apart := $affinity.podAntiAffinity | default dict }}
   {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
+  {{- /* A strict spread would keep a pod from its local volume once a machine is added, and the scheduler ignores a soft one on machines without a zone. */}}
+  {{- if not $pod.separateMachines }}
+    {{- $key = "preferredDuringSchedulingIgnoredDuringExecution" }}
+    {{- $term = dict "weight" 100 "podAffinityTerm" $term }}
+  {{- end }}
+  {{- $apart := $affinity.podAntiAffinity | default dict }}
   {{- $_ := set $apart $key (append (get $apart $key | default list) $term) }}
   {{- $_ := set $affinity "podAntiAffinity" $apart }}
 {{- end }}
@@ -34,12 +39,6 @@ topologySpreadConstraints:
   - topologyKey: topology.kubernetes.io/zone
     maxSkew: 1
     whenUnsatisfiable: ScheduleAnyway
-    labelSelector: {{ toJson $selector }}
-  - topologyKey: kubernetes.io/hostname
-    maxSkew: 1
-    whenUnsatisfiable: DoNotSchedule
-    # Otherwise a tainted machine counts as one with 0 pods, and no other machine may get a second pod.
-    nodeTaintsPolicy: Honor
     labelSelector: {{ toJson $selector }}
   {{- end }}
 {{- end }}

@@ -8,6 +8,15 @@
 {{ .Values.tls.secretName | default (ternary "" (print (include "millrace.name" .) "-tls") (empty .Values.tls.issuerRef)) }}
 {{- end }}
 
+{{/* The Secret with the token for metrics. Empty if they need none. */}}
+{{- define "millrace.metricsSecret" -}}
+{{- if .Values.monitoring.secretName }}
+  {{- .Values.monitoring.secretName }}
+{{- else if and (ne (include "millrace.protocol" .) "PLAINTEXT") (not .Values.monitoring.allowAnonymous) }}
+  {{- include "millrace.name" . }}-metrics
+{{- end }}
+{{- end }}
+
 {{/* The listener for clients in Kubernetes and for other brokers. All brokers must agree on its name during an update. */}}
 {{- define "millrace.listener" -}}
 {{ ternary "PLAINTEXT" "INTERNAL" (eq (include "millrace.protocol" .) "PLAINTEXT") }}
@@ -61,10 +70,19 @@ KAFKA_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
 {{ if hasKey (first .).Values.properties (last .) }}true{{ else }}{{ include "millrace.isInEnv" . }}{{ end }}
 {{- end }}
 
+{{/* The text that `env` or else `properties` gives a property. Empty if it is from a Secret. Takes (list $ KEY). */}}
+{{- define "millrace.givenText" -}}
+{{- $variable := include "millrace.variable" (last .) }}
+{{- $values := (first .).Values }}
+{{- $text := get $values.properties (last .) }}
+{{- range concat $values.env ($values.extraEnv | default list) }}{{ if eq .name $variable }}{{ $text = .value | default "" }}{{ end }}{{ end }}
+{{- $text }}
+{{- end }}
+
 {{/* The variables for the chart's default properties and the user's, which override them. */}}
 {{- define "millrace.properties" -}}
 {{- $replicas := min 3 .Values.brokers.count }}
-{{- $all := dict "default.replication.factor" $replicas "min.insync.replicas" (ternary 2 1 (eq $replicas 3)) }}
+{{- $all := dict "default.replication.factor" $replicas }}
 {{- if lt $replicas 3 }}
   {{- $_ := set $all "offsets.topic.replication.factor" $replicas }}
   {{- range list "transaction.state.log" "share.coordinator.state.topic" }}
@@ -77,8 +95,10 @@ KAFKA_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
 {{- /* The ordinary shutdown follows the wait, and gets a minute of the grace period, or half of a short one. */}}
 {{- $grace := int .Values.terminationGracePeriodSeconds }}
 {{- $_ := set $all "millrace.safe.shutdown.timeout.ms" (max (mul (sub $grace 60) 1000) (mul $grace 500)) }}
-{{- /* Kubernetes applies minReadySeconds only to updates, and before 1.34 not at all. */}}
 {{- $_ := set $all "millrace.safe.shutdown.pause.ms" (mul .Values.minReadySeconds 1000) }}
+{{- if include "millrace.metricsSecret" . }}
+  {{- $_ := set $all "millrace.metrics.token.file" "/mnt/metrics/token" }}
+{{- end }}
 {{- if include "millrace.tlsSecret" . }}
   {{- $_ := set $all "ssl.keystore.type" "PEM" }}
   {{- $_ := set $all "ssl.keystore.location" "/opt/kafka/config/keystore.pem" }}
@@ -105,7 +125,6 @@ KAFKA_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
   {{- end }}
   {{- $_ := set $all "authorizer.class.name" "org.apache.kafka.metadata.authorizer.StandardAuthorizer" }}
   {{- $_ := set $all "super.users" "User:node;User:admin" }}
-  {{- $_ := set $all "millrace.sasl.revocation.delay.ms" 60000 }}
   {{- $_ := set $all "millrace.schema.subject.acls.enable" true }}
 {{- end }}
 {{- /* The cluster needs the chart's entries in these lists, so the user's are appended. */}}

@@ -27,6 +27,13 @@
     {{- if not (has (int .) $ids) }}{{ fail (printf "maintenance names node %d, which the cluster does not have." (int .)) }}{{ end }}
   {{- end }}
 {{- end }}
+{{- if and .Values.external.type (not .Values.sasl.secretName) (not .Values.external.allowAnonymous) }}
+  {{- $key := "listener.name.external.ssl.client.auth" }}
+  {{- if not (include "millrace.isGiven" (list . $key)) }}{{ $key = "ssl.client.auth" }}{{ end }}
+  {{- if not (and (include "millrace.tlsSecret" .) (eq (include "millrace.givenText" (list . $key)) "required")) }}
+    {{- fail "Anyone who reaches the external listener could read and delete all records. Set sasl.secretName, or tls with the property ssl.client.auth=required. If only trusted clients can reach it, set external.allowAnonymous=true." }}
+  {{- end }}
+{{- end }}
 {{- with include "millrace.formerName" . }}
   {{- fail (printf "This cluster is called %[1]s, and as %[2]s it would start on empty volumes. Set fullnameOverride=%[1]s. For a new cluster, uninstall this one, and delete its volumes and the ConfigMap %[1]s-cluster." . $name) }}
 {{- end }}

@@ -12,6 +12,10 @@ spec:
   endpoints:
     # Only the headless Services have this port, so each node is scraped once.
     - port: metrics
+      {{- with include "millrace.metricsSecret" . }}
+      authorization:
+        credentials: {name: {{ quote . }}, key: token}
+      {{- end }}
       # The alerts take a job for a cluster, and an instance for a node, whose address changes at each restart.
       relabelings:
         - {action: replace, targetLabel: job, replacement: {{ .Release.Namespace }}/{{ $name }}}

@@ -2,6 +2,7 @@
 {{- $protocol := include "millrace.protocol" . }}
 {{- $listener := include "millrace.listener" . }}
 {{- $tlsSecret := include "millrace.tlsSecret" . }}
+{{- $metricsSecret := include "millrace.metricsSecret" . }}
 {{- $external := .Values.external }}
 {{- $isCombined := not .Values.controllers.dedicated }}
 {{- range $role := ternary (list "broker") (list "broker" "controller") $isCombined }}
@@ -52,7 +53,8 @@ spec:
   {{- end }}
   # No node is ready before a majority of the controllers runs.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ $.Values.minReadySeconds }}
+  # The nodes pause by themselves. With minReadySeconds, Kubernetes 1.37 would delete all outdated pods at once if they
+  # had been ready for less than that.
   selector:
     matchLabels: {{ toJson $selector }}
   template:
@@ -120,8 +122,6 @@ spec:
             - name: CLUSTER_ID
               valueFrom:
                 configMapKeyRef: {name: {{ $cluster }}-cluster, key: id}
-            # An empty volume may replace a lost one, so its voter must not help to start a new cluster.
-            - {name: MILLRACE_AWAIT_ALL_VOTERS, value: "true"}
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
@@ -157,6 +157,9 @@ spec:
             # A folder of its own keeps the volume's lost+found out of the log directory.
             - {name: KAFKA_LOG_DIRS, value: /var/lib/kafka/data/logs}
             - {name: KAFKA_MILLRACE_METRICS_LISTENER, value: "http://0.0.0.0:9644"}
+            {{- if $metricsSecret }}
+            - {name: MILLRACE_METRICS_TOKEN_FILE, value: /mnt/metrics/token}
+            {{- end }}
             {{- if not (include "millrace.isGiven" (list $ "num.io.threads")) }}
             # Without this key a node has a thread for each core of the machine, however few the pod requests.
             - name: KAFKA_NUM_IO_THREADS
@@ -210,6 +213,9 @@ spec:
             {{- if $.Values.sasl.secretName }}
             - {name: users, mountPath: /mnt/users, readOnly: true}
             {{- end }}
+            {{- if $metricsSecret }}
+            - {name: metrics-token, mountPath: /mnt/metrics, readOnly: true}
+            {{- end }}
             {{- range $pod.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
@@ -229,6 +235,10 @@ spec:
         {{- with $.Values.sasl.secretName }}
         - name: users
           secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- with $metricsSecret }}
+        - name: metrics-token
+          secret: {secretName: {{ quote . }}, items: [{key: token, path: token}]}
         {{- end }}
         {{- range $pod.extraVolumes }}
         - {{ toJson . }}

@@ -23,7 +23,7 @@ const clusterId = 'q1Sh-9_ISia_zwGINzRvyQ';
 const everyKind = {
   controllers: { dedicated: true },
   tls: { issuerRef: { name: 'authority' } },
-  external: { type: 'LoadBalancer', host: 'kafka-{id}.example.com' },
+  external: { type: 'LoadBalancer', host: 'kafka-{id}.example.com', allowAnonymous: true },
   monitoring: { enabled: true },
   serviceAccount: { create: true },
   maintenance: [0],
@@ -83,7 +83,7 @@ test('every resource has the common labels and annotations, and nothing keeps a 
   const common = { commonLabels: { team: 'a' }, commonAnnotations: { note: 'b' } };
   const external = { ...everyKind.external, loadBalancerSourceRanges: ['192.0.2.0/24'] };
   const objects = renderChart({ ...everyKind, ...common, external, fullnameOverride: 'events' }, 'overridden');
-  assert.equal(new Set(objects.map(({ kind }) => kind)).size, 8);
+  assert.equal(new Set(objects.map(({ kind }) => kind)).size, 9);
   for (const { metadata } of objects) {
     assert.partialDeepStrictEqual(metadata, { labels: common.commonLabels, annotations: common.commonAnnotations });
     assert.match(metadata.name, /^events/);
@@ -94,7 +94,7 @@ test('every resource has the common labels and annotations, and nothing keeps a 
   assert.partialDeepStrictEqual(spec, { loadBalancerSourceRanges: ['192.0.2.0/24'] });
 });
 
-test("separateMachines adds to the user's affinity, and without it there is none", (t) => {
+test("separateMachines adds to the user's affinity, and without it no rule keeps a pod from its volume", (t) => {
   if (!requireHelm(t)) return;
   const apart = (...terms: object[]) => ({
     podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms },
@@ -106,7 +106,13 @@ test("separateMachines adds to the user's affinity, and without it there is none
     const { affinity } = podOf(objects, name).spec as { affinity?: object };
     assert.deepEqual(affinity, apart(own, { topologyKey: 'kubernetes.io/hostname', labelSelector }));
   }
-  assert.ok(!('affinity' in podOf(renderChart({})).spec));
+  const { spec } = podOf(renderChart({}));
+  assert.doesNotMatch(JSON.stringify(spec), /DoNotSchedule|requiredDuringScheduling/);
+  const preferred = [{ weight: 100, podAffinityTerm: { topologyKey: 'kubernetes.io/hostname' } }];
+  const podAntiAffinity = { preferredDuringSchedulingIgnoredDuringExecution: preferred };
+  assert.partialDeepStrictEqual(spec, { affinity: { podAntiAffinity } });
+  const topologySpreadConstraints = [{ topologyKey: 'rack', maxSkew: 1, whenUnsatisfiable: 'ScheduleAnyway' }];
+  assert.ok(!('affinity' in podOf(renderChart({ topologySpreadConstraints })).spec));
 });
 
 test('pods have no fixed IDs on OpenShift or if those are null, and stay restricted', (t) => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { basename, dirname } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { containerProperties } from '#cli/millrace/container/container-properties.ts';
@@ -24,6 +25,10 @@ import {
   variablesOf,
 } from '../../../support/nodes/kubernetes-objects.ts';
 
+interface MonitorEndpoint {
+  readonly authorization?: { readonly credentials: { readonly name: string; readonly key: string } };
+}
+
 const idMap = { kind: 'ConfigMap', metadata: { name: 'millrace-cluster' }, data: { id: 'q1Sh-9_ISia_zwGINzRvyQ' } };
 const everything = {
   controllers: { dedicated: true },
@@ -47,12 +52,16 @@ test('the manifest changes nothing that must stay when it is applied over that o
   const objects = objectsIn(readSource(manifestFile));
   for (const released of releasedObjects) {
     const current = only(objects, released.kind, released.metadata.name);
-    const withoutPods = ({ spec }: KubernetesObject) => ({ ...spec, template: undefined });
+    const withoutPods = ({ spec }: KubernetesObject) => ({ ...spec, template: undefined, minReadySeconds: undefined });
     assert.deepEqual(withoutPods(current), withoutPods(released));
   }
   assert.deepEqual(ofKind(objects, 'ConfigMap'), []);
-  for (const ordinal of [0, 3])
-    assert.deepEqual(propertiesOf([...objects, idMap], ordinal), propertiesOf([...releasedObjects, idMap], ordinal));
+  for (const ordinal of [0, 3]) {
+    const released = new Map(propertiesOf([...releasedObjects, idMap], ordinal));
+    // The cluster has stored this value, and a new one gets it by default.
+    released.delete('min.insync.replicas');
+    assert.deepEqual(propertiesOf([...objects, idMap], ordinal), released);
+  }
   const [{ readinessProbe }] = only<StatefulSet>(objects, 'StatefulSet').spec.template.spec.containers;
   assert.equal(readinessProbe.httpGet.path, '/healthz?ready');
 });
@@ -130,14 +139,15 @@ test('a new installation over kept volumes cannot change the voters', async (t) 
 
 test('a single node has one replica of everything, and a node port for its ID', (t) => {
   if (!requireHelm(t)) return;
-  const external = { type: 'NodePort', host: '192.0.2.1' };
+  const external = { type: 'NodePort', host: '192.0.2.1', allowAnonymous: true };
   const objects = renderChart({ brokers: { count: 1 }, controllers: { count: 1 }, external }, 'no');
   const found = propertiesOf(objects, 0);
   const replicas = [...found].filter(([key]) => /replication\.factor|min\.isr|min\.insync/.test(key));
   assert.deepEqual(
     replicas.map(([, value]) => value),
-    Array(7).fill('1'),
+    Array(6).fill('1'),
   );
+  assert.ok(!found.has('min.insync.replicas'), 'a stored minimum of 1 would stay when the cluster grows');
   assert.equal(found.get('controller.quorum.voters'), '0@no-0.no-nodes.streams.svc:9093');
   assert.equal(only<Service>(objects, 'Service', 'no-0-external').spec.ports[0].nodePort, 30_090);
   const added = propertiesOf(objects, 2);
@@ -176,6 +186,67 @@ test('Prometheus gets our alerts, and one target for each node', (t) => {
     scraped.map(({ spec }) => spec.selector),
     ofKind<StatefulSet>(objects, 'StatefulSet').map(({ spec }) => spec.template.metadata.labels),
   );
+});
+
+test('the nodes pause between their stops, and Kubernetes does not', (t) => {
+  if (!requireHelm(t)) return;
+  const objects = renderChart({ minReadySeconds: 45 });
+  assert.equal(propertiesOf(objects, 0).get('millrace.safe.shutdown.pause.ms'), '45000');
+  assert.ok(!('minReadySeconds' in only(objects, 'StatefulSet').spec!));
+});
+
+test('outside clients must authenticate, unless that is waived', (t) => {
+  if (!requireHelm(t)) return;
+  const [external, tls] = [everything.external, everything.tls];
+  const [required, ofListener] = [{ 'ssl.client.auth': 'required' }, 'listener.name.external.ssl.client.auth'];
+  const inEnv = (value: string) => [{ name: 'KAFKA_SSL_CLIENT_AUTH', value }];
+  for (const values of [
+    { sasl: everything.sasl },
+    { tls, properties: required },
+    { tls, properties: { [ofListener]: 'required' } },
+    { tls, env: inEnv('required') },
+    { external: { ...external, allowAnonymous: true } },
+  ])
+    only(renderChart({ external, ...values }), 'Service', 'millrace-0-external');
+  for (const values of [
+    {},
+    { tls },
+    { properties: required },
+    { tls, properties: { ...required, [ofListener]: 'requested' } },
+    { tls, properties: required, env: inEnv('none') },
+  ])
+    assert.throws(() => renderChart({ external, ...values }), /set external\.allowAnonymous=true/);
+});
+
+test("in a secured cluster, all nodes' metrics need the token that Prometheus gets", (t) => {
+  if (!requireHelm(t)) return;
+  const secretsOf = (values: object, monitoring: object = {}) => {
+    const objects = renderChart({
+      controllers: { dedicated: true },
+      monitoring: { enabled: true, ...monitoring },
+      ...values,
+    });
+    const [{ authorization }] = (only(objects, 'ServiceMonitor').spec as { endpoints: MonitorEndpoint[] }).endpoints;
+    const ofNodes = ofKind<StatefulSet>(objects, 'StatefulSet').map((set) => {
+      const { containers, volumes } = set.spec.template.spec;
+      const file = variablesOf(objects, set, 0).KAFKA_MILLRACE_METRICS_TOKEN_FILE;
+      if (file === undefined) return undefined;
+      const mount = containers[0].volumeMounts.find(({ mountPath }) => mountPath === dirname(file))!;
+      const { secretName, items } = volumes.find(({ name }) => name === mount.name)!.secret!;
+      return { name: secretName, key: items!.find(({ path }) => path === basename(file))!.key };
+    });
+    assert.deepEqual(ofNodes, [authorization?.credentials, authorization?.credentials]);
+    const created = ofKind(objects, 'Secret').map(({ metadata, stringData }) => [
+      metadata.name,
+      stringData!.token.length,
+    ]);
+    return [authorization?.credentials.name, created];
+  };
+  const [{ sasl, tls }, generated] = [everything, ['millrace-metrics', [['millrace-metrics', 40]]]];
+  assert.deepEqual([secretsOf({ sasl }), secretsOf({ tls })], [generated, generated]);
+  assert.deepEqual(secretsOf({ sasl }, { secretName: 'own' }), ['own', []]);
+  for (const open of [secretsOf({}), secretsOf({ sasl }, { allowAnonymous: true })])
+    assert.deepEqual(open, [undefined, []]);
 });
 
 test("the manual's values render together", (t) => {

@@ -1,10 +1,13 @@
+import { existsSync } from 'node:fs';
 import { isLoopback } from '../base/host-address.ts';
 import type { Logger } from '../base/logger.ts';
 import { digests } from '../io/digests.ts';
+import { javaOptions } from '../io/java-options.ts';
 import { kerberos } from '../io/kerberos.ts';
 import { fetchToken } from '../io/oauth-token.ts';
 import { unsupportedPlugins } from '../io/unsupported-classes.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
+import { trustStoreOfJavaOptions } from '../metadata/config/java-options.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
 import { type EffectiveBrokerConfig, noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
 import { listenerValues, usesSasl } from '../security/protocols.ts';
@@ -18,7 +21,21 @@ import { saslProblems } from '../security/sasl/sasl-listeners.ts';
  */
 export function unsupported(config: BrokerConfig): string[] {
   // Classes come first, because they often explain the other problems.
-  return [...unsupportedPlugins(config.originals), ...authenticationProblems(config)];
+  return [...unsupportedPlugins(config.originals), ...authenticationProblems(config), ...trustProblems(config)];
+}
+
+/** Anyone can get a certificate from a public CA, so such a certificate alone must not give full access. */
+function trustProblems(config: BrokerConfig): string[] {
+  if (config.values.text('authorizer.class.name') !== '') return [];
+  const withCertificates = config.listeners.filter(({ securityProtocol }) => securityProtocol === 'SSL');
+  return withCertificates.flatMap(({ listener }) => {
+    const values = listenerValues(resolveBroker(config, noDynamicConfigs), listener);
+    if (values.text('ssl.client.auth') !== 'required') return [];
+    if (values.textOrNull('ssl.truststore.location') || values.textOrNull('ssl.truststore.certificates')) return [];
+    const ofJvm = trustStoreOfJavaOptions(javaOptions());
+    if (ofJvm !== null && existsSync(ofJvm.location)) return [];
+    return `listener ${listener}: without a truststore or an authorizer, a client certificate from any public CA would give full access. Set ssl.truststore.location to the CAs of your clients`;
+  });
 }
 
 /** Settings that keep clients from authenticating to this node, or this node from authenticating to others. */

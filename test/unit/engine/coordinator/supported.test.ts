@@ -98,3 +98,22 @@ test('externally reachable listeners without authentication are detected', () =>
     ['PLAINTEXT', 'OPEN'],
   );
 });
+
+test('a certificate from a public CA does not give full access because a truststore was left out', () => {
+  const problems = (more: Readonly<Record<string, string>>) =>
+    unsupported(
+      withProperties({
+        'listener.security.protocol.map': 'PLAINTEXT:SSL,CONTROLLER:PLAINTEXT',
+        'ssl.client.auth': 'required',
+        ...more,
+      }),
+    );
+  assert.match(problems({}).join(), /^listener PLAINTEXT: without a truststore or an authorizer/);
+  for (const [key, value] of [
+    ['ssl.truststore.location', 'a.pem'],
+    ['listener.name.plaintext.ssl.truststore.certificates', 'a'],
+    ['authorizer.class.name', 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'],
+    ['ssl.client.auth', 'none'],
+  ])
+    assert.deepEqual(problems({ [key]: value }), [], key);
+});

@@ -5,7 +5,7 @@ import { completed, promised } from '#engine/base/promised.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { isAbandoned } from '#engine/protocol/scrub-report.ts';
 import { Scrubber } from '#engine/scrub/scrubber.ts';
-import { withManifest } from '../../support/samples/manifests.ts';
+import { manifestIn, withManifest } from '../../support/samples/manifests.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
 import { findingsOf, ScrubbedCluster } from '../../support/worlds/scrubbed-cluster.ts';
 import { SimulatedDisk } from '../../support/worlds/simulated-disk.ts';
@@ -59,10 +59,15 @@ for (const [name, damage] of Object.entries(damages)) {
 
 test('a missing segment is repaired when its log is opened, and the log keeps the mark that it has no gaps', async () => {
   const world = await clusterWithRecords();
-  const intact = world.files(1, /\.log$|metadata$/);
-  await world.restartWith(1, (files) => delete files[intact[1]![0]]);
+  const stored = () => {
+    // A repair revokes the log's journal entries.
+    const { journalId: _, ...manifest } = manifestIn(world.cluster.disks.get(1)!.contents(), 'orders-0')!;
+    return { segments: world.files(1), manifest };
+  };
+  const intact = stored();
+  await world.restartWith(1, (files) => delete files[intact.segments[1]![0]]);
   await world.cluster.run(600);
-  assert.deepEqual(world.files(1, /\.log$|metadata$/), intact);
+  assert.deepEqual(stored(), intact);
 });
 
 test('recovery of a compacted log takes no gap for harmless that the indexes contradict', async () => {

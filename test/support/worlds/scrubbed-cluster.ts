@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { completed, promised } from '#engine/base/promised.ts';
+import type { Finished } from '#engine/log/common/log-error.ts';
 import type { AbortedTransaction } from '#engine/log/producers/aborted-transaction.ts';
 import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import * as view from '#engine/protocol/records/batch-view.ts';
@@ -102,8 +103,13 @@ export class ScrubbedCluster {
     const leader = await this.replica(this.cluster.state(0).leader);
     const batch = make(leader.log.nextOffset, leader.leaderEpoch);
     leader.log.stage(batch, 0, batch.length);
-    await this.cluster.finish(completed((done) => leader.log.submit(done)));
-    leader.written([], 0);
+    // A fetch that ended between the write and its announcement would seem to have missed the records.
+    const announce = (done: Finished): void =>
+      leader.log.submit((error) => {
+        if (error === null) leader.written([], 0);
+        done(error);
+      });
+    await this.cluster.finish(completed(announce));
   }
 
   async replicated(): Promise<void> {

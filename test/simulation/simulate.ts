@@ -97,11 +97,11 @@ function setupFrom(random: SeededRandom, options: SimulationOptions): Setup {
 }
 
 function simulationOf(world: World, options: SimulationOptions) {
-  if (options.withLosses === true) return new LossSimulation(world);
+  if (options.withLosses === true) return new LossSimulation(world, options);
   if (options.withRestarts === true) return new RestartSimulation(world, options);
   if (options.withSummaries === true) return new SummarySimulation(world, options);
   if (options.withAbsences === true) return new AbsenceSimulation(world, options);
-  if (options.withOperators === true) return new OperatorSimulation(world);
+  if (options.withOperators === true) return new OperatorSimulation(world, options);
   if (options.withTransactions === true && options.withData !== true) return new Scenario(world);
   return new (options.withMirror === true ? MirrorSimulation : Simulation)(world, options);
 }

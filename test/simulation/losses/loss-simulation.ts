@@ -1,6 +1,6 @@
 /**
  * Disks lose pages and files while nodes run, after a clean stop, and after all nodes have crashed. One node's disk is
- * spared throughout a run, so a good copy exists unless a power failure takes it. See ./committed-records.ts for the
+ * spared throughout a run, so a good copy exists unless a power failure takes cached writes. See ./committed-records.ts for the
  * invariant.
  */
 import { flushCheckpointFileName } from '#engine/quorum/flush-checkpoint.ts';
@@ -10,6 +10,8 @@ import { parentOf } from '../../support/worlds/simulated-files.ts';
 import { InvariantViolated } from '../checkers/checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
+import { withDurability } from '../durability/durable-setup.ts';
+import type { SeedKind } from '../seed-kind.ts';
 import { dataTopic } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
 import { CommittedRecords } from './committed-records.ts';
@@ -28,7 +30,6 @@ export const lossPaths = [
   'a power failure, 0 damaged',
   'a node is behind',
   'two nodes are writable after a power failure',
-  'a power failure takes committed records',
   ...damagedFilePaths,
 ];
 
@@ -45,10 +46,10 @@ export class LossSimulation {
   readonly #operator: LossOperator;
   readonly #spared: SimulatedNode;
 
-  constructor(world: World) {
+  constructor(world: World, kind: SeedKind) {
     this.#world = world;
     this.#random = world.chance();
-    this.#cluster = new Cluster(drawLossSetup(world.chance()), world);
+    this.#cluster = new Cluster(withDurability(drawLossSetup(world.chance()), world, kind), world);
     this.#workload = new LossWorkload(this.#cluster, this.#models);
     this.#damaged = new DamagedFiles(world);
     this.#operator = new LossOperator(this.#cluster, this.#workload, this.#damaged);
@@ -258,7 +259,8 @@ export class LossSimulation {
         if (anywhere < model.endOffset) this.#operator.mayAcceptLoss.add(model.topic);
       }
       const end = Math.min(anywhere, Math.max(inReach, known));
-      if (end === model.endOffset) continue;
+      // The records of a durable topic that no segment has are in the journals.
+      if (end === model.endOffset || (damaged.isEmpty && this.#cluster.setup.isDurable === true)) continue;
       this.#world.trace.note(`${model.name} may lose its records from ${end} to ${model.endOffset}`);
       if (damaged.isEmpty) this.#world.coverage.count('a power failure takes committed records');
       model.forfeit(end);

@@ -16,11 +16,13 @@ import { InvariantViolated } from '../checkers/checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedNode } from '../cluster/node.ts';
 import type { Setup } from '../cluster/setup.ts';
+import { withDurability } from '../durability/durable-setup.ts';
 import { CommittedRecords } from '../losses/committed-records.ts';
 import { replaceContents } from '../losses/damaged-files.ts';
 import { compactedTopic, drawLossSetup, recoveryTimeoutMs } from '../losses/loss-setup.ts';
 import { LossWorkload } from '../losses/loss-workload.ts';
 import { isOfPartition } from '../losses/stored-records.ts';
+import type { SeedKind } from '../seed-kind.ts';
 import { dataTopic } from '../workload/records.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type ActionName, actionNames, actions, type Files, type Means } from './actions.ts';
@@ -67,7 +69,7 @@ export class OperatorSimulation {
   /** Corrected voters and those that stopped early form a majority without some committed metadata. */
   #mayConflict = false;
 
-  constructor(world: World) {
+  constructor(world: World, kind: SeedKind) {
     this.#world = world;
     this.#random = world.chance();
     const name = pick(this.#random, [...Object.keys(layouts), 'three combined nodes']) as keyof typeof layouts;
@@ -75,7 +77,12 @@ export class OperatorSimulation {
     world.coverage.count(name);
     world.trace.note(`LAYOUT: ${name}`);
     // A dynamic quorum without its first snapshot has no voters, on Apache Kafka too.
-    const setup = { ...drawLossSetup(world.chance()), ...layout, firstVoters: layout.voters, dynamicVoters: false };
+    const setup = {
+      ...withDurability(drawLossSetup(world.chance()), world, kind),
+      ...layout,
+      firstVoters: layout.voters,
+      dynamicVoters: false,
+    };
     this.#cluster = new Cluster({ ...setup, dataSegmentBytes: 500 + this.#random.below(500) }, world);
     this.#workload = new LossWorkload(this.#cluster, this.#models);
     this.#workload.whileWaiting = () => {

@@ -60,7 +60,7 @@ export class ReplicaFetchers implements Followers {
   private readonly changed = new Set<string>();
   /** Fetchers that stay connected while they have no partitions. */
   private kept = new Set<string>();
-  /** Whether fetchers wait for the disk: as topics do by default, and as any partition does that has been followed. */
+  /** Whether fetchers wait for the disk: as topics do by default, and as each partition does that has been followed. */
   private readonly kinds = new Set<boolean>();
   /** Includes every partition that lags. */
   private readonly lagging = new Set<PartitionRow>();

@@ -19,6 +19,9 @@
 
 #include "addon.h"
 
+/* The values of engine/base/file-modes.ts. */
+enum { file_mode = 0660, directory_mode = 0770 };
+
 struct task {
   int (*run)(struct task *);
   napi_async_work work;
@@ -65,11 +68,11 @@ static int in_parent(char *path, int (*run)(char *)) {
 static int sync_named(char *path) { return sync_directory(path); }
 
 static int make_directory(char *path) {
-  int failed = mkdir(path, 0777) < 0 ? errno : 0;
+  int failed = mkdir(path, directory_mode) < 0 ? errno : 0;
   if (failed == ENOENT) {
     int outcome = in_parent(path, make_directory);
     if (outcome != 0) return outcome;
-    failed = mkdir(path, 0777) < 0 ? errno : 0;
+    failed = mkdir(path, directory_mode) < 0 ? errno : 0;
   }
   struct stat found;
   if (failed == EEXIST && stat(path, &found) == 0 && S_ISDIR(found.st_mode)) failed = 0;
@@ -97,7 +100,7 @@ static int run_sync_file(struct task *task) { return sync_path(task->path, 0); }
 static int run_replace_file(struct task *task) {
   char *temporary;
   if (asprintf(&temporary, "%s.tmp", task->path) < 0) return ENOMEM;
-  int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, file_mode);
   int outcome = fd < 0 ? errno : write_all(fd, task->bytes, task->length);
   if (outcome == 0) outcome = sync_descriptor(fd);
   if (fd >= 0 && close(fd) < 0 && outcome == 0) outcome = errno;
@@ -139,7 +142,7 @@ static int write_file(int directory, const struct file_head *head, const char *n
   own[head->name_length] = '\0';
   snprintf(temporary, sizeof temporary, "%s.tmp", own);
   int flags = O_WRONLY | O_CREAT | O_CLOEXEC | (replaces ? O_TRUNC : 0);
-  int fd = openat(directory, replaces ? temporary : own, flags, 0644);
+  int fd = openat(directory, replaces ? temporary : own, flags, file_mode);
   if (fd < 0) return errno;
   int outcome = write_at(fd, bytes, head->length, replaces ? 0 : (off_t)head->position);
   if (outcome == 0 && head->is_durable) outcome = sync_descriptor(fd);
@@ -168,10 +171,10 @@ static int run_write_files(struct task *task) {
 #ifdef __linux__
 /* Does everything that may precede the flush. A file that replaces another one stays under its temporary name. */
 static int begin_step(int root, const struct file_head *head, const char *name, const char *temporary, const char *bytes) {
-  if (head->kind == step_make_directory) return mkdirat(root, name, 0777) < 0 ? errno : 0;
+  if (head->kind == step_make_directory) return mkdirat(root, name, directory_mode) < 0 ? errno : 0;
   if (head->kind != step_write) return 0;
   bool replaces = head->position < 0;
-  int fd = openat(root, replaces ? temporary : name, O_WRONLY | O_CREAT | O_CLOEXEC | (replaces ? O_TRUNC : 0), 0644);
+  int fd = openat(root, replaces ? temporary : name, O_WRONLY | O_CREAT | O_CLOEXEC | (replaces ? O_TRUNC : 0), file_mode);
   if (fd < 0) return errno;
   int outcome = write_at(fd, bytes, head->length, replaces ? 0 : (off_t)head->position);
   return close(fd) < 0 && outcome == 0 ? errno : outcome;

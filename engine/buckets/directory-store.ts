@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { type FileHandle, mkdir, open, readdir, rename, rmdir, stat, unlink } from 'node:fs/promises';
 import { dirname, join, resolve, sep } from 'node:path';
+import { dataDirectoryMode, dataFileMode } from '../base/file-modes.ts';
 import {
   type Body,
   type ByteRange,
@@ -164,7 +165,7 @@ export class DirectoryStore implements ObjectStore {
 
   private async create(path: string): Promise<FileHandle> {
     for (let tryCount = 1; ; tryCount++) {
-      const file = await nullOnCodes(open(path, 'wx'), 'ENOENT');
+      const file = await nullOnCodes(open(path, 'wx', dataFileMode), 'ENOENT');
       if (file !== null) return file;
       if (tryCount === createTryCount) throw new StoreError('unreachable', `${dirname(path)} does not stay`);
       await this.checkRoot();
@@ -226,7 +227,7 @@ async function writeAll(file: FileHandle, pieces: Uint8Array[]): Promise<void> {
 }
 
 async function makeDirectories(path: string): Promise<void> {
-  const first = await mkdir(path, { recursive: true });
+  const first = await mkdir(path, { recursive: true, mode: dataDirectoryMode });
   if (first === undefined) return;
   for (let made = path; made.length >= first.length; made = dirname(made)) await syncDirectory(dirname(made));
 }

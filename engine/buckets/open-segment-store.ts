@@ -3,6 +3,7 @@ import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { accessSync, constants, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FailureLog } from '../base/failure-log.ts';
+import { dataDirectoryMode } from '../base/file-modes.ts';
 import type { ObjectStore } from '../base/object-store.ts';
 import type { SegmentStore } from '../base/segment-store.ts';
 import { aivenManager, managerKey, s3Backend, tierClassProblem } from '../metadata/config/tier-classes.ts';
@@ -50,7 +51,7 @@ export async function openSegmentStore(
 function openDirectory(settings: BucketSettings, key: string, made: string, need: DirectoryRequirement): ObjectStore {
   const root = settings.required(key);
   try {
-    if (made !== '' && need === 'writable') mkdirSync(join(root, made), { recursive: true });
+    if (made !== '' && need === 'writable') mkdirSync(join(root, made), { recursive: true, mode: dataDirectoryMode });
     if (!statSync(root).isDirectory()) throw new Error(`${root} is a file`);
     accessSync(join(root, made), need === 'writable' ? constants.W_OK : constants.R_OK);
   } catch (error) {

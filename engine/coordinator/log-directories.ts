@@ -1,7 +1,8 @@
-import { mkdirSync } from 'node:fs';
+import { chmodSync, mkdirSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import { type Disk, DiskError } from '../base/disk.ts';
+import { dataDirectoryMode } from '../base/file-modes.ts';
 import type { Logger } from '../base/logger.ts';
 import { OperationWatch } from '../base/operation-watch.ts';
 import { promised } from '../base/promised.ts';
@@ -57,7 +58,7 @@ export async function openDirectories(config: BrokerConfig, clock: Clock, logger
   const unusable = new Map<string, string>();
   for (const path of paths) {
     try {
-      mkdirSync(path, { recursive: true });
+      mkdirSync(path, { recursive: true, mode: dataDirectoryMode });
     } catch (error) {
       unusable.set(path, error instanceof Error ? error.message : String(error));
     }
@@ -67,6 +68,7 @@ export async function openDirectories(config: BrokerConfig, clock: Clock, logger
     await Promise.all(locks.map((each) => each.release()));
     throw new DirectoryLockError('unavailable', metadataDir, `cannot be used: ${unusable.get(metadataDir)}`);
   }
+  for (const path of paths) if (!unusable.has(path)) denyOtherUsers(path, logger);
   const descriptors = new DescriptorCache(coordinatorDescriptors);
   const shards = config.isBroker ? plannedShards(config) : 0;
   const all = paths.map((path): NodeDirectory => {
@@ -82,6 +84,21 @@ export async function openDirectories(config: BrokerConfig, clock: Clock, logger
   const directories = all.filter(({ path }) => logDirs.includes(path));
   const metadata = all.find(({ path }) => path === metadataDir)!;
   return { directories, metadata, locks };
+}
+
+/**
+ * Earlier releases and Apache Kafka created files that every user can read, and closing the directory protects them all.
+ * The mode of someone else's directory, or of a shared one such as /tmp, is not the node's to change.
+ */
+function denyOtherUsers(path: string, logger: Logger): void {
+  const [ofOthers, sticky] = [0o007, 0o1000];
+  try {
+    const { mode, uid } = statSync(path);
+    if ((mode & ofOthers) === 0 || (mode & sticky) !== 0 || uid !== process.getuid?.()) return;
+    chmodSync(path, mode & 0o7777 & ~ofOthers);
+  } catch (error) {
+    logger.warn({ directory: path, err: error }, 'other users may be able to read a log directory');
+  }
 }
 
 /** Locks the directories. A directory in use aborts startup, and any other failure adds it to `unusable`. */

@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { getSystemErrorMessage, getSystemErrorName } from 'node:util';
 import { type BatchStep, type DurableNames, durableNames, packFiles } from '#native/durable-names.ts';
 import type { SmallWrite } from '../../base/disk.ts';
+import { dataDirectoryMode, dataFileMode } from '../../base/file-modes.ts';
 import { remove, unlessAbsent } from './name-operations.ts';
 
 /** Namespace operations that are durable on completion. They throw Node's errors, or SyncFailure if an fsync fails. */
@@ -31,7 +32,7 @@ const canSyncDirectories = process.platform !== 'win32';
 export const callByCall: DurableOperations = {
   async makeDirectory(path) {
     // An existing directory may have been created by a process that was killed before it made the name durable.
-    const first = (await fs.mkdir(path, { recursive: true })) ?? path;
+    const first = (await fs.mkdir(path, { recursive: true, mode: dataDirectoryMode })) ?? path;
     // Every new name is in the parent of `first` or below it, on the way to `path`.
     for (let parent = dirname(path); parent.length >= dirname(first).length; parent = dirname(parent)) {
       await this.syncDirectory(parent);
@@ -64,7 +65,7 @@ export const callByCall: DurableOperations = {
 
   async replaceFile(path, bytes, syncsDirectory) {
     const temporary = `${path}.tmp`;
-    const handle = await fs.open(temporary, 'w', 0o644);
+    const handle = await fs.open(temporary, 'w', dataFileMode);
     try {
       await handle.writeFile(bytes);
       await handle.sync().catch((error: unknown) => {

@@ -1,10 +1,9 @@
 import fs from 'node:fs';
+import { dataFileMode } from '../../base/file-modes.ts';
 import type { DescriptorCache } from './descriptor-cache.ts';
 import { errnoOf } from './errors.ts';
 import type { RealFile } from './real-file.ts';
 import type { RenameGate } from './rename-gate.ts';
-
-const permissions = 0o644;
 
 /** Opens a disk's files on first use. An open never overlaps a rename or another open of the same file. */
 export class FileOpener {
@@ -63,7 +62,7 @@ export class FileOpener {
 
   #openPath(path: string, flags: number, done: (error: Error | null, fd: number) => void): void {
     const noAccessTime = this.#noAccessTime;
-    fs.open(path, flags | noAccessTime, permissions, (error, fd) => {
+    fs.open(path, flags | noAccessTime, dataFileMode, (error, fd) => {
       if (noAccessTime === 0 || errnoOf(error) !== 'EPERM') return done(error, fd);
       this.#noAccessTime = 0;
       return this.#openPath(path, flags, done);

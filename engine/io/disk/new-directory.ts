@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { stepKind } from '#native/durable-names.ts';
 import { countdown } from '../../base/countdown.ts';
 import type { DiskError, Done, FirstFile } from '../../base/disk.ts';
+import { dataDirectoryMode, dataFileMode } from '../../base/file-modes.ts';
 import { durableOperations as durable } from './durable-operations.ts';
 import { checked } from './name-operations.ts';
 import { lane, type OperationLane } from './operation-queue.ts';
@@ -43,8 +44,8 @@ function makeAlone(paths: PathOperations, path: string, first: FirstFile, ended:
     else paths.run(which, 'makeDirectory', path, nothing, finished, () => operation().catch(failed));
   };
   const create = async () => {
-    await fs.mkdir(absolute, { recursive: true });
-    await fs.writeFile(temporary, first.bytes, { mode: 0o644 });
+    await fs.mkdir(absolute, { recursive: true, mode: dataDirectoryMode });
+    await fs.writeFile(temporary, first.bytes, { mode: dataFileMode });
   };
   const syncs = [
     () => durable.syncFile(temporary),

@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import { addressOf } from '#native/descriptors.ts';
 import { DiskError, type Done, type SynchronousFile } from '../../base/disk.ts';
+import { dataFileMode } from '../../base/file-modes.ts';
 import { journalLimits } from '../../base/io-limits.ts';
 import { errnoOf, toDiskError } from './errors.ts';
 
@@ -72,7 +73,7 @@ export class RealSynchronousFile implements SynchronousFile {
 
   #open(done: (error: Error | null) => void): void {
     const flags = O_CREAT | O_WRONLY | (O_DSYNC ?? 0) | (this.#isDirect ? O_DIRECT : 0);
-    fs.open(`${this.#root}/${this.#path}`, flags, 0o644, (error, fd) => {
+    fs.open(`${this.#root}/${this.#path}`, flags, dataFileMode, (error, fd) => {
       if (error === null) this.#fd = fd;
       done(error);
     });

@@ -2,6 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Disk } from '#engine/base/disk.ts';
 import { DiskError } from '#engine/base/disk.ts';
+import { dataDirectoryMode } from '#engine/base/file-modes.ts';
 import { systemClock } from '#engine/io/clock.ts';
 import { DescriptorCache } from '#engine/io/disk/descriptor-cache.ts';
 import { DirectoryState } from '#engine/io/disk/directory-state.ts';
@@ -34,7 +35,7 @@ export function openDirectory(root: string): Disk {
 /** Creates the directory if it does not exist. Throws CommandError. */
 export function makeDirectory(path: string): void {
   try {
-    mkdirSync(path, { recursive: true });
+    mkdirSync(path, { recursive: true, mode: dataDirectoryMode });
   } catch (error) {
     throw new CommandError(`Cannot create the log directory ${path}: ${(error as Error).message}`);
   }

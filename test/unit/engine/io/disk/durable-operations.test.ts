@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import fs from 'node:fs/promises';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { dataDirectoryMode, dataFileMode } from '#engine/base/file-modes.ts';
 import { callByCall, durableOperations } from '#engine/io/disk/durable-operations.ts';
 import { durableNames } from '#native/durable-names.ts';
 import { tempDirFor } from '../../../../support/nodes/temp-dir.ts';
@@ -24,6 +25,15 @@ for (const [name, operations] of [
   ['call by call', callByCall],
   ['at once', durableOperations],
 ] as const) {
+  test(`${name}: other users get no access to what is created, whatever the umask`, async (t) => {
+    const [home, umask] = [tempDirFor(t), process.umask(0)];
+    t.after(() => process.umask(umask));
+    await operations.makeDirectory(join(home, 'a', 'b'));
+    await operations.replaceFile(join(home, 'a', 'file'), Buffer.from('x'), true);
+    const modes = ['a', 'a/b', 'a/file'].map((name) => statSync(join(home, name)).mode & 0o777);
+    assert.deepEqual(modes, [dataDirectoryMode, dataDirectoryMode, dataFileMode]);
+  });
+
   test(`${name}: directories and files are created, replaced and removed`, async (t) => {
     const home = tempDirFor(t);
     const at = (...names: string[]): string => join(home, ...names);

@@ -1,3 +1,4 @@
+import { producerIdFloor } from '../../base/producer-id-floor.ts';
 import { errorCode } from '../../protocol/errors.ts';
 import type { AllocateProducerIdsRequest } from '../../protocol/generated/allocate-producer-ids-request.js';
 import type { AllocateProducerIdsResponse } from '../../protocol/generated/allocate-producer-ids-response.js';
@@ -17,7 +18,9 @@ export function allocateProducerIds(context: DecisionContext, request: AllocateP
   const refuse = (code: number) =>
     respond({ throttleTimeMs: 0, errorCode: code, producerIdStart: 0n, producerIdLen: 0 });
   if (currentBroker(context, request) === undefined) return refuse(errorCode.STALE_BROKER_EPOCH);
-  const start = context.image.producerIds()?.nextProducerId ?? 0n;
+  // A new cluster may replace a lost one whose producers still run. If both had the same ID, the batches of one would be
+  // dropped as duplicates of the other's.
+  const start = context.image.producerIds()?.nextProducerId ?? producerIdFloor(context.wallMs);
   const length = controllerLimits.producerIdBlock;
   if (start > maxProducerId - BigInt(length)) return refuse(errorCode.UNKNOWN_SERVER_ERROR);
   const record: MetadataRecord = {

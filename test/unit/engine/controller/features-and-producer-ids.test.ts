@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { producerIdFloor } from '#engine/base/producer-id-floor.ts';
 import { updateFeatures } from '#engine/controller/apis/57-update-features.ts';
 import { allocateProducerIds } from '#engine/controller/apis/67-allocate-producer-ids.ts';
 import { registerController } from '#engine/controller/apis/70-controller-registration.ts';
@@ -133,17 +134,21 @@ describe('UpdateFeatures', () => {
 });
 
 describe('AllocateProducerIds', () => {
-  it('allocates consecutive blocks to brokers with the right epoch', () => {
+  it('allocates consecutive blocks, above those of any earlier cluster, to brokers with the right epoch', () => {
     const fixture = new DecisionFixture();
+    let wallMs = 5000;
+    const allocateLater: typeof allocateProducerIds = (context, request) =>
+      allocateProducerIds({ ...context, wallMs: wallMs++ }, request);
     const ask = (brokerId: number, brokerEpoch: bigint) => {
-      const { response } = fixture.run(allocateProducerIds, 0, { brokerId, brokerEpoch });
+      const { response } = fixture.run(allocateLater, 0, { brokerId, brokerEpoch });
       return [response.errorCode, response.producerIdStart, response.producerIdLen];
     };
-    assert.deepEqual(ask(1, 7n), [0, 0n, 1000]);
-    assert.deepEqual(ask(1, 7n), [0, 1000n, 1000]);
+    const first = producerIdFloor(wallMs);
+    assert.deepEqual(ask(1, 7n), [0, first, 1000]);
+    assert.deepEqual(ask(1, 7n), [0, first + 1000n, 1000]);
     assert.deepEqual(ask(1, 6n), [77, 0n, 0]);
     assert.deepEqual(ask(2, 7n), [77, 0n, 0]);
-    assert.equal(fixture.image.committed.producerIds?.nextProducerId, 2000n);
+    assert.equal(fixture.image.committed.producerIds?.nextProducerId, first + 2000n);
   });
 });
 

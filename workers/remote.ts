@@ -38,6 +38,7 @@ try {
   );
   let failedRenewals = 0;
   const renewals = renewalLog({ clock: systemClock, logger, count: () => failedRenewals++ });
+  const store = await openSegmentStore(task.properties, process.env, 'writable', renewals);
   const tier = new Tier(parseBrokerConfig(task.properties), links, {
     clock: systemClock,
     spent: bufferCollector(),
@@ -45,7 +46,8 @@ try {
     compression,
     random: new SystemRandom(),
     logger,
-    store: await openSegmentStore(task.properties, process.env, 'writable', renewals),
+    store,
+    heartbeats: store.objects,
     topic: new MetadataTopicClient(remoteConnection(task)),
     readSegment: ({ root, path, sizeBytes }) => fileBody(join(root, path), sizeBytes),
   });

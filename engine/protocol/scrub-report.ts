@@ -28,6 +28,17 @@ export function isUnresolved({ state }: Corruption): boolean {
   return state === 'pending' || state === 'lost';
 }
 
+/** The check of the remote segments of the partitions that a broker leads. */
+export interface RemoteScrub {
+  readonly segmentCount: number;
+  /** Segments that lack an object, and partitions that lack segments. */
+  readonly missingCount: number;
+  /** Descriptions of the first few. */
+  readonly missing: readonly string[];
+  /** Why the check could not be finished. */
+  readonly error?: string | undefined;
+}
+
 export interface ScrubPass {
   readonly startedMs: number;
   /** -1 while it runs. */
@@ -42,6 +53,13 @@ export interface ScrubPass {
   /** Logs that were offline or unreadable, and the names of the first few. */
   readonly skippedLogs: number;
   readonly skipped: readonly string[];
+  /** Absent without tiered storage, and until the local logs are verified. */
+  readonly remote?: RemoteScrub | undefined;
+}
+
+/** Whether the pass left nothing out, and found all remote segments. */
+export function isWholePass({ skippedLogs, remote }: ScrubPass): boolean {
+  return skippedLogs === 0 && (remote === undefined || (remote.missingCount === 0 && remote.error === undefined));
 }
 
 /** The partitions that a broker does not lead yet, because absent replicas may have more records. */
@@ -112,6 +130,14 @@ export const scrubStatusShape = shape.fields<ScrubStatus>({
       verifiedBytes: shape.finite,
       skippedLogs: shape.finite,
       skipped: v.array(v.string()),
+      remote: v.optional(
+        shape.fields<RemoteScrub>({
+          segmentCount: shape.finite,
+          missingCount: shape.finite,
+          missing: v.array(v.string()),
+          error: v.optional(v.string()),
+        }),
+      ),
     }),
   ),
   completedMs: shape.finite,

@@ -14,11 +14,15 @@ export const tierFailureMessages: Readonly<Record<TierWork, string>> = {
 
 export interface TierProblem {
   readonly work: TierWork;
-  /** A StoreFailure, `unlisted` (records are in no listed segment), or `other`. */
+  /** A StoreFailure, `unlisted` (records are in no listed segment), `shared` (with another cluster), or `other`. */
   readonly reason: string;
   readonly message: string;
   /** Wall clock of the first failure. */
   readonly sinceMs: number;
+}
+
+export function tierFailureMessage({ work, reason }: Pick<TierProblem, 'work' | 'reason'>): string {
+  return reason === 'shared' ? 'tiered storage is shared with another cluster' : tierFailureMessages[work];
 }
 
 export const tierCounters = [

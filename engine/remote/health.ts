@@ -2,7 +2,7 @@ import { InvariantError } from '../base/assert.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { StoreError } from '../base/object-store.ts';
-import { type TierProblem, type TierWork, tierFailureMessages } from '../protocol/tier-report.ts';
+import { type TierProblem, type TierWork, tierFailureMessage } from '../protocol/tier-report.ts';
 import { UnlistedSegments } from './missing-offsets.ts';
 
 /** One kind of work logs a failure at most this often. */
@@ -11,6 +11,15 @@ const logEveryMs = 60_000;
 const forgetAfterMs = 15 * 60_000;
 /** Failures are tracked separately for up to this many partitions. The rest are only counted. */
 const maxSubjects = 10_000;
+
+/** Another cluster runs on the same prefix of the store. */
+export class SharedPrefix extends Error {}
+
+function reasonOf(error: unknown): string {
+  if (error instanceof StoreError) return error.reason;
+  if (error instanceof SharedPrefix) return 'shared';
+  return error instanceof UnlistedSegments ? 'unlisted' : 'other';
+}
 
 interface Failure {
   readonly sinceMs: number;
@@ -38,8 +47,7 @@ export class TierHealth {
     const failures = this.failures.get(work) ?? new Map<string, Failure>();
     this.failures.set(work, failures);
     const lastMs = this.clock.wallMs();
-    const reason =
-      error instanceof StoreError ? error.reason : error instanceof UnlistedSegments ? 'unlisted' : 'other';
+    const reason = reasonOf(error);
     const message = error instanceof Error ? error.message : String(error);
     const key = failures.has(subject) || failures.size < maxSubjects ? subject : '';
     failures.set(key, { sinceMs: failures.get(key)?.sinceMs ?? lastMs, lastMs, reason, message });
@@ -50,7 +58,7 @@ export class TierHealth {
       return;
     }
     const fields = { reason, cause: message, ...(subject !== '' && { partition: subject }) };
-    this.logger.warn({ ...fields, failures: (logged?.unloggedCount ?? 0) + 1 }, tierFailureMessages[work]);
+    this.logger.warn({ ...fields, failures: (logged?.unloggedCount ?? 0) + 1 }, tierFailureMessage({ work, reason }));
     this.logged.set(work, { atMs, unloggedCount: 0, isOpen: true });
   }
 

@@ -1,5 +1,6 @@
 import { Semaphore } from '../base/semaphore.ts';
 import { changeEvent } from './metadata-records.ts';
+import type { PrefixLease } from './prefix-lease.ts';
 import {
   type RemoteSegment,
   type SegmentState,
@@ -18,21 +19,25 @@ const segmentsAtOnce = 256;
  */
 export class Remover {
   private readonly parts: TierParts;
+  private readonly lease: PrefixLease | undefined;
   private readonly slots: Semaphore;
 
-  constructor(parts: TierParts) {
+  constructor(parts: TierParts, lease?: PrefixLease) {
     this.parts = parts;
+    this.lease = lease;
     this.slots = new Semaphore(() => parts.settings().number('remote.log.manager.expiration.thread.pool.size'));
   }
 
   /**
    * All segments are marked at once, so that nothing relies on them any more. True if some were deleted and others are
-   * left for the next call. Failures are reported here; the next call tries again.
+   * left for the next call. Failures are reported here; the next call tries again. No other cluster knows an upload of
+   * this process, so that needs no lease.
    */
-  async remove(partition: TieredPartition, segments: readonly RemoteSegment[]): Promise<boolean> {
+  async remove(partition: TieredPartition, segments: readonly RemoteSegment[], isOwnUpload = false): Promise<boolean> {
     const { metadata, health } = this.parts;
     const name = nameOf(partition);
     try {
+      if (segments.length > 0 && !isOwnUpload && this.lease?.allowsDeletion() === false) return false;
       const unmarked = segments.filter(({ state }) => state < segmentState.deleteStarted);
       await metadata.publish(partition, this.changes(unmarked, segmentState.deleteStarted));
       const failures: unknown[] = [];

@@ -148,7 +148,7 @@ export class SegmentUploader {
   /** Only this broker could finish the upload, so it may also delete it. */
   private async abandon(segment: RemoteSegment, attempt: Attempt): Promise<never> {
     attempt.current = null;
-    await this.remover.remove(segment, [segment]);
+    await this.remover.remove(segment, [segment], true);
     throw new UploadSuperseded();
   }
 

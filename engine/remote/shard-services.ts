@@ -2,6 +2,7 @@
 import type { LogConfig } from '../base/log-config.ts';
 import type { Backlog, SealedSegment, SegmentBounds } from '../log/retention/sealed-segments.ts';
 import type { BrokerConfigs } from '../metadata/delta.ts';
+import type { RemoteScrub } from '../protocol/scrub-report.ts';
 import type { TierStatus } from '../protocol/tier-report.ts';
 import type { Service } from '../threads/link.ts';
 import type { Lineage } from './lineage.ts';
@@ -85,6 +86,9 @@ export const fatesOf: Service<readonly TieredPartition[], TieringStatuses> = { n
 
 /** From a shard, for `millrace status`. */
 export const status: Service<null, TierStatus> = { name: 'status', timeoutMs: 10_000 };
+
+/** From the scrubber: checks the objects of these topics, or of all, in the partitions that the broker leads. */
+export const scrub: Service<readonly string[] | null, RemoteScrub> = { name: 'scrub' };
 
 /** From a shard: leaders, topics or settings have changed. */
 export const somethingChanged: Service<null, void> = { name: 'somethingChanged' };

@@ -1,7 +1,7 @@
 import type { NodeId } from '../base/brands.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
-import type { ByteStream } from '../base/object-store.ts';
+import type { ByteStream, ObjectStore } from '../base/object-store.ts';
 import type { Random } from '../base/random.ts';
 import type { SegmentStore } from '../base/segment-store.ts';
 import type { RecordCodecs } from '../log/read/offset-lookup.ts';
@@ -19,6 +19,8 @@ export interface TierEnvironment extends RecordCodecs {
   readonly random: Random;
   readonly logger: Logger;
   readonly store: SegmentStore;
+  /** Where the `PrefixLease` keeps its heartbeats. Absent if no other cluster can reach the store, as in a simulation. */
+  readonly heartbeats?: ObjectStore;
   readonly topic: MetadataTopic;
   /** Reports that a buffer of this size is no longer used, so that garbage collection can be scheduled. */
   readonly spent?: (bytes: number) => void;

@@ -3,13 +3,17 @@ import type { Timer } from '../base/clock.ts';
 import { Semaphore } from '../base/semaphore.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { noDynamicConfigs, resolveBroker } from '../metadata/config/resolve.ts';
+import type { RemoteScrub } from '../protocol/scrub-report.ts';
 import type { TierReport, TierStatus } from '../protocol/tier-report.ts';
 import type { Link } from '../threads/link.ts';
 import { LinkError } from '../threads/link-error.ts';
 import { TierCounts } from './counts.ts';
 import { TierHealth } from './health.ts';
+import { remoteMetadataTopic } from './metadata-records.ts';
 import { type MetadataSettings, metadataSettings } from './metadata-settings.ts';
+import { ObjectCheck } from './object-check.ts';
 import { OwnerLink } from './owner-link.ts';
+import { PrefixLease } from './prefix-lease.ts';
 import { TierReads } from './read/serve-reads.ts';
 import { Remover } from './remover.ts';
 import { ReplicaTask, type Workers } from './replica-task.ts';
@@ -34,6 +38,8 @@ export class Tier {
   private readonly metadataSettings: MetadataSettings;
   private readonly workers: Workers;
   private readonly sweeper: Sweeper;
+  private readonly lease: PrefixLease | undefined;
+  private readonly objectCheck: ObjectCheck;
   private values;
   private dynamicText = '';
   private brokerCount = 1;
@@ -58,7 +64,9 @@ export class Tier {
     const metadata = new TierMetadata({ ...this.metadataSettings, topic, clock, logger, health, onLoaded });
     const settings = () => this.values;
     this.parts = { ...environment, nodeId: config.nodeId, metadata, health, counts: new TierCounts(), settings };
-    const remover = new Remover(this.parts);
+    this.lease = environment.heartbeats && new PrefixLease(this.parts, environment.heartbeats);
+    this.objectCheck = new ObjectCheck(this.parts, () => this.ledTasks().map(({ partition }) => partition));
+    const remover = new Remover(this.parts, this.lease);
     const looks = new Semaphore(() => this.values.number('remote.log.manager.follower.thread.pool.size'));
     this.workers = {
       remover,
@@ -79,6 +87,7 @@ export class Tier {
       reads.serve(link);
       link.onConnected = () => this.scheduleSurvey(0);
       link.serve(services.status, (_, reply) => reply(null, this.status()));
+      link.serveAsync(services.scrub, (topics) => this.scrub(topics));
       link.serve(services.somethingChanged, () => this.scheduleSurvey(gatherMs));
     }
   }
@@ -113,6 +122,22 @@ export class Tier {
     return { address, prefix, layout, isLoaded: metadata.isReady, total, problems, topics, topicProperties };
   }
 
+  private ledTasks(): ReplicaTask[] {
+    return [...this.tasks.values()].filter(({ hasLed }) => hasLed);
+  }
+
+  private async scrub(topics: readonly string[] | null): Promise<RemoteScrub> {
+    if (this.tasks.size > 0 && !this.parts.metadata.isReady)
+      throw new Error(`${remoteMetadataTopic} is not loaded yet`);
+    const { segmentCount, missingCount, missing } = await this.objectCheck.check(topics);
+    const gaps = this.ledTasks()
+      .filter(
+        ({ partition, gauges }) => (topics?.includes(partition.topic) ?? true) && (gauges?.unlistedOffsets ?? 0) > 0,
+      )
+      .map(({ partition }) => `${nameOf(partition)} has offsets that are in no listed segment`);
+    return { segmentCount, missingCount: missingCount + gaps.length, missing: [...missing, ...gaps.slice(0, 1)] };
+  }
+
   private scheduleSurvey(delayMs: number): void {
     const { clock } = this.parts;
     if (this.isClosed || clock.monotonicMs() + delayMs >= this.dueMs) return;
@@ -144,6 +169,8 @@ export class Tier {
       }
       return;
     }
+    this.runUnlessBusy('lease', async () => this.lease?.renew());
+    this.runUnlessBusy('check', () => this.objectCheck.checkIfDue());
     for (const [key, task] of this.tasks) this.work(task.partition, () => this.tasks.get(key)?.round());
     // These ask other nodes, which may take long.
     this.runUnlessBusy('sweep', () => this.sweep(ledMetadataPartitions));

@@ -5,7 +5,7 @@ import { pause } from '../base/pause.ts';
 import type { Slices } from '../base/slices.ts';
 import { isHealthy, noTransactions, type VerifySegment } from '../log/scrub/verification.ts';
 import type { Metrics } from '../metrics/metrics.ts';
-import type { ScrubPass } from '../protocol/scrub-report.ts';
+import type { RemoteScrub, ScrubPass } from '../protocol/scrub-report.ts';
 import { type LocalLogs, type LogName, nameOf } from './local-logs.ts';
 import type { RepairQueue } from './repair-queue.ts';
 import { segmentsPerResponse } from './replica-scrubs.ts';
@@ -18,6 +18,8 @@ const maxSkippedNames = 10;
 export interface ScrubParts {
   readonly logs: LocalLogs;
   readonly verify: VerifySegment;
+  /** Never rejects. Absent without tiered storage. */
+  readonly scrubRemote?: ((topics: readonly string[] | null) => Promise<RemoteScrub>) | undefined;
   readonly slices: Slices;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -77,6 +79,7 @@ export class ScrubRun {
       const rate = plan.bytesPerSecond();
       await pause(clock, rate > 0 ? (1000 * bytesPerLog) / rate : 0);
     }
+    if (this.parts.scrubRemote !== undefined) progress.remote = await this.parts.scrubRemote(plan.topics);
   }
 
   private async scrub(log: LogName, fromOffset: number): Promise<boolean> {

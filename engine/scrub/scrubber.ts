@@ -1,5 +1,5 @@
 import type { Disk } from '../base/disk.ts';
-import type { AlterScrubRequest, Corruption, ScrubStatus } from '../protocol/scrub-report.ts';
+import { type AlterScrubRequest, type Corruption, isWholePass, type ScrubStatus } from '../protocol/scrub-report.ts';
 import type { StrayLogQuery, StrayLogReport } from '../protocol/stray-report.ts';
 import { BrokerWaits } from './broker-waits.ts';
 import type { LogName } from './local-logs.ts';
@@ -168,7 +168,7 @@ export class Scrubber {
       logger.info({ verifiedLogs, verifiedBytes, skippedLogs, ms: endedMs - startedMs }, 'a scrub has finished');
       if (plan.isRequested) this.keptUntilMs = clock.monotonicMs() + checkpointIntervalMs;
       if (plan.topics !== null) return;
-      const completedMs = skippedLogs === 0 ? endedMs : this.checkpoint.completedMs;
+      const completedMs = isWholePass(progress) ? endedMs : this.checkpoint.completedMs;
       this.checkpoint = { ...this.checkpoint, startedMs, completedMs, position: null };
       this.saveWithin(0);
     };

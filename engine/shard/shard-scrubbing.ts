@@ -124,6 +124,7 @@ export class ShardScrubbing {
       ...strays,
       logs,
       verify,
+      scrubRemote: shard.tier?.scrub,
       slices,
       clock,
       logger,

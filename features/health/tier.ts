@@ -4,7 +4,7 @@ import { remoteMetadataPartitions } from '#client/remote-metadata.ts';
 import { readTierStatus } from '#client/tier-status.ts';
 import { remoteMetadataTopic } from '#engine/metadata/image/states.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { type TierProblem, type TierStatus, tierFailureMessages } from '#engine/protocol/tier-report.ts';
+import { type TierProblem, type TierStatus, tierFailureMessage } from '#engine/protocol/tier-report.ts';
 import type { Diagnostic } from '../common/diagnostic.ts';
 
 type Row = Readonly<Record<string, string | number>>;
@@ -21,6 +21,7 @@ const advices: Readonly<Record<string, string>> = {
   damaged: 'Run `millrace remote check`; the store is losing or corrupting data.',
   unlisted:
     'Run `millrace remote rebuild` to list the segments again. If their objects are gone, accept the loss with kafka-delete-records.sh.',
+  shared: 'Give each cluster its own prefix, with a copy of its objects. Then restart the brokers that delete nothing.',
   refused: 'Check the rsm.config keys of the broker.',
 };
 
@@ -61,7 +62,7 @@ function rowOf(node: number, { address, prefix, total }: TierStatus): Row {
 
 function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem): Diagnostic {
   return {
-    what: `On broker ${node}, since ${new Date(sinceMs).toISOString()}, ${tierFailureMessages[work]}: ${message}`,
+    what: `On broker ${node}, since ${new Date(sinceMs).toISOString()}, ${tierFailureMessage({ work, reason })}: ${message}`,
     advice: `${advices[reason] ?? "See the broker's log for details."} The broker keeps trying.`,
     broker: node,
   };

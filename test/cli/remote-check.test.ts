@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { describeSegment } from '#cli/millrace/remote/describe-segment.ts';
 import { connect } from '#client/client.ts';
 import { readCatalog, writeRemoteEvents } from '#client/remote-metadata.ts';
+import type { SegmentStore } from '#engine/base/segment-store.ts';
 import { openSegmentStore } from '#engine/buckets/open-segment-store.ts';
 import { changeEvent } from '#engine/remote/metadata-records.ts';
 import { segmentState } from '#engine/remote/segment-metadata.ts';
@@ -17,20 +18,30 @@ import { eventually, until } from '../support/nodes/until.ts';
 import { idOf, sampleSegment } from '../support/samples/tiered-segments.ts';
 import { keysIn } from '../support/worlds/store-contract.ts';
 
+const tiering = {
+  'rsm.config.key.prefix': 'segments/saved/',
+  'remote.log.storage.system.enable': 'true',
+  'rlmm.config.remote.log.metadata.topic.num.partitions': '1',
+  'rlmm.config.remote.log.metadata.topic.replication.factor': '1',
+  'remote.log.manager.task.interval.ms': '200',
+  'log.retention.check.interval.ms': '200',
+  'log.initial.task.delay.ms': '100',
+};
+
+/** Runs `work` while the store has the heartbeat that a clone of the broker would write. */
+async function besideClone({ objects, prefix }: SegmentStore, work: () => Promise<void>): Promise<void> {
+  const [own] = await keysIn(objects, `${prefix}millrace-brokers/`);
+  const key = `${own.slice(0, -22)}${idOf('clone')}`;
+  await objects.put(key, Buffer.from('{"count":1,"expiryMs":3600000}'));
+  await work();
+  await objects.delete(key);
+}
+
 test('the check finds missing objects and orphans, and removes only orphans', async (t) => {
   const server = await startS3Server(t);
   if (server === null) return;
   t.after(() => server.stop());
-  const properties = {
-    ...server.brokerProperties(await server.newBucket()),
-    'rsm.config.key.prefix': 'segments/saved/',
-    'remote.log.storage.system.enable': 'true',
-    'rlmm.config.remote.log.metadata.topic.num.partitions': '1',
-    'rlmm.config.remote.log.metadata.topic.replication.factor': '1',
-    'remote.log.manager.task.interval.ms': '200',
-    'log.retention.check.interval.ms': '200',
-    'log.initial.task.delay.ms': '100',
-  };
+  const properties = { ...server.brokerProperties(await server.newBucket()), ...tiering };
   const node = await startMillrace({ properties }, t);
   const file = join(tempDirFor(t), 'server.properties');
   writeFileSync(file, propertiesText(properties));
@@ -58,7 +69,10 @@ test('the check finds missing objects and orphans, and removes only orphans', as
     listed,
   );
 
+  assert.match(await millrace.run('scrub'), /It found 1 remote segment\./);
   await store.objects.delete(store.keysOf(segment)[1]);
+  assert.match(await millrace.run('scrub', 1), /\n {2}orders-0, offsets 0 to 0: \S+\.indexes is missing\n/);
+  assert.match(await millrace.run('status --check', 1), /\.indexes is missing/);
   assert.match(await check('--repair', 1), /missing: orders-0, offsets 0 to 0: segments\/saved\/orders-.*\.indexes\n/);
 
   const other = sampleSegment('other', 10, { topic: 'orders', partition: 0, topicId: segment.topicId });
@@ -73,6 +87,9 @@ test('the check finds missing objects and orphans, and removes only orphans', as
   await store.objects.put('backups/1', Buffer.from('x'));
   assert.match(await check('--older-than 0 --repair', 1), /holds the segments of a backup/);
   await store.objects.delete('backups/1');
+  await besideClone(store, async () => {
+    assert.match(await check('--older-than 0 --repair', 1), /Nothing was removed, because two processes/);
+  });
   const { unlisted } = JSON.parse(await check('--older-than 0 --repair --format json'));
   assert.equal(unlisted.filter(({ isRemoved }: { isRemoved: boolean }) => isRemoved).length, 3);
   const left = await keysIn(store.objects);

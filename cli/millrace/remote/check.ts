@@ -4,6 +4,7 @@ import type { Client } from '#client/client.ts';
 import { listingGaps } from '#client/listing.ts';
 import type { SegmentStore } from '#engine/base/segment-store.ts';
 import { DirectoryStore } from '#engine/buckets/directory-store.ts';
+import { duplicateHeartbeats } from '#engine/remote/prefix-lease.ts';
 import { folders } from '#features/backup/format/destination.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
@@ -33,6 +34,16 @@ async function rejectBackupStore({ objects, prefix }: SegmentStore): Promise<voi
   }
 }
 
+/** A cluster that was started from copies of this one's disks marks its segments alike, so they look like orphans. */
+async function rejectSharedStore({ objects, prefix }: SegmentStore): Promise<void> {
+  const [nodeId] = (await duplicateHeartbeats(objects, prefix)).keys();
+  if (nodeId === undefined) return;
+  throw new CommandError(
+    `Nothing was removed, because two processes have recently used ${objects.address}${prefix} as broker ${nodeId}. ` +
+      'If that broker has just restarted, try again in a few minutes. Otherwise another cluster uses the same prefix.',
+  );
+}
+
 /** Sets the exit status to 1 if objects are missing or orphans remain. */
 export async function check(
   client: Client,
@@ -58,6 +69,8 @@ export async function check(
       if (count > 0 || comparison.strays.some(({ segment }) => segment.topicId === id)) continue;
       context.streams.stderr.write(`--claim ${printable(id)}: no unlisted object has this topic id\n`);
     }
+    if (options.repair && comparison.strays.some(({ standing }) => standing === 'orphan'))
+      await rejectSharedStore(store);
     if (options.repair) await repair(store, comparison);
     const address = store.objects.address + store.prefix;
     (options.format === 'json' ? printJson : printText)(address, comparison, options.repair === true, context);

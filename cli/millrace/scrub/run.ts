@@ -5,8 +5,16 @@ import { throwIfError } from '#client/errors.ts';
 import { registeredBrokers } from '#client/registered-brokers.ts';
 import { askScrubber } from '#client/scrubber.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
-import { isUnresolved, type ScrubPass, type ScrubStatus } from '#engine/protocol/scrub-report.ts';
+import {
+  isUnresolved,
+  isWholePass,
+  type RemoteScrub,
+  type ScrubPass,
+  type ScrubStatus,
+} from '#engine/protocol/scrub-report.ts';
 import { CommandError } from '#features/common/command-error.ts';
+import { countText } from '#features/common/text/count-text.ts';
+import { printable } from '#features/common/text/printable.ts';
 import { sizeText } from '#features/common/text/size-text.ts';
 import { adviceFor } from '#features/health/corruption.ts';
 import { failureText, offsetsText } from '#features/health/scrub-texts.ts';
@@ -82,7 +90,7 @@ function progressText({ verifiedLogs, totalLogs, verifiedBytes }: ScrubPass): st
 
 function report(results: readonly [number, Result][], { format }: ScrubOptions, context: Context): void {
   const isGood = (result: Result) =>
-    typeof result !== 'string' && result.unresolvedCount === 0 && !result.pass?.skippedLogs;
+    typeof result !== 'string' && result.unresolvedCount === 0 && (result.pass === null || isWholePass(result.pass));
   if (!results.every(([, result]) => isGood(result))) context.status = 1;
   if (format === 'json') {
     const brokers = results.map(([broker, result]) => ({
@@ -122,5 +130,14 @@ function summaryOf(broker: number, result: Result): string {
   if (pass === null) return `Broker ${broker} ${completed}.${more}`;
   const when = pass.endedMs < 0 ? 'so far' : `at ${new Date(pass.endedMs).toISOString()}`;
   const skipped = pass.skippedLogs === 0 ? '' : ` The offline or unreadable logs include ${pass.skipped.join(', ')}.`;
-  return `Broker ${broker} verified ${progressText(pass)} ${when}.${skipped}${more}`;
+  return `Broker ${broker} verified ${progressText(pass)} ${when}.${skipped}${more}${remoteText(pass.remote)}`;
+}
+
+function remoteText(remote: RemoteScrub | undefined): string {
+  if (remote === undefined) return '';
+  const { segmentCount, missingCount, missing, error } = remote;
+  if (error !== undefined) return ` Its remote segments were not checked: ${printable(error)}`;
+  if (missingCount === 0) return segmentCount === 0 ? '' : ` It found ${countText(segmentCount, 'remote segment')}.`;
+  const lines = missing.map((text) => `\n  ${printable(text)}`).join('');
+  return ` Tiered storage has ${countText(missingCount, 'fault')}, and \`millrace remote check\` lists all:${lines}`;
 }

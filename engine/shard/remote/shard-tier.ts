@@ -5,6 +5,7 @@ import type { Slices } from '../../base/slices.ts';
 import type { Backlog } from '../../log/retention/sealed-segments.ts';
 import { DeletedTopicIds } from '../../metadata/deleted-topic-ids.ts';
 import type { ClusterView, ShardDelta } from '../../metadata/delta.ts';
+import type { RemoteScrub } from '../../protocol/scrub-report.ts';
 import type { TierStatusResponse } from '../../protocol/tier-report.ts';
 import { remoteMetadataTopic } from '../../remote/metadata-records.ts';
 import type { TieredPartition } from '../../remote/segment-metadata.ts';
@@ -110,6 +111,11 @@ export class ShardTier {
   status(onResponse: (response: TierStatusResponse) => void): void {
     this.link.ask(services.status, null, (_error, status) => onResponse(status ?? 'silent'));
   }
+
+  readonly scrub = (topics: readonly string[] | null): Promise<RemoteScrub> =>
+    this.link
+      .call(services.scrub, topics)
+      .catch((error: Error) => ({ segmentCount: 0, missingCount: 0, missing: [], error: error.message }));
 
   applied(delta: ShardDelta): void {
     this.imageOffset = delta.imageOffset;

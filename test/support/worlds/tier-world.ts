@@ -56,8 +56,10 @@ export class TierWorld {
   readonly bucket = new MemoryBucket();
   readonly store = new LocalLayout(this.bucket);
   readonly topic = new MemoryMetadataTopic(() => this.controllerOffset);
-  private readonly random = new SeededRandom(1);
+  private readonly random: SeededRandom;
   tier!: Tier;
+  shardLink!: Link;
+  hasHeartbeats = false;
 
   /** Sealed local segments. Each is deleted as soon as the tier allows it. */
   onDisk: SegmentBounds[] = [];
@@ -80,6 +82,10 @@ export class TierWorld {
   stepCount = 0;
   diesAtStep = -1;
   private life = { isOver: true };
+
+  constructor(seed = 1) {
+    this.random = new SeededRandom(seed);
+  }
 
   seal(recordCount: number, segmentCount = 1): void {
     for (let left = segmentCount; left > 0; left--) {
@@ -164,6 +170,7 @@ export class TierWorld {
         },
       });
     const { shardLink, tierLink } = linkedPair(clock);
+    this.shardLink = shardLink;
     this.serve(shardLink);
     this.tier = new Tier(config, [tierLink], {
       clock,
@@ -172,6 +179,7 @@ export class TierWorld {
       random: this.random,
       logger: this.logger,
       store: new LocalLayout(mortal(this.bucket, ['put', 'delete'])),
+      ...(this.hasHeartbeats && { heartbeats: this.bucket }),
       topic: mortal(this.topic, ['append', 'deleteBefore']),
       readSegment: ({ path, sizeBytes }) => readRecords(Number(path), sizeBytes, this.corrupt.has(Number(path))),
     });

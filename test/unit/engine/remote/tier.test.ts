@@ -5,6 +5,7 @@ import { borrowedMetadata } from '#engine/buckets/custom-metadata.ts';
 import { changeEvent, encodeRemoteEvent, finishedEvents } from '#engine/remote/metadata-records.ts';
 import type { Workers } from '#engine/remote/replica-task.ts';
 import { segmentState } from '#engine/remote/segment-metadata.ts';
+import { scrub } from '#engine/remote/shard-services.ts';
 import type { BucketFault } from '../../../support/worlds/memory-bucket.ts';
 import { bytesPerOffset, TierWorld } from '../../../support/worlds/tier-world.ts';
 
@@ -409,4 +410,39 @@ test('segments stay on disk while the store does not support range reads', async
   whole.mock.restore();
   await world.run(2);
   assert.equal(world.onDisk.length, 0);
+});
+
+test('a scrub finds a lost object, which is reported until it is back', async () => {
+  const world = await worldWith(3);
+  const scrubbed = async (topics: string[] | null) =>
+    (await Promise.all([world.shardLink.call(scrub, topics), world.run(1)]))[0];
+  assert.deepEqual(await scrubbed(null), { segmentCount: 3, missingCount: 0, missing: [] });
+  const [key] = world.store.keysOf(world.segments[1]);
+  const lost = world.bucket.contents.get(key)!;
+  world.bucket.contents.delete(key);
+  assert.equal((await scrubbed(['other'])).missingCount, 0);
+  const message = `orders-0, offsets 10 to 19: s3://memory/${key} is missing`;
+  assert.deepEqual(await scrubbed(['orders']), { segmentCount: 3, missingCount: 1, missing: [message] });
+  // Neither time nor a restart makes the broker forget it.
+  for (const rounds of [1000, 610]) {
+    await world.run(rounds);
+    assert.partialDeepStrictEqual(world.tier.report().problems, [{ work: 'read', reason: 'missing', message }]);
+    if (rounds === 1000) world.kill();
+  }
+  world.bucket.contents.set(key, lost);
+  await world.run(settleRounds);
+  assert.deepEqual(world.tier.report().problems, []);
+});
+
+test('a scrub does not take a segment that expires meanwhile for lost', async () => {
+  const world = await worldWith(2);
+  const listing = Promise.withResolvers<null>();
+  world.bucket.fault = (call) => (call === 'list' ? listing.promise : null);
+  const scrubbed = world.shardLink.call(scrub, null);
+  await world.run(1);
+  world.logStartOffset = 10;
+  await world.run(2);
+  listing.resolve(null);
+  await world.run(1);
+  assert.deepEqual([world.ranges, await scrubbed], [['10-19'], { segmentCount: 2, missingCount: 0, missing: [] }]);
 });

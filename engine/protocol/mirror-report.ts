@@ -152,6 +152,8 @@ export interface PromotionRequest {
   /** Patterns of the topics to promote. The default is all. */
   readonly topics?: readonly string[] | undefined;
   readonly waived?: Waivers | undefined;
+  /** If set, it blocks the promotion that ACLs may hide topics or groups at the source. */
+  readonly refusesHidden?: boolean | undefined;
   /** If set, the request removes the fence from these topics, and verifies nothing. */
   readonly removesFence?: boolean | undefined;
   /** If set, the request fences those of the topics that were cut over earlier, and verifies nothing. */
@@ -263,6 +265,7 @@ export const promotionRequestShape = shape.fields<PromotionRequest>({
   quietMs: shape.whole(0, 600_000),
   topics: v.optional(texts),
   waived: v.optional(shape.fields<Waivers>({ topics: texts, groups: texts, logStarts: texts })),
+  refusesHidden: v.optional(v.boolean()),
   removesFence: v.optional(v.boolean()),
   onlyFences: v.optional(v.boolean()),
 });

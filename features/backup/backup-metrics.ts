@@ -10,7 +10,7 @@ import { CommandError } from '../common/command-error.ts';
 import type { Manifest } from './format/manifest.ts';
 
 export class BackupMetrics implements Disposable {
-  /** The newest backup of this series at the destination. */
+  /** The newest complete backup of this series at the destination. */
   last: Manifest | null = null;
   failureCount = 0;
   private readonly labels: string;
@@ -30,7 +30,7 @@ export class BackupMetrics implements Disposable {
       [
         'last_success_timestamp_seconds',
         takenAtMs / 1000,
-        'The point in time that the newest backup captures; 0 if there is none.',
+        'The point in time that the newest complete backup captures; 0 if there is none.',
       ],
       ['late_after_seconds', this.lateAfterMs / 1000, 'The age at which the newest backup counts as late.'],
       [
@@ -40,7 +40,7 @@ export class BackupMetrics implements Disposable {
       ],
       ['size_bytes', sizeBytes, 'The records in the newest backup.'],
       ['warnings', warnings.length, 'The number of warnings about data missing from the newest backup.'],
-      ['failures_total', this.failureCount, 'Backups that have failed since the command started.'],
+      ['failures_total', this.failureCount, 'Backups that have failed or were incomplete since the command started.'],
     ] as const;
     return metrics
       .map(([ending, value, help]) => {

@@ -26,6 +26,7 @@ import { isRebuilt } from './generations.ts';
 import { GroupReader } from './groups.ts';
 import { Lock } from './locks.ts';
 import { lossesOf } from './losses.ts';
+import { omissionKind } from './omissions.ts';
 import { ReplicationFactors } from './replication-factors.ts';
 import { type EarlierCopy, sizeOf } from './reuse.ts';
 import { readSettings, type SavedSettings } from './settings.ts';
@@ -117,7 +118,7 @@ class BackupRun {
   private topics = new Map<string, CopiedTopic>();
   /** Selected topics that the user is not authorized to describe. */
   private hidden: readonly string[] = [];
-  private isComplete = true;
+  private hasAllTopics = true;
   private addedBytes = 0;
   private fromTierBytes = 0;
   private highestProducerId = -1n;
@@ -140,10 +141,6 @@ class BackupRun {
     const { client, signal } = this.readContext;
     const warn = (text: string): void => void this.warnings.add(text);
     const access = selection === null ? await this.retrying(() => readAccess(client, warn)) : noAccess;
-    const hidden = await this.retrying(() => findHidden(client, selection));
-    for (const warning of hidden.warnings) warn(warning);
-    this.hidden = hidden.topics;
-    this.isComplete = hidden.topics.length === 0;
     await this.earlier.read(clusterId, selection, isFull, await this.checkpoints.resume());
     this.recordProducerId(this.checkpoints.highestProducerId);
     this.recordProducerId(this.earlier.highestProducerId);
@@ -152,7 +149,7 @@ class BackupRun {
     const groups = new GroupReader(unpaced, this.earlier.groups);
     const { takenAtMs, internalTopicIds } = await this.copyInRounds(unpaced, groups);
     const points = [...this.topics.values()].map(({ point }) => point);
-    const groupsPart = await this.retrying(() => groups.finish(points, selection === null, this.isComplete));
+    const groupsPart = await this.retrying(() => groups.finish(points, selection === null, this.hasAllTopics));
     this.recordProducerId(await this.retrying(() => highestTransactionalProducer(client)));
     const topics = await this.writeTopics();
     this.warnOfLosses({ topics, internalTopicIds });
@@ -181,6 +178,7 @@ class BackupRun {
       await this.factors.readReassignments(unpaced.client, this.options.note);
       const point = await takeConsistentPoint(unpaced, isWanted);
       await this.factors.readReassignments(unpaced.client, this.options.note);
+      await this.reportHidden();
       for (const name of point.restoring) this.skipTopic(name, 'it is being restored');
       this.checkSelection(point);
       const doubts = new Map<string, CopiedPartition['doubt']>();
@@ -196,6 +194,14 @@ class BackupRun {
       }
       return point;
     }
+  }
+
+  /** This follows the listing of the topics, so that it also sees an ACL that was created just before that. */
+  private async reportHidden(): Promise<void> {
+    const { topics, warnings } = await this.retrying(() => findHidden(this.readContext.client, this.options.topics));
+    for (const warning of warnings) this.warnings.add(warning);
+    this.hidden = topics;
+    if (warnings.some((warning) => omissionKind(warning) === 'topics')) this.hasAllTopics = false;
   }
 
   /**
@@ -327,13 +333,21 @@ class BackupRun {
       const parts = await this.destination.writePartitions(partitions, earlier?.parts);
       const { name, id } = point.topic;
       const sizes = { partitionCount: partitions.length, sizeBytes: sizeOf(segments), segmentCount: segments.length };
-      entries.push({ name, id, ...sizes, replicationFactor, configs: settings.own, parts });
+      entries.push({
+        name,
+        id,
+        ...sizes,
+        replicationFactor,
+        configs: settings.own,
+        inheritedConfigs: settings.inherited,
+        parts,
+      });
     });
     return entries.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   private skipTopic(topic: string, reason: string): void {
-    this.isComplete = false;
+    this.hasAllTopics = false;
     this.warnings.add(`topic ${topic} is left out: ${reason}`);
   }
 

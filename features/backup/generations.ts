@@ -4,10 +4,12 @@
  */
 import { requestsAtOnce } from '../common/requests-at-once.ts';
 import type { Manifest } from './format/manifest.ts';
+import { isComplete } from './omissions.ts';
 
 export interface BackupSummary extends Pick<Manifest, 'id' | 'clusterId' | 'selection' | 'takenAtMs'> {
   /** The id of the first backup of its generation. */
   readonly generation: string;
+  readonly isComplete: boolean;
 }
 
 type Identity = Pick<Manifest, 'topics' | 'internalTopicIds'>;
@@ -36,7 +38,7 @@ export async function summariesOf(ids: readonly string[], read: (id: string) => 
       const last = newest.get(`${clusterId} ${selection}`);
       const generation = last === undefined || isRebuilt(last.manifest, manifest) ? id : last.generation;
       newest.set(`${clusterId} ${selection}`, { manifest, generation });
-      summaries.push({ id, clusterId, selection, takenAtMs, generation });
+      summaries.push({ id, clusterId, selection, takenAtMs, generation, isComplete: isComplete(manifest) });
     }
   }
   return summaries;

@@ -40,11 +40,15 @@ export interface PruneResult {
   readonly sizeBytes: number;
 }
 
-/** Rules apply to each generation separately, and each generation's newest backup is always retained. */
+/**
+ * Rules apply to each generation separately, and each generation's newest backup is always retained. They apply once
+ * more to its complete backups alone, so that an incomplete one never displaces one of those.
+ */
 export function keptBy({ keepLast, keepWithinMs, keepDaily }: KeepRules, all: readonly BackupSummary[], nowMs: number) {
   const keepsAll = keepLast === undefined && keepWithinMs === undefined && keepDaily === undefined;
   const kept = new Set<string>();
-  for (const series of Map.groupBy(all, ({ generation }) => generation).values()) {
+  const generations = [...Map.groupBy(all, ({ generation }) => generation).values()];
+  for (const series of generations.flatMap((own) => [own, own.filter(({ isComplete }) => isComplete)])) {
     const days = new Set<number>();
     for (const [index, { id, takenAtMs }] of series.sort((a, b) => b.takenAtMs - a.takenAtMs).entries()) {
       const isDaily = days.size < days.add(Math.floor(takenAtMs / dayMs)).size && days.size <= (keepDaily ?? 0);

@@ -5,7 +5,9 @@ import { throwIfError } from '#client/errors.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { copiedConfigs } from '../common/copied-configs.ts';
 
+const noExclusions = { topicPropertiesExclude: [] };
 const namesPerRequest = 250;
 /** Reassignments set these throttles temporarily. They contain node IDs, so they are meaningless in another cluster. */
 const throttleConfigPattern = /^(leader|follower)\.replication\.throttled\./;
@@ -13,6 +15,8 @@ const throttleConfigPattern = /^(leader|follower)\.replication\.throttled\./;
 export interface SavedSettings {
   /** The resource's own config overrides. */
   readonly own: Readonly<Record<string, string>>;
+  /** See `TopicEntry.inheritedConfigs`. Empty for a group. */
+  readonly inherited: Readonly<Record<string, string>>;
   readonly isCompacted: boolean;
   readonly deleteRetentionMs: number;
   /** Both are negative if they set no limit. */
@@ -38,8 +42,12 @@ export async function readSettings(client: Client, owner: 'topic' | 'group', nam
           ? [[name, value] as const]
           : [],
       );
+      const ofBrokers = each.configs.filter(
+        (config) => owner === 'topic' && config.configSource !== configSource.topic,
+      );
       found.set(each.resourceName, {
         own: Object.fromEntries(own),
+        inherited: Object.fromEntries(copiedConfigs(noExclusions, ofBrokers).configs),
         isCompacted: setting('cleanup.policy').includes('compact'),
         deleteRetentionMs: Number(setting('delete.retention.ms')),
         retentionMs: limit('retention.ms'),

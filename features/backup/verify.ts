@@ -5,6 +5,7 @@ import { checkSegment } from './check-segment.ts';
 import { type BackupDestination, storedSegment } from './format/destination.ts';
 import { DamagedBackup } from './format/documents.ts';
 import type { Manifest, TopicEntry } from './format/manifest.ts';
+import { omissionsOf } from './omissions.ts';
 
 const segmentsAtOnce = 4;
 
@@ -12,6 +13,8 @@ export interface VerifyResult {
   readonly segmentCount: number;
   readonly sizeBytes: number;
   readonly faults: readonly string[];
+  /** What the backup has lacked since it was taken. */
+  readonly omissions: readonly string[];
 }
 
 export class Verifier {
@@ -38,6 +41,7 @@ export class Verifier {
       segmentCount: topics.reduce((sum, { segmentCount }) => sum + segmentCount, 0),
       sizeBytes: topics.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
       faults: this.problems,
+      omissions: manifest === undefined ? [] : omissionsOf(manifest),
     };
   }
 

@@ -12,7 +12,7 @@ import { transactionTopic } from '#engine/broker/transaction-requests.ts';
 import { isSystemTopic } from '#engine/metadata/image/states.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
-import { aclPermission, aclResource } from '#engine/security/acl-codes.ts';
+import { aclPattern, aclResource } from '#engine/security/acl-codes.ts';
 import { abbreviateList } from '../common/text/names-text.ts';
 import { topicPattern } from './topic-patterns.ts';
 
@@ -30,27 +30,27 @@ export async function findHidden(client: Client, selection: readonly string[] | 
     throw error;
   });
   if (acls === null) return { topics: [], warnings: [] };
-  // Only a wildcard ACL can allow an unused name, and only DENY entries create exceptions to it.
   const unused = `millrace-backup-probe-${randomBytes(4).toString('hex')}`;
+  // With allow.everyone.if.no.acl.found, even an ALLOW for someone else hides a resource. The same ACLs match any name
+  // as match one of these, so nothing is hidden if none of these is.
   const probes = (type: number): string[] => {
-    const denials =
-      acls === 'denied'
-        ? []
-        : acls.filter((acl) => acl.resourceType === type && acl.permissionType === aclPermission.deny);
-    return [...new Set([unused, ...denials.map(({ resourceName }) => resourceName)])];
+    const own = acls === 'denied' ? [] : acls.filter((acl) => acl.resourceType === type);
+    const names = own.map(({ resourceName, patternType }) =>
+      patternType === aclPattern.prefixed ? resourceName + unused : resourceName,
+    );
+    return [...new Set([unused, ...names])];
   };
   const warnings: string[] = [];
   let topics: string[] = [];
   if (acls === 'denied') {
-    const patterns = selection ?? ['*'];
-    const denied = await deniedTopics(
-      client,
-      patterns.map((each) => each.replaceAll('*', unused)),
+    const { open = [], named = [] } = Object.groupBy(selection ?? ['*'], (each) =>
+      each.includes('*') ? 'open' : 'named',
     );
-    topics = denied.filter((name) => !name.includes(unused));
-    const open = denied.filter((name) => name.includes(unused)).map((name) => name.replaceAll(unused, '*'));
-    if (open.length > 0)
-      warnings.push(`topics that match ${abbreviateList(open)} may be left out: the user may not describe them all`);
+    topics = await deniedTopics(client, named);
+    if (open.length > 0) {
+      const reason = 'ruling out that ACLs hide some needs Describe on the cluster';
+      warnings.push(`topics that match ${abbreviateList(open)} may be left out: ${reason}`);
+    }
     // Describe on the cluster would list all groups.
     if (await isGroupDenied(client, unused)) {
       warnings.push('share groups and the types of groups may be left out: the user may not describe all groups');

@@ -8,12 +8,12 @@ import { exportQuotas, planQuotas } from './kinds/quotas.ts';
 import { exportSchemas, planSchemas } from './kinds/schemas.ts';
 import { exportTopics, planTopics } from './kinds/topics.ts';
 import { exportUsers, planUsers } from './kinds/users.ts';
-import type { PlanContext, Sources, Step } from './steps.ts';
+import type { ExportSources, PlanContext, Step } from './steps.ts';
 
 interface KindHandler {
   plan(planning: PlanContext): Promise<Step[]>;
   /** Exports a section of the file, or undefined if the cluster has no resources of this kind. */
-  export(sources: Sources): Promise<object | undefined>;
+  export(sources: ExportSources): Promise<object | undefined>;
 }
 
 /** In execution order. ACLs come last, because they may revoke permissions that other steps need. */
@@ -55,7 +55,7 @@ export function parseKinds(lists: readonly string[]): Set<Kind> {
 }
 
 /** Exports the cluster state as a file. The output is deterministic. */
-export async function exportText(sources: Sources, isJson: boolean, only?: ReadonlySet<Kind>): Promise<string> {
+export async function exportText(sources: ExportSources, isJson: boolean, only?: ReadonlySet<Kind>): Promise<string> {
   if (only?.has('schemas') && sources.registry === undefined) throw new CommandError('Schemas need --registry.');
   const file: Record<string, object | undefined> = {};
   for (const [kind, calls] of Object.entries(kinds)) {

@@ -39,6 +39,11 @@ export interface Sources {
   note(text: string): void;
 }
 
+export interface ExportSources extends Sources {
+  /** Reports something that the export was asked for and lacks, which fails the command. */
+  omitted(text: string): void;
+}
+
 export interface PlanContext extends Sources {
   readonly declared: DesiredState;
   /** Secrets are written even if the cluster has them already. */

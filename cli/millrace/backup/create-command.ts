@@ -9,6 +9,8 @@ import { isTrue } from '#engine/metadata/config/types.ts';
 import { BackupMetrics } from '#features/backup/backup-metrics.ts';
 import { type BackupResult, type CreateOptions, createBackup } from '#features/backup/create.ts';
 import type { BackupDestination } from '#features/backup/format/destination.ts';
+import type { Manifest } from '#features/backup/format/manifest.ts';
+import { isComplete, warningText } from '#features/backup/omissions.ts';
 import { CommandError, SettingsError } from '#features/common/command-error.ts';
 import { countText } from '#features/common/text/count-text.ts';
 import { printable } from '#features/common/text/printable.ts';
@@ -37,6 +39,12 @@ export interface CreateFlags extends CommonOptions, StoreFlags {
   readonly lateAfter?: number;
 }
 
+class IncompleteBackup extends CommandError {
+  constructor({ id }: Manifest) {
+    super(`Backup ${id} is incomplete. It was stored, but replaces no complete backup`);
+  }
+}
+
 export async function create(command: Command, context: Context): Promise<void> {
   const flags = command.optsWithGlobals<CreateFlags>();
   const { every, metricsFile } = flags;
@@ -51,10 +59,13 @@ export async function create(command: Command, context: Context): Promise<void> 
     if (flags.metrics !== undefined) await metrics.listen(flags.metrics);
     if (metricsFile !== undefined && !existsSync(metricsFile)) metrics.write(metricsFile);
     const tier = await openTier(properties, note);
+    let isFull = flags.full === true;
     const once = async (): Promise<void> => {
-      const options = { ...optionsOf(flags), tier, signal: signals.signal, note };
-      const isFull = flags.full === true && metrics.last === null;
-      metrics.last = (await createOnce(command, context, place, { ...options, isFull })).manifest;
+      const options = { ...optionsOf(flags), tier, signal: signals.signal, note, isFull };
+      const { manifest } = await createOnce(command, context, place, options);
+      isFull = false;
+      if (!isComplete(manifest)) throw new IncompleteBackup(manifest);
+      metrics.last = manifest;
       if (metricsFile !== undefined) metrics.write(metricsFile);
     };
     const failed = (error: Error): void => {
@@ -91,7 +102,8 @@ async function repeat(everyMs: number, once: () => Promise<void>, failed: (error
         error instanceof StoreError || (error instanceof CommandError && !(error instanceof SettingsError));
       if (signal.aborted || !isRecoverable) throw error;
       failed(error as Error);
-      dueMs = Math.min(dueMs, performance.now() + retryMs);
+      // The cause of an omission usually lasts, and each attempt would store another backup.
+      if (!(error instanceof IncompleteBackup)) dueMs = Math.min(dueMs, performance.now() + retryMs);
     }
     await sleep(Math.max(0, dueMs - performance.now()), undefined, { signal });
   }
@@ -124,7 +136,7 @@ function createOnce(
     const startMs = performance.now();
     const creating = createBackup(client, place, { ...options, progress: (bytes) => progress.add(bytes) });
     const created = await creating.finally(() => progress.end());
-    for (const warning of created.manifest.warnings) options.note(`Warning: ${warning}`);
+    for (const warning of created.manifest.warnings) options.note(warningText(warning));
     context.say(summaryOf(created, (performance.now() - startMs) / 1000, format));
     return created;
   });
@@ -136,7 +148,14 @@ function summaryOf({ manifest, groupCount, fromTierBytes }: BackupResult, second
   const sizeBytes = topics.reduce((sum, topic) => sum + topic.sizeBytes, 0);
   if (format === 'json') {
     const counts = { topics: topics.length, partitions, groups: groupCount, sizeBytes, addedBytes, fromTierBytes };
-    return JSON.stringify({ id, time: new Date(manifest.takenAtMs), ...counts, seconds, warnings });
+    return JSON.stringify({
+      id,
+      time: new Date(manifest.takenAtMs),
+      ...counts,
+      seconds,
+      warnings,
+      isComplete: isComplete(manifest),
+    });
   }
   const counts = [
     countText(topics.length, 'topic'),

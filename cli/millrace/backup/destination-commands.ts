@@ -5,6 +5,7 @@ import { isReadOnlyError } from '#engine/base/object-store.ts';
 import { type BackupDestination, folders } from '#features/backup/format/destination.ts';
 import { DamagedBackup } from '#features/backup/format/documents.ts';
 import { Lock } from '#features/backup/locks.ts';
+import { isComplete, warningText } from '#features/backup/omissions.ts';
 import { prune as prunePlace } from '#features/backup/prune.ts';
 import { Verifier } from '#features/backup/verify.ts';
 import { CommandError } from '#features/common/command-error.ts';
@@ -72,6 +73,7 @@ export function list(id: string | undefined, flags: DestinationFlags, context: C
           topics: topics.length,
           ...sizeCell('size', sizeBytes, flags),
           ...sizeCell('added', addedBytes, flags),
+          complete: isComplete(manifest),
           warnings: warnings.length,
           pins: own.length === 0 ? null : own,
         };
@@ -98,7 +100,7 @@ async function listTopics(
     ...sizeCell('size', sizeBytes, flags),
   }));
   context.print(rows, flags.format);
-  for (const warning of warnings) note(context, `Warning: ${warning}`);
+  for (const warning of warnings) note(context, warningText(warning));
 }
 
 export function verify(id: string | undefined, flags: DestinationFlags, context: Context): Promise<void> {
@@ -115,18 +117,22 @@ export function verify(id: string | undefined, flags: DestinationFlags, context:
     const progress = new Progress(context.streams.stderr, 'bytes read');
     const verifier = new Verifier(place, (bytes) => progress.add(bytes));
     const rows: Row[] = [];
+    let hasDamage = false;
     for (const each of ids) {
-      const { segmentCount, sizeBytes, faults } = await verifier.verify(each).finally(() => progress.end());
-      rows.push({ id: each, segments: segmentCount, sizeBytes, faults });
-      if (faults.length > 0) context.status = 1;
+      const { segmentCount, sizeBytes, faults, omissions } = await verifier.verify(each).finally(() => progress.end());
+      rows.push({ id: each, segments: segmentCount, sizeBytes, faults, omissions });
+      hasDamage ||= faults.length > 0;
+      if (faults.length + omissions.length > 0) context.status = 1;
       if (flags.format === 'json') continue;
-      const sound = `is sound: ${countText(segmentCount, 'segment')}, ${sizeText(sizeBytes)}`;
-      context.say(`Backup ${each} ${faults.length === 0 ? sound : `is DAMAGED: ${countText(faults.length, 'fault')}`}`);
-      for (const fault of faults.slice(0, maxFaultsShown)) context.say(`  ${printable(fault)}`);
+      const size = `${countText(segmentCount, 'segment')}, ${sizeText(sizeBytes)}`;
+      const intact = `is ${omissions.length === 0 ? 'sound' : 'INCOMPLETE'}: ${size}`;
+      context.say(
+        `Backup ${each} ${faults.length === 0 ? intact : `is DAMAGED: ${countText(faults.length, 'fault')}`}`,
+      );
+      for (const fault of [...faults, ...omissions].slice(0, maxFaultsShown)) context.say(`  ${printable(fault)}`);
     }
     if (flags.format === 'json') context.print(rows, 'json');
-    else if (context.status !== 0)
-      context.say('`millrace backup create --full` takes a backup that shares nothing with these.');
+    else if (hasDamage) context.say('`millrace backup create --full` takes a backup that shares nothing with these.');
   });
 }
 

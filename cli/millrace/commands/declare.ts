@@ -1,9 +1,19 @@
 import { type Command, Option } from 'commander';
+import { CommandError } from '#features/common/command-error.ts';
 import { clusterLease } from '#features/common/lease/cluster-lease.ts';
 import { thisProcess } from '#features/common/lease/holder.ts';
 import { linePrinter } from '#features/common/print-line.ts';
 import { type Context, collect } from '../context.ts';
 import type { ApplyOptions } from './apply.ts';
+
+/** Every user of the machine can read a command's arguments, but not its environment. */
+function rejectPasswordArgument(command: Command): void {
+  const url = command.getOptionValueSource('registry') === 'cli' ? URL.parse(command.getOptionValue('registry')) : null;
+  if (url === null || url.username + url.password === '') return;
+  throw new CommandError(
+    '--registry must not contain credentials, because the process list shows them. Set MILLRACE_REGISTRY to this URL instead',
+  );
+}
 
 export function addDeclare(program: Command, context: Context): void {
   const registry = new Option('--registry <url>', 'the URL of the schema registry').env('MILLRACE_REGISTRY');
@@ -22,6 +32,7 @@ export function addDeclare(program: Command, context: Context): void {
     .option('--secrets <folder>', "passwords of Strimzi's KafkaUser resources, as FOLDER/SECRET/KEY")
     .addOption(registry)
     .action(async (files: string[], { secrets }: { secrets?: string }, command: Command) => {
+      rejectPasswordArgument(command);
       const { readFiles } = await import('#features/declare/read-files.ts');
       const { apply } = await import('./apply.ts');
       const declared = readFiles(files, secrets);
@@ -46,13 +57,18 @@ export function addDeclare(program: Command, context: Context): void {
     )
     .addOption(registry)
     .action(async (own: { registry?: string; only?: string[] }, command: Command) => {
+      rejectPasswordArgument(command);
       const { sourcesOf } = await import('./apply.ts');
       const { exportText, parseKinds } = await import('#features/declare/kinds.ts');
       const only = own.only && parseKinds(own.only);
       await context.withClient(command, async (client, { format }) => {
         const { openRegistry } = await import('#features/declare/open-registry.ts');
         const opened = await openRegistry(client, { ...command.optsWithGlobals<{ server: string }>(), ...own });
-        context.streams.stdout.write(await exportText(sourcesOf(client, opened, context), format === 'json', only));
+        const omissions: string[] = [];
+        const sources = { ...sourcesOf(client, opened, context), omitted: (text: string) => void omissions.push(text) };
+        context.streams.stdout.write(await exportText(sources, format === 'json', only));
+        if (omissions.length === 0) return;
+        throw new CommandError(`The export is incomplete: ${omissions.join('; ')}. --only exports the other sections`);
       });
     });
 }

@@ -53,6 +53,7 @@ function withOptions(command: Command, isNew: boolean): Command {
 const reverse = ['--reverse', 'a failback: continue the existing topics that the source was promoted from'] as const;
 const timeout = ['--timeout <duration>', 'how long to wait (default: 5m)', durationMs('s', 0, 86_400_000)] as const;
 const topics = ['--topics <patterns>', 'only these topics', parseNonEmptyPatterns] as const;
+const waiveHidden = ['--waive-hidden', "accept that ACLs may hide topics or groups from the source's user"] as const;
 const yes = ['-y, --yes', 'do not ask for confirmation'] as const;
 
 function withAlterOptions(command: Command): Command {
@@ -101,6 +102,7 @@ export function addMirror(program: Command, context: Context): void {
     .option(...topics)
     .option('--groups <patterns>', 'only these groups', parseNonEmptyPatterns)
     .option('--no-records', 'compare only the offsets of groups')
+    .option(...waiveHidden)
     .option(
       '--timeout <duration>',
       'how long to wait for the mirror to catch up (default: 30s)',
@@ -111,6 +113,7 @@ export function addMirror(program: Command, context: Context): void {
     .option('--waive-topics <names>', 'topics that need not be complete', parseNames)
     .option('--waive-groups <names>', 'groups whose offsets need not be final', parseNames)
     .option('--waive-log-start <names>', 'topics that may lack their oldest records', parseNames)
+    .option(...waiveHidden)
     .option('--fence', "first deny writes to the source's topics with ACLs")
     .option(
       '--quiet-period <duration>',

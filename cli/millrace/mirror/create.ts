@@ -1,7 +1,7 @@
 /** `millrace mirror create` and `alter` */
 import type { Command } from 'commander';
 import type { Client } from '#client/client.ts';
-import type { ClientProperties, MirrorDefinition } from '#engine/base/mirror.ts';
+import type { MirrorDefinition } from '#engine/base/mirror.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import {
   changeMirror,
@@ -20,7 +20,7 @@ import {
 } from '#features/mirror/setup/source.ts';
 import { registryTokenKey, registryUserKey } from '#features/mirror/sync/source-connection.ts';
 import type { Context } from '../context.ts';
-import { givenOptions, type MirrorFlags, newMirrorOf, registryCredentials } from './flags.ts';
+import { givenOptions, type MirrorFlags, newMirrorOf } from './flags.ts';
 import { MirrorOutput } from './report.ts';
 import { showSync } from './status.ts';
 
@@ -44,7 +44,8 @@ export async function alter(command: Command, context: Context): Promise<void> {
   const name = command.args[0]!;
   const flags = command.optsWithGlobals<MirrorFlags>();
   const changes = givenOptions(flags);
-  const properties = await replacedProperties(flags);
+  // Stored properties cannot be read, so they are replaced as a whole.
+  const properties = flags.sourceConfig === undefined ? undefined : await readSourceProperties(flags.sourceConfig);
   if (Object.keys(changes).length === 0 && properties === undefined) {
     throw new CommandError('Specify an option to change, or new client properties for the source with --source-config');
   }
@@ -64,16 +65,6 @@ export async function alter(command: Command, context: Context): Promise<void> {
     }
     await showStart(client, name, report);
   });
-}
-
-/** Stored properties cannot be read, so they are replaced as a whole. */
-async function replacedProperties(flags: MirrorFlags): Promise<ClientProperties | undefined> {
-  const credentials = registryCredentials(flags);
-  if (flags.sourceConfig !== undefined) return { ...(await readSourceProperties(flags.sourceConfig)), ...credentials };
-  if (Object.keys(credentials).length === 0) return undefined;
-  throw new CommandError(
-    'Credentials in --schemas replace all client properties, so add --source-config, with an empty file if need be',
-  );
 }
 
 export async function showStart(

@@ -6,7 +6,7 @@ import type { ClientProperties } from '#engine/base/mirror.ts';
 import { CommandError } from '#features/common/command-error.ts';
 import type { MirrorOptions } from '#features/mirror/admin/definitions.ts';
 import { defaultOptions } from '#features/mirror/setup/options.ts';
-import { readSourceProperties, splitRegistryUrl } from '#features/mirror/setup/source.ts';
+import { readSourceProperties, registryUrlOf } from '#features/mirror/setup/source.ts';
 import type { CommonOptions, Context } from '../context.ts';
 
 /** `false` comes from the `--no-` flags of `alter`. */
@@ -40,7 +40,7 @@ export function givenOptions(flags: MirrorFlags): Partial<MirrorOptions> {
     groupsExclude: flags.excludeGroups,
     topicPropertiesExclude: flags.excludeConfigs,
     copiesAcls: flags.acls,
-    schemaRegistryUrl: typeof flags.schemas === 'string' ? splitRegistryUrl(flags.schemas).url : orNull(flags.schemas),
+    schemaRegistryUrl: typeof flags.schemas === 'string' ? registryUrlOf(flags.schemas) : orNull(flags.schemas),
     throttledRate: orNull(flags.throttle),
     replicationFactor: orNull(flags.replicationFactor),
     refreshIntervalMs: flags.refreshInterval,
@@ -49,10 +49,6 @@ export function givenOptions(flags: MirrorFlags): Partial<MirrorOptions> {
     localRetentionBytes: orNull(flags.localRetention),
   };
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
-}
-
-export function registryCredentials({ schemas }: MirrorFlags): ClientProperties {
-  return typeof schemas === 'string' ? splitRegistryUrl(schemas).credentials : {};
 }
 
 export interface NewMirror {
@@ -65,7 +61,7 @@ export async function newMirrorOf(command: Command, context: Context): Promise<N
   const flags = command.optsWithGlobals<MirrorFlags>();
   const options = { ...defaultOptions, bootstrapServers: '', topicsInclude: [], ...givenOptions(flags) };
   const file = flags.sourceConfig ?? (await claimCommandConfig(command, context));
-  return { options, properties: { ...(await readSourceProperties(file)), ...registryCredentials(flags) } };
+  return { options, properties: await readSourceProperties(file) };
 }
 
 /**

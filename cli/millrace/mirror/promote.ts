@@ -23,6 +23,7 @@ import { timeText, truncateLines } from './report.ts';
 
 interface PromoteFlags {
   readonly fence?: true;
+  readonly waiveHidden?: true;
   readonly quietPeriod?: number;
   readonly waiveTopics?: readonly string[];
   readonly waiveGroups?: readonly string[];
@@ -35,6 +36,7 @@ const fenceNote = (name: string): string =>
 export async function promote(command: Command, context: Context): Promise<void> {
   const {
     fence,
+    waiveHidden,
     quietPeriod = 2000,
     waiveTopics = [],
     waiveGroups = [],
@@ -46,7 +48,8 @@ export async function promote(command: Command, context: Context): Promise<void>
     const { name, report, patterns } = cutover;
     const status = await begin(cutover, waived);
     using signals = new CommandSignals();
-    const request = { mirror: name, fencesProducers: fence === true, quietMs: quietPeriod, topics: patterns, waived };
+    const checks = { quietMs: quietPeriod, waived, refusesHidden: waiveHidden !== true };
+    const request = { mirror: name, fencesProducers: fence === true, topics: patterns, ...checks };
     let verified = null as VerifiedPromotion | null;
     let exceptions: string[] = [];
     const verify = async (definition: MirrorDefinition) => {

@@ -16,7 +16,7 @@ import { countText } from '#features/common/text/count-text.ts';
 import { namesText } from '#features/common/text/names-text.ts';
 import { hasOwnNotes } from '#features/dead-letters/copy-notes.ts';
 import { readPositions } from '#features/mirror/admin/group-positions.ts';
-import { sourceGaps } from '#features/mirror/admin/source-gaps.ts';
+import { hiddenText, sourceGaps } from '#features/mirror/admin/source-gaps.ts';
 import { type MirrorStatus, readMirrorStatus } from '#features/mirror/admin/status.ts';
 import { matchingTopics } from '#features/mirror/admin/stopping.ts';
 import { type MirrorVerification, verifyPartition } from '#features/mirror/admin/verify-logs.ts';
@@ -33,6 +33,7 @@ interface VerifyFlags {
   readonly topics?: readonly string[];
   readonly groups?: readonly string[];
   readonly records: boolean;
+  readonly waiveHidden?: true;
   readonly timeout?: number;
 }
 
@@ -78,6 +79,7 @@ export async function verify(command: Command, context: Context): Promise<void> 
     difference ??= await compareGroups(verification, status, flags.groups, new Set(topics), totals);
     difference ??= await findActivity(verification, name, flags, new Set(topics), totals);
     const gaps = await sourceGaps(source.client, (flags.groups ?? definition.groupsInclude).length > 0);
+    const hidden = flags.waiveHidden ? null : await hiddenText(source.client, gaps);
     const skipped = [...waived, ...((flags.groups === undefined && definition.waivedGroups) || [])];
     if (skipped.length > 0) gaps.push(`What a promotion has waived is not compared: ${skipped.join(', ')}.`);
     for (const gap of gaps) report.note(`warning: ${gap}`);
@@ -87,6 +89,7 @@ export async function verify(command: Command, context: Context): Promise<void> 
       context.status = 1;
       return;
     }
+    if (hidden !== null) throw new CommandError(`No difference was found, but the comparison is incomplete. ${hidden}`);
     const since = definition.startTimeMs ? ` from ${timeText(definition.startTimeMs)} on` : '';
     if (flags.records)
       report.say(

@@ -30,6 +30,7 @@ const topic = fields<format.TopicEntry>({
   partitionCount: whole(1, maxInt32),
   replicationFactor: whole(1, 0x7fff),
   configs: mapOf(text),
+  inheritedConfigs: v.optional(mapOf(text)),
   sizeBytes: count,
   segmentCount: count,
   parts: v.array(partName),

@@ -29,7 +29,7 @@ export interface Manifest {
   readonly access: PartName;
   /** The record bytes that this backup added to the destination. */
   readonly addedBytes: number;
-  /** Descriptions of what the backup lacks. */
+  /** Descriptions of what the backup lacks. `omissionsOf` selects those that make it incomplete. */
   readonly warnings: readonly string[];
 }
 
@@ -43,6 +43,8 @@ export interface TopicEntry {
   readonly replicationFactor: number;
   /** Only the topic's overrides. */
   readonly configs: Readonly<Record<string, string>>;
+  /** What the brokers set for the topic, and its retention even if nobody set that. Absent in older backups. */
+  readonly inheritedConfigs?: Readonly<Record<string, string>>;
   readonly sizeBytes: number;
   readonly segmentCount: number;
   /** Each names a PartitionsPart; together these have all partitions, in order. */

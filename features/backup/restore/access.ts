@@ -9,6 +9,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import type { AclContent } from '#engine/security/acl-filter.ts';
 import { changesPerRequest, inChunks } from '../../common/in-chunks.ts';
 import type { AccessPart, UserCredential } from '../format/manifest.ts';
+import type { RestoreDifference } from './differences.ts';
 
 export interface PlannedAccess {
   readonly acls: readonly AclContent[];
@@ -21,7 +22,12 @@ export const noAccess: PlannedAccess = { acls: [], users: [], quotas: [] };
 const entityKey = ({ entity }: EntityLimits): string => JSON.stringify(Object.entries(entity).sort());
 
 /** Returns the entries that the cluster lacks. */
-export async function planAccess(client: Client, part: AccessPart, notes: string[]): Promise<PlannedAccess> {
+export async function planAccess(
+  client: Client,
+  part: AccessPart,
+  notes: string[],
+  differences: RestoreDifference[],
+): Promise<PlannedAccess> {
   const [rules, credentials, limits] = await Promise.all([
     describeAcls(client),
     describeCredentials(client),
@@ -29,7 +35,8 @@ export async function planAccess(client: Client, part: AccessPart, notes: string
   ]);
   const backedRules = part.acls ?? [];
   if (rules === null && backedRules.length > 0) {
-    notes.push(`The cluster has no authorizer, so the backup's permissions (${backedRules.length}) are left out`);
+    const text = `The cluster has no authorizer, so the backup's ACLs (${backedRules.length}) are left out, and anyone may use the topics`;
+    differences.push({ kind: 'acls', topic: null, needsFlag: true, text });
   }
   const knownRules = new Set(rules?.map(aclKey));
   const knownUsers = new Set(credentials.map(({ name }) => name));

@@ -3,7 +3,9 @@ import pMap from 'p-map';
 import { requestsAtOnce } from '../../common/requests-at-once.ts';
 import { abbreviateList } from '../../common/text/names-text.ts';
 import { timeText } from '../../common/text/time.ts';
-import type { ChosenTopic } from './choose.ts';
+import type { Manifest } from '../format/manifest.ts';
+import { isComplete, type OmissionKind, omissionKind } from '../omissions.ts';
+import type { Backups, Choice, ChosenTopic } from './choose.ts';
 import type { RestoreDifference } from './differences.ts';
 import type { PlannedRecords } from './records.ts';
 
@@ -51,23 +53,54 @@ export async function earlierStates(
   return found;
 }
 
-/** Splits the warnings of the backups into differences and notes. */
-export function backupWarnings(
-  topics: readonly ChosenTopic[],
-  differences: RestoreDifference[],
-  notes: string[],
-): void {
+/**
+ * Splits the warnings of the backups into differences and notes. `wanted` holds the names in `--topics`. Throws
+ * DamagedBackup.
+ */
+export async function backupWarnings(
+  backups: Pick<Backups, 'ids' | 'manifest'>,
+  { topics, whole }: Pick<Choice, 'topics' | 'whole'>,
+  wanted: readonly string[] | null,
+): Promise<{ readonly differences: RestoreDifference[]; readonly notes: string[] }> {
+  const [differences, notes]: [RestoreDifference[], string[]] = [[], []];
   const used = topics.flatMap((topic) => (topic.before === null ? [topic] : [topic.before, topic]));
-  for (const [{ id, warnings }, own] of Map.groupBy(used, ({ manifest }) => manifest)) {
+  const byBackup = Map.groupBy(used, ({ manifest }) => manifest);
+  if (whole !== null && !byBackup.has(whole)) byBackup.set(whole, []);
+  const affectsRestore: Record<OmissionKind, boolean> = {
+    // A topic that is named comes from the latest backup that has it.
+    topics: wanted?.some((name) => name.includes('*')) ?? true,
+    users: wanted === null,
+    groups: true,
+    transactions: true,
+    // This is reported for its partition, if that is restored.
+    keys: false,
+  };
+  for (const [manifest, own] of byBackup) {
     const names = new Set(own.map(({ entry }) => entry.name));
-    for (const warning of warnings) {
+    const omissions: string[] = [];
+    for (const warning of manifest.warnings) {
       const about = ofTopic.exec(warning)?.[1];
       if (about !== undefined && !names.has(about)) continue;
       const [, topic, partition] = overtaken.exec(warning) ?? [];
-      const text = `Backup ${id}: ${warning}`;
-      if (!names.has(topic!)) notes.push(text);
-      else
+      const [text, kind] = [`Backup ${manifest.id}: ${warning}`, omissionKind(warning)];
+      if (names.has(topic!))
         differences.push({ kind: 'compacted', topic: topic!, partitions: [Number(partition)], needsFlag: true, text });
+      else if (kind !== null && affectsRestore[kind]) omissions.push(warning);
+      else notes.push(text);
     }
+    if (omissions.length === 0) continue;
+    const text = `Backup ${manifest.id} is incomplete: ${omissions.join('; ')}${await completeAlternative(backups, manifest)}`;
+    differences.push({ kind: 'incomplete', topic: null, needsFlag: true, text });
   }
+  return { differences, notes };
+}
+
+async function completeAlternative(backups: Pick<Backups, 'ids' | 'manifest'>, incomplete: Manifest): Promise<string> {
+  for (const id of backups.ids.filter((each) => each < incomplete.id).reverse()) {
+    const other = await backups.manifest(id);
+    const isOfSeries =
+      other.clusterId === incomplete.clusterId && other.selection?.join() === incomplete.selection?.join();
+    if (isOfSeries && isComplete(other)) return `. \`--backup ${id}\` restores the last complete one`;
+  }
+  return '';
 }

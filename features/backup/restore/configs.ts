@@ -58,6 +58,11 @@ export function adaptToCluster(
   return { replicationFactor, configs, notes };
 }
 
+/** What the topic had from its brokers, and would not get from the target's. It must become a config of the topic. */
+export function differingDefaults({ inheritedConfigs = {} }: TopicEntry, topicDefaults: ReadonlyMap<string, string>) {
+  return Object.entries(inheritedConfigs).filter(([key, value]) => topicDefaults.get(key) !== value);
+}
+
 /** The subjects that must exist before a topic of this name accepts records. */
 export function checkedSubjects(name: string, configs: ReadonlyMap<string, string>): string[] {
   const parts = ['key', 'value'].filter((part) => isTrue(configs.get(`confluent.${part}.schema.validation`)));

@@ -19,7 +19,11 @@ export type DifferenceKind =
   | 'damaged'
   | 'transaction'
   | 'offsets'
-  | 'other-cluster';
+  | 'other-cluster'
+  /** The backup lacks something that its cluster had. */
+  | 'incomplete'
+  /** The cluster cannot enforce the backup's ACLs. */
+  | 'acls';
 
 export interface RestoreDifference {
   readonly kind: DifferenceKind;

@@ -16,7 +16,7 @@ import { createTopic, openTopics } from './target.ts';
 export interface RestoreOutcome {
   readonly topicIds: ReadonlyMap<PlannedTopic, string>;
   readonly pins: readonly string[];
-  /** Messages about non-fatal rejections by the cluster. */
+  /** Messages about leftovers that do no harm. */
   readonly warnings: readonly string[];
   /** Messages about problems that remain after all steps completed. */
   readonly problems: readonly string[];
@@ -62,13 +62,14 @@ export async function execute(
       : [];
   });
   for (const some of inChunks(starts)) await withRetries(() => client.admin.deleteRecords(some));
+  const problems: string[] = [];
   await inParallel(plan.groups, requestsAtOnce, async (group) => {
-    const warning = await restoreGroup(client, group);
-    if (warning !== null) warnings.push(warning);
+    const omission = await restoreGroup(client, group);
+    if (omission !== null) problems.push(omission);
   });
   await openTopics(client, plan.topics);
   listener.closed(false);
-  const problems = await tryReading(client, plan);
+  problems.push(...(await tryReading(client, plan)));
   await restoreAccess(client, plan.access);
   return { topicIds, pins, warnings, problems };
 }

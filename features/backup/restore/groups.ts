@@ -45,7 +45,7 @@ export async function activeGroups(client: Client, groups: readonly PlannedGroup
   return [...wanted.intersection(new Set(active.map(({ groupId }) => groupId)))].sort();
 }
 
-/** Returns a warning, or null. The coordinator refuses offsets if the group has members. */
+/** Returns what was left out, or null. The coordinator refuses offsets if the group has members. */
 export async function restoreGroup(client: Client, group: PlannedGroup): Promise<string | null> {
   const { name, isShare, offsets } = group;
   const warning = await restoreConfigs(client, group);

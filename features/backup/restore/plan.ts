@@ -20,7 +20,7 @@ import { backupWarnings, earlierStates, hasTransactions } from './backup-differe
 import { backupsOf } from './backups.ts';
 import { type ChosenTopic, choose } from './choose.ts';
 import { backupIdsOf, displacedBackup } from './clusters.ts';
-import { adaptToCluster, type Contents, checkedSubjects, retentionRisks } from './configs.ts';
+import { adaptToCluster, type Contents, checkedSubjects, differingDefaults, retentionRisks } from './configs.ts';
 import { differenceText, type RestoreDifference } from './differences.ts';
 import { planGroups } from './group-plan.ts';
 import { activeGroups, type PlannedGroup } from './groups.ts';
@@ -124,7 +124,9 @@ export async function makePlan(
     ...(await earlierStates(records.topics, atMs)),
     ...topicDifferences(records.topics, atMs),
   ];
-  backupWarnings(chosen, differences, notes);
+  const ofBackups = await backupWarnings(backups, { topics: chosen, whole: choice.whole }, options.topics);
+  differences.push(...ofBackups.differences);
+  notes.push(...ofBackups.notes);
   const usesTransactions = () => hasTransactions(records.topics, chosen);
   const ofGroups = { atMs, outcomes: records.outcomes, usesTransactions, differences, groups: backups.groups };
   const all = await planGroups(topics, choice.whole, ofGroups);
@@ -137,7 +139,8 @@ export async function makePlan(
   const advice = 'Stop the members and run this again, or add --skip-active-groups';
   const obstacle =
     active.size > 0 && !maySkip ? `Groups with members cannot get their offsets: ${names}. ${advice}` : null;
-  const access = choice.whole === null ? noAccess : await planAccess(client, await place.access(choice.whole), notes);
+  const access =
+    choice.whole === null ? noAccess : await planAccess(client, await place.access(choice.whole), notes, differences);
   return {
     target,
     topics,
@@ -225,10 +228,20 @@ function planTopic(chosen: ChosenTopic, planned: readonly PartitionRecords[], fa
     hasTier,
     options.replicationFactor,
   );
+  const differing = differingDefaults(then, target.topicDefaults);
+  for (const [key, value] of differing) configs.set(key, value);
+  const settings = differing.map(([key, value]) => `${key}=${value}`).join(', ');
+  if (differing.length > 0) notes.push(`it gets ${settings}, which it had from its brokers`);
+  if (then.inheritedConfigs === undefined)
+    notes.push(
+      "it gets this cluster's defaults for retention and compaction, because the backup is too old to have its brokers'",
+    );
   notes.push(...targetNotes(chosen, replicationFactor, configs, facts));
   const begun = readMark(target.topics.get(name) ?? '');
   const mayBorrow = begun?.isAtOnce ?? (!options.copy && target.tierAddress !== null);
-  const hindrance = mayBorrow ? instantRestoreBlocker(configs, sources, facts, target.tierAddress) : null;
+  const hindrance = mayBorrow
+    ? instantRestoreBlocker(new Map([...target.topicDefaults, ...configs]), sources, facts, target.tierAddress)
+    : null;
   if (hindrance !== null && begun !== null)
     throw new CommandError(`The restore of ${name} cannot continue: ${hindrance}`);
   if (hindrance !== null) notes.push(`its records are copied, because ${hindrance}`);

@@ -13,6 +13,7 @@ import { inChunks } from '../../common/in-chunks.ts';
 import { restoringConfigs, whileRestoring } from './configs.ts';
 import { checkBrokers } from './leader.ts';
 import type { PlannedTopic } from './plan.ts';
+import { readTopicDefaults } from './topic-defaults.ts';
 import { restoreMarks } from './unfinished.ts';
 
 export interface TargetCluster {
@@ -20,6 +21,8 @@ export interface TargetCluster {
   readonly brokerCount: number;
   /** 1 if the controller does not report it. */
   readonly defaultReplicationFactor: number;
+  /** The configs that a topic gets from the brokers, as far as they are known. */
+  readonly topicDefaults: ReadonlyMap<string, string>;
   /** The bucket or directory of its tiered storage; null if it has none. */
   readonly tierAddress: string | null;
   /** Maps each non-internal topic to its `restoreKey` value, which is empty unless the topic is being restored. */
@@ -40,6 +43,7 @@ export async function describeTarget(client: Client): Promise<TargetCluster> {
     clusterId: clusterId ?? '',
     brokerCount: nodes.length,
     defaultReplicationFactor: nodes.length === 1 ? 1 : await defaultReplicationFactor(client),
+    topicDefaults: await readTopicDefaults(client, nodes),
     tierAddress: tier?.address ?? null,
     topics,
   };

@@ -12,7 +12,7 @@ import {
   parseServers,
   parseStartTime,
 } from '../../mirror/setup/options.ts';
-import { splitRegistryUrl } from '../../mirror/setup/source.ts';
+import { registryUrlOf } from '../../mirror/setup/source.ts';
 import type { DesiredState } from '../desired-state.ts';
 import type { Field } from '../field.ts';
 import { secretOf } from '../secrets.ts';
@@ -51,7 +51,7 @@ export function readMirror(mirror: Field, declared: DesiredState): void {
     groupsExclude: groupPatterns(fields['exclude-groups']),
     topicPropertiesExclude: patterns(fields['exclude-configs']),
     copiesAcls: fields.acls.isTrue(),
-    schemaRegistryUrl: optional(fields.schemas, registryWithoutCredentials),
+    schemaRegistryUrl: optional(fields.schemas, registryUrlOf),
     throttledRate: optional(fields.throttle, parseRate),
     replicationFactor: fields['replication-factor'].wholeNumber(1, 0x7fff) ?? null,
     refreshIntervalMs: optional(fields['refresh-interval'], parseRefreshInterval) ?? defaultOptions.refreshIntervalMs,
@@ -70,13 +70,6 @@ function parseField<T>(field: Field, parse: (text: string) => T): T {
     if (!(error instanceof InvalidArgumentError)) throw error;
     return field.refuse(`is invalid: ${error.message}`);
   }
-}
-
-function registryWithoutCredentials(text: string): string {
-  const { url, credentials } = splitRegistryUrl(text);
-  const [key] = Object.keys(credentials);
-  if (key === undefined) return url;
-  throw new InvalidArgumentError(`its user and password belong in source-config, as ${key}.`);
 }
 
 /** The fields that declare these options, without those that have their default. */

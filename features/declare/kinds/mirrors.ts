@@ -27,7 +27,7 @@ import { topicSelection } from '../../mirror/sync/selection.ts';
 import type { DeclaredMirror } from '../desired-state.ts';
 import { readText } from '../field.ts';
 import { mirrorFields } from '../formats/mirror.ts';
-import type { PlanContext, Sources, Step } from '../steps.ts';
+import type { ExportSources, PlanContext, Step } from '../steps.ts';
 
 const startTimeoutMs = 300_000;
 
@@ -144,7 +144,7 @@ function removalStep(client: Client, status: MirrorStatus): Step {
   return { changes: [{ action: 'remove', kind: 'mirror', name, details, isIrreversible: true }], execute };
 }
 
-export async function exportMirrors({ client, note }: Sources): Promise<object | undefined> {
+export async function exportMirrors({ client, note, omitted }: ExportSources): Promise<object | undefined> {
   const exported = new Map<string, object>();
   try {
     for (const [name, definition] of await existingMirrors(client)) {
@@ -154,7 +154,7 @@ export async function exportMirrors({ client, note }: Sources): Promise<object |
     }
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== errorCode.CLUSTER_AUTHORIZATION_FAILED) throw error;
-    note(`mirrors are left out: ${error.message}`);
+    omitted(`mirrors are left out: ${error.message}`);
   }
   return exported.size === 0 ? undefined : exported;
 }

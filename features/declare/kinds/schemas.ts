@@ -1,8 +1,10 @@
 /** Subjects of a schema registry. */
+import type { Client } from '#client/client.ts';
+import { schemasTopic } from '#engine/base/feature-topics.ts';
 import { CommandError } from '../../common/command-error.ts';
 import type { DeclaredSubject, SchemaVersion } from '../desired-state.ts';
 import type { Registry } from '../registry.ts';
-import type { PlanContext, Sources, Step } from '../steps.ts';
+import type { ExportSources, PlanContext, Step } from '../steps.ts';
 
 async function compatibilityLevelOf(registry: Registry, name: string): Promise<string | undefined> {
   const found = await registry.find<{ compatibilityLevel?: string }>('GET', `/config/${encodeURIComponent(name)}`);
@@ -119,9 +121,16 @@ async function versionsOf(registry: Registry, name: string): Promise<SchemaVersi
   return versions;
 }
 
-export async function exportSchemas({ registry, note }: Sources): Promise<object | undefined> {
+/** A registry creates its topic before it has a schema. If the topic is hidden, the export of the topics reports that. */
+async function hasSchemas(client: Client): Promise<boolean> {
+  if (!(await client.admin.topics()).includes(schemasTopic)) return false;
+  const [end] = await client.admin.offsets([{ topic: schemasTopic, partition: 0, at: 'latest' }]);
+  return end!.offset > 0;
+}
+
+export async function exportSchemas({ client, registry, omitted }: ExportSources): Promise<object | undefined> {
   if (registry === undefined) {
-    note('schemas are left out; --registry URL adds them');
+    if (await hasSchemas(client)) omitted('schemas are left out; --registry URL adds them');
     return undefined;
   }
   const subjects = new Map<string, object>();

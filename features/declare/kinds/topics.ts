@@ -12,7 +12,7 @@ import { namedDeadLetterTopics } from '../../dead-letters/prunes.ts';
 import { topicSelection } from '../../mirror/sync/selection.ts';
 import type { DeclaredTopic } from '../desired-state.ts';
 import { newTopicWarnings } from '../risks.ts';
-import { byName, type PlanContext, type Sources, type Step, stepsOf } from '../steps.ts';
+import { byName, type ExportSources, type PlanContext, type Step, stepsOf } from '../steps.ts';
 import { isSecretKey, throwIfConfigError } from './config-texts.ts';
 import { allSettings, configSteps, exportedSettings, readOverrides, type SettingsByName } from './configs.ts';
 import { replicationSteps, withTargetReplicas } from './replication.ts';
@@ -189,9 +189,9 @@ function deletionSteps(client: Client, topics: readonly KnownTopic[]): Step[] {
   });
 }
 
-export async function exportTopics({ client, note }: Sources): Promise<object> {
+export async function exportTopics({ client, note, omitted }: ExportSources): Promise<object> {
   const { visible: all, gaps } = await client.admin.listTopics();
-  for (const gap of await gaps()) note(gap.slice(0, -1));
+  for (const gap of await gaps()) omitted(gap.slice(0, -1));
   const topics = await withTargetReplicas(
     client,
     all.filter((topic) => !isServerTopic(topic)),

@@ -6,6 +6,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import type { BackupDestination } from '../../backup/format/destination.ts';
 import { EncryptedBackup } from '../../backup/format/documents.ts';
 import type { Manifest } from '../../backup/format/manifest.ts';
+import { isComplete } from '../../backup/omissions.ts';
 import { sumOf } from '../../balance/model.ts';
 import { CommandError } from '../../common/command-error.ts';
 import type { Route } from '../http/route.ts';
@@ -129,6 +130,7 @@ function summaryOf({ id, clusterId, takenAtMs, selection, topics, addedBytes, wa
     topics: topics.length,
     sizeBytes: sumOf(topics, ({ sizeBytes }) => sizeBytes),
     addedBytes,
+    isComplete: isComplete({ warnings }),
     warningCount: warnings.length,
     warnings: warnings.slice(0, maxWarnings),
   };

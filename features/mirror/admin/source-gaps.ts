@@ -1,4 +1,6 @@
 /** A mirror selects from the source's lists, so whatever these omit is neither copied nor compared. */
+import { describeAcls } from '#client/acls.ts';
+import { isError } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
 import { listingGaps } from '#client/listing.ts';
 
@@ -6,4 +8,16 @@ import { listingGaps } from '#client/listing.ts';
 export async function sourceGaps(source: Client, includesGroups: boolean): Promise<string[]> {
   const gaps = await Promise.all([listingGaps(source, 'Topic'), includesGroups ? listingGaps(source, 'Group') : []]);
   return gaps.flat().map((gap) => `Only what the source lists for its user was checked. ${gap}`);
+}
+
+/** Why it cannot be proven that nothing is left out, given the result of `sourceGaps`; null if it can. */
+export async function hiddenText(source: Client, gaps: readonly string[]): Promise<string | null> {
+  if (gaps.length === 0) return null;
+  try {
+    // An old source cannot tell a user's permissions, but without an authorizer it hides nothing.
+    if ((await describeAcls(source)) === null) return null;
+  } catch (error) {
+    if (!isError(error)) throw error;
+  }
+  return `${gaps[0]} Grant that at the source, or accept it with --waive-hidden.`;
 }

@@ -1,5 +1,4 @@
 /** Connects the CLI to a mirror's source cluster, with the same client properties that the brokers use. */
-import { unescape as decoded } from 'node:querystring';
 import { isError } from '#client/call-leaders.ts';
 import { type Client, connect } from '#client/client.ts';
 import { trimmed } from '#client/client-properties.ts';
@@ -33,15 +32,16 @@ export async function storedProperties(given: ReadonlyMap<string, string>, origi
   }
 }
 
-/** Mirror definitions are readable, so move the URL's credentials to the client properties. Throws CommandError. */
-export function splitRegistryUrl(text: string): { url: string; credentials: ClientProperties } {
+/** Mirror definitions and the process list are readable, so the URL must have no credentials. Throws CommandError. */
+export function registryUrlOf(text: string): string {
   const parsed = URL.parse(text);
   if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
     throw new CommandError('The schema registry must be a URL such as http://registry.example.com:8081');
   }
-  const url = `${parsed.origin}${parsed.pathname.replace(/\/+$/, '')}`;
-  if (parsed.username === '' && parsed.password === '') return { url, credentials: {} };
-  return { url, credentials: { [registryUserKey]: `${decoded(parsed.username)}:${decoded(parsed.password)}` } };
+  if (parsed.username + parsed.password === '') return `${parsed.origin}${parsed.pathname.replace(/\/+$/, '')}`;
+  throw new CommandError(
+    `The schema registry's user and password belong in source-config, as ${registryUserKey}=USER:PASSWORD, because others can read the URL`,
+  );
 }
 
 export interface SourceCluster extends AsyncDisposable {

@@ -4,7 +4,7 @@ import { KafkaError, throwIfError } from '#client/errors.ts';
 import { zeroUuid } from '#engine/base/brands.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { MetadataResponse } from '#engine/protocol/generated/metadata-response.js';
-import type { DescribedValue } from './topic-configs.ts';
+import type { DescribedValue } from '../../common/copied-configs.ts';
 
 export interface ListedTopic {
   readonly name: string;

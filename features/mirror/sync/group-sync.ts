@@ -3,7 +3,7 @@
 import { isError, partitionName } from '#client/call-leaders.ts';
 import type { TopicPartition } from '#client/cluster.ts';
 import { inParallel } from '#engine/base/in-parallel.ts';
-import { anyOf } from '#engine/base/mirror-selection.ts';
+import { anyOf, type Selection } from '#engine/base/mirror-selection.ts';
 import type { ListedGroup } from '#engine/protocol/generated/list-groups-response.js';
 import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
 import { requestsAtOnce } from '../../common/requests-at-once.ts';
@@ -22,8 +22,10 @@ import { Findings } from './findings.ts';
 import { GroupConfigs } from './group-configs.ts';
 import { type SourceGroup, watchGroup } from './group-watch.ts';
 import { OffsetActivity } from './offset-activity.ts';
+import { OffsetBarrier } from './offset-barrier.ts';
 import { CopiedOffsets, clamped, type LogBounds, type WriteRule } from './offset-plan.ts';
 import type { PromotionScope } from './promotion-scope.ts';
+import { awaitRecords } from './record-arrival.ts';
 import { rewrittenOffsets } from './rewritten-offsets.ts';
 import { groupSelection } from './selection.ts';
 import { listSource, withOriginals } from './source-topics.ts';
@@ -33,14 +35,23 @@ import type { RunKind } from './sync-runner.ts';
 /** Far below the default of `offsets.retention.minutes`, which is a week. */
 const renewalIntervalMs = 3_600_000;
 const offsetsTopic = '__consumer_offsets';
+const heldBackText = "The newest offsets of groups wait until the source's records of the same moment have arrived.";
 
 type Topics = ReadonlyMap<string, MirroredTopic>;
 type Groups = ReadonlyMap<string, ListedGroup>;
 type PositionsByGroup = Map<ListedGroup, readonly PartitionPosition[]>;
 
+/** The source's offsets, by the state of their counterparts here. */
+interface Counterparts {
+  /** Lowered for a truncation. */
+  readonly lowered: Set<PartitionPosition>;
+  readonly absent: ReadonlySet<PartitionPosition>;
+}
+
 export class GroupSync {
   readonly copied: CopiedOffsets;
   private readonly activity = new OffsetActivity();
+  private readonly barrier = new OffsetBarrier();
   private readonly context: SyncContext;
   private readonly configs: GroupConfigs;
   private renewedAtMs = performance.now();
@@ -71,7 +82,7 @@ export class GroupSync {
     const copied = this.copied.groups();
     const localGroups = found.length + copied.size === 0 ? [] : await context.local.admin.groups();
     const here = new Map(localGroups.map((group) => [group.groupId, group]));
-    const lowered = await this.locate(found, copied, here, findings);
+    const { lowered, absent } = await this.locate(found, copied, here, findings);
     for (const { group } of found) copied.delete(group.groupId);
     await this.checkPreviouslyCopied(copied, here, own, findings);
     findings.count = found.filter(({ group: { groupId: group }, copied, watched }) =>
@@ -90,6 +101,8 @@ export class GroupSync {
         );
       }
     }
+    // The last run of a promotion follows the proof that its topics are complete.
+    await this.holdBack(positions, { lowered, absent }, kind === 'final' ? scope?.includes : undefined, findings);
     if (lowered.size > 0) await this.omitRewritten(positions, lowered, findings);
     await this.write(await this.clamp(positions, lowered, own, findings), here, rule, findings);
     if (isRenewal) this.renewedAtMs = performance.now();
@@ -98,20 +111,19 @@ export class GroupSync {
 
   /**
    * Watches the groups of topics that have moved, and stores which groups run here. It must precede the copying.
-   * Returns the source's offsets whose counterparts here were lowered for a truncation.
    */
   private async locate(
     found: readonly SourceGroup[],
     copied: ReadonlyMap<string, ReadonlySet<string>>,
     here: Groups,
     all: Findings,
-  ) {
+  ): Promise<Counterparts> {
     const { context } = this;
     const { groupRows } = context.locations;
     const [own, moved] = [context.ownTopics(), context.locations.movedTopics()];
     const atSource = new Map(found.map((each) => [each.group.groupId, each]));
     const isSelected = groupSelection(context.definition);
-    const lowered = new Set<PartitionPosition>();
+    const [lowered, absent] = [new Set<PartitionPosition>(), new Set<PartitionPosition>()];
     const names = new Set([...atSource.keys(), ...copied.keys(), ...groupRows.keys()]);
     await inParallel(names, requestsAtOnce, (group) =>
       all.about({ group }).attempt(`The offsets of group ${group} cannot be read here`, async () => {
@@ -120,6 +132,8 @@ export class GroupSync {
         if (source !== undefined) {
           for (const each of this.copied.loweredIn(group, source.copied, local, isShareGroup(source.group)))
             lowered.add(each);
+          const committed = new Set(local.map(partitionName));
+          for (const each of source.copied) if (!committed.has(partitionName(each))) absent.add(each);
           await watchGroup(context, this.copied, source, local, all);
         }
         if (!context.isStoreRead) return;
@@ -139,7 +153,7 @@ export class GroupSync {
         groupRows.set(group, { topics, isUsedHere, deadLetterTopic: row?.deadLetterTopic });
       }),
     );
-    return lowered;
+    return { lowered, absent };
   }
 
   /** Only groups with offsets in the mirror's topics. */
@@ -220,6 +234,37 @@ export class GroupSync {
     if (positions.every(({ finishedCount }) => finishedCount === 0)) return;
     const text = redeliveryText(group.groupId, positions, await positionsIfAny(this.context.local, group, () => true));
     if (text !== null) findings.block(text);
+  }
+
+  /** Replaces the offsets that have advanced with the newest ones that the `OffsetBarrier` lets pass. */
+  private async holdBack(
+    byGroup: PositionsByGroup,
+    { lowered, absent }: Counterparts,
+    isComplete: Selection | undefined,
+    findings: Findings,
+  ): Promise<void> {
+    const lastOffset = (group: string, each: PartitionPosition) => this.copied.lastCopy(group, each).offset;
+    const mustWait = (group: string, each: PartitionPosition) =>
+      each.offset > lastOffset(group, each) && isComplete?.(each.topic) !== true;
+    const read = [...byGroup].map(([{ groupId }, all]) => [groupId, all] as const);
+    if (!read.some(([group, all]) => all.some((each) => mustWait(group, each)))) return this.barrier.clear();
+    const { arrived, awaited } = await awaitRecords(this.context, this.barrier, read, await this.readTopicReports());
+    if (awaited.length === 0) return;
+    findings.isEarly = true;
+    findings.skip(heldBackText);
+    for (const [group, all] of byGroup) {
+      const passed = all.flatMap((each) => {
+        if (!mustWait(group.groupId, each)) return each;
+        const [earlier, last] = [arrived?.positionBefore(group.groupId, each), lastOffset(group.groupId, each)];
+        if (earlier !== undefined && earlier.offset > last) {
+          if (lowered.has(each)) lowered.add(earlier);
+          return earlier;
+        }
+        // A consumer without an offset may start at the end of the log, and skip everything.
+        return last < 0 && absent.has(each) ? { ...each, offset: 0, metadata: '' } : [];
+      });
+      byGroup.set(group, passed);
+    }
   }
 
   /** After a failover, these groups must read the records that have replaced those which they had consumed. */

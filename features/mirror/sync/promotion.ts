@@ -2,7 +2,7 @@
 
 import type { PromotionCheck, PromotionRequest, SyncTask } from '#engine/protocol/mirror-report.ts';
 import { pause } from '../../common/pause.ts';
-import { sourceGaps } from '../admin/source-gaps.ts';
+import { hiddenText, sourceGaps } from '../admin/source-gaps.ts';
 import { unknownName } from '../admin/stopping.ts';
 import { EndOffsets } from './end-offsets.ts';
 import { fenceSource } from './fence.ts';
@@ -61,10 +61,9 @@ export class Promotion {
       const scope = new PromotionScope(request);
       if (request.onlyFences) await this.fenceMoved(scope, findings);
       else if (this.context.definition.state === 'STOPPED') findings.wait('The mirror is STOPPED.');
-      else await this.verify(request.fencesProducers, scope, findings);
+      else await this.verify(request, scope, findings);
       if (!findings.isBlocked && !request.onlyFences) {
-        const includesGroups = this.context.definition.groupsInclude.length > 0;
-        gaps = await this.context.fromSource((source) => sourceGaps(source, includesGroups));
+        gaps = await this.readGaps();
         await this.finish(scope, findings);
       }
     } catch (error) {
@@ -74,7 +73,12 @@ export class Promotion {
     return gaps.length === 0 ? check : { ...check, gaps };
   }
 
-  private async verify(fencesProducers: boolean, scope: PromotionScope, findings: Findings): Promise<void> {
+  private readGaps(): Promise<string[]> {
+    const includesGroups = this.context.definition.groupsInclude.length > 0;
+    return this.context.fromSource((source) => sourceGaps(source, includesGroups));
+  }
+
+  private async verify(request: PromotionRequest, scope: PromotionScope, findings: Findings): Promise<void> {
     await this.run('topics', 'check', scope, findings);
     for (const task of ['acls', 'schemas'] as const) {
       if (this.tasks.get(task)?.isHealthy === false) await this.run(task, 'check', scope, findings);
@@ -83,7 +87,12 @@ export class Promotion {
     await this.run('groups', 'check', scope, findings);
     if (!findings.hasFailed) this.checkWaivers(scope, findings);
     await this.ends.checkStarts(scope, findings);
-    if (fencesProducers) {
+    if (request.refusesHidden && !findings.isBlocked) {
+      const gaps = await this.readGaps();
+      const hidden = await this.context.fromSource((source) => hiddenText(source, gaps));
+      if (hidden !== null) findings.refuse(hidden);
+    }
+    if (request.fencesProducers) {
       // Producers are stopped only when nothing else prevents the promotion.
       if (!findings.isBlocked) await this.ends.checkOpenTransactions(scope, findings);
       if (findings.isBlocked) return;

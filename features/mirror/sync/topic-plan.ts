@@ -3,8 +3,8 @@
 import { replaysTopic } from '#engine/base/feature-topics.ts';
 import { type MirrorDefinition, mirrorNameKey, mirrorStartKey, sourceTopicIdKey } from '#engine/base/mirror.ts';
 import { restoreKey } from '#engine/base/restore.ts';
+import type { DescribedValue } from '../../common/copied-configs.ts';
 import { configValue, type ListedTopic } from './described-topics.ts';
-import type { DescribedValue } from './topic-configs.ts';
 
 export interface TopicWithConfigs extends ListedTopic {
   readonly configs: readonly DescribedValue[];

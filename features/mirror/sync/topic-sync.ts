@@ -10,6 +10,7 @@ import { mirrorEpochLead, mirrorNameKey, sourceEpochKey, sourceTopicIdKey } from
 import { restoreKey } from '#engine/base/restore.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import type { MirroredTopic } from '#engine/threads/mirror-task.ts';
+import { type CopiedConfigs, copiedConfigs } from '../../common/copied-configs.ts';
 import { inChunks } from '../../common/in-chunks.ts';
 import { advanceProducerIds, firstProducerId } from '../../common/producer-ids.ts';
 import { requestsAtOnce } from '../../common/requests-at-once.ts';
@@ -32,7 +33,7 @@ import { checkPartitions, epochTolerance } from './partition-checks.ts';
 import { topicSelection } from './selection.ts';
 import { isOriginal, listSource, withOriginals } from './source-topics.ts';
 import type { SyncContext } from './sync-context.ts';
-import { type ConfigUpdate, type CopiedConfigs, configChanges, copiedConfigs } from './topic-configs.ts';
+import { type ConfigUpdate, configChanges } from './topic-configs.ts';
 import { planTopic, type TopicWithConfigs } from './topic-plan.ts';
 import { type AbsentTopics, checkHidden, checkPromoted, reportUnselected } from './unfollowed-topics.ts';
 

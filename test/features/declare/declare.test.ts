@@ -35,14 +35,9 @@ const cluster = await TestCluster.start(
 );
 const registry = `http://${admin.username}:${admin.password}@127.0.0.1:${registryPort}`;
 writeFileSync(join(home, 'client.properties'), propertiesText(saslClient('PLAIN')));
-const common = [
-  '--server',
-  cluster.bootstrap(1),
-  '--command-config',
-  join(home, 'client.properties'),
-  '--registry',
-  registry,
-];
+// Arguments must not have passwords.
+process.env.MILLRACE_REGISTRY = registry;
+const common = ['--server', cluster.bootstrap(1), '--command-config', join(home, 'client.properties')];
 const manual = /```yaml\n([^`]*)```/.exec(
   readFileSync(new URL('../../../docs/operations/declarative-configuration.md', import.meta.url), 'utf8'),
 )![1];
@@ -251,4 +246,12 @@ test('a wrong password is reported in one sentence', async () => {
   writeFileSync(file, propertiesText(saslClient('SCRAM-SHA-512', { username: 'shop', password: 'wrong' })));
   const { code, stderr } = await runOurs(run, ['status', '--server', cluster.bootstrap(1), '--command-config', file]);
   assert.match(`${code} ${stderr}`, /^1 .*SASL_AUTHENTICATION_FAILED.*\n$/);
+});
+
+test('an export that lacks the schemas fails, unless it asks for other sections', async (t) => {
+  delete process.env.MILLRACE_REGISTRY;
+  t.after(() => (process.env.MILLRACE_REGISTRY = registry));
+  const { code, stderr } = await runOurs(run, ['export', ...common]);
+  assert.match(`${code} ${stderr}`, /^1 .*The export is incomplete: schemas are left out/s);
+  assert.equal((await runOurs(run, ['export', '--only', 'topics', ...common])).code, 0);
 });

@@ -88,7 +88,7 @@ test('a list is complete with a wildcard ACL, unless a DENY makes an exception',
 
 test("commands warn that ACLs may hide resources, and do not stop a hidden partition's only replica", async () => {
   for (const line of ['status', 'topic list', 'dlq list', 'export', 'balance plan --sample 0']) {
-    assert.match(await runAs('operator', line), /ACLs may hide topics/, line);
+    assert.match(await runAs('operator', line, line === 'export' ? 1 : 0), /ACLs may hide topics/, line);
     assert.doesNotMatch(await runAs('admin', line), /ACLs may hide/, line);
   }
   assert.match(await runAs('limited', 'dlq list orders'), /Replays are not shown/);

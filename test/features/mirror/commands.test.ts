@@ -64,7 +64,8 @@ test('invalid commands report the cause and store nothing', async () => {
     'mirror promote nobody': /There is no mirror nobody/,
     'mirror pause a/b': /A name has at most 64/,
     'mirror alter x': /Specify an option to change/,
-    'mirror alter x --schemas http://user:secret@127.0.0.1:1': /add --source-config/,
+    'mirror alter x --schemas http://user:secret@127.0.0.1:1': /belong in source-config/,
+    'export --registry http://user:secret@127.0.0.1:1': /must not contain credentials.*MILLRACE_REGISTRY/,
     [`${create} --topics '*'`]: /not a regular expression.*Write \.\*/,
     [`${create} --topics ''`]: /--topics needs a pattern/,
     [`${create} --topics x --refresh-interval 5ms`]: /less than 100ms/,
@@ -112,7 +113,9 @@ test('a mirror can be altered, paused and resumed, even by concurrent commands',
 
 test('mirror create reports a failing schema sync without revealing credentials', async () => {
   const [port] = await freePorts(1);
-  const flags = `--from ${source.address} --topics nothing --schemas http://user:hidden@127.0.0.1:${port}`;
+  const file = join(home, 'registry.properties');
+  writeFileSync(file, 'schema.registry.basic.auth.user.info=user:hidden');
+  const flags = `--from ${source.address} --topics nothing --schemas http://127.0.0.1:${port} --source-config ${file}`;
   const printed = await millrace.run(`mirror create broken ${flags}`, 1);
   assert.match(printed, /cannot sync schemas.*\n.*\nMirror broken is stored, but has errors/);
   const shown = [await millrace.run('mirror status broken --format json', 1), await millrace.run('export')];

@@ -5,6 +5,7 @@
 export const exceptions: readonly RegExp[] = [
   /^topic grow /,
   /^group why /,
+  /^export: /,
   /^GET \/console\/api\/moves: /,
   /^GET \/v3\/\S+\/consumer-groups(\/web)?: \S+\.consumer(\.related)? is gone$/,
   /metrics: millrace_(\w+_left_out|lag_offsets_unanswered|log_ins_total|requests_under_way|silent_voters)\b\S* is gone$/,

@@ -8,6 +8,7 @@ import { schemasTopic } from '#engine/base/feature-topics.ts';
 import { mirrorNameKey } from '#engine/base/mirror.ts';
 import { isTrue } from '#engine/metadata/config/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { copiedConfigs } from '../../../common/copied-configs.ts';
 import { inChunks } from '../../../common/in-chunks.ts';
 import { countText } from '../../../common/text/count-text.ts';
 import { deadLetterKey } from '../../../dead-letters/group-configs.ts';
@@ -15,7 +16,6 @@ import { definitionsIn, surveyBrokers } from '../../admin/brokers.ts';
 import { recordsAfterCutover } from '../../admin/cutover-offsets.ts';
 import { configValue, describeEach, listTopics, resourcesPerRequest } from '../../sync/described-topics.ts';
 import { topicSelection } from '../../sync/selection.ts';
-import { copiedConfigs } from '../../sync/topic-configs.ts';
 import { planTopic, type TopicWithConfigs } from '../../sync/topic-plan.ts';
 import {
   type CheckFinding,

@@ -141,7 +141,7 @@ test('a user without Alter on the cluster can neither restore nor send its reque
   const { topics } = await hers.call(apiKey.CreateTopics, { topics: [{ ...topic, restoredTopic }] });
   assert.equal(topics[0]!.errorMessage, 'A restore needs Alter on the cluster.');
   assert.ok(!(await client.admin.topics()).includes('hers'));
-  assert.match((await skipProducerIds(hers, 1n << 40n))!, /^New producers may get the ids.*needs Alter/);
+  await assert.rejects(skipProducerIds(hers, 1n << 40n), /producer IDs cannot be skipped.*needs Alter/);
 });
 
 test('a group with members stops the restore before anything is written, unless it is left out', async () => {
@@ -178,7 +178,7 @@ test('an interrupted restore keeps clients out, rejects bad batches, and resumes
 
   assert.match((await unfinishedRestores(client))[0]!.what, /^The restore of again from backup \S+ is not finished/);
   assert.match(
-    await millrace(`backup create --to ${join(home, 'meanwhile')}`),
+    await millrace(`backup create --to ${join(home, 'meanwhile')}`, 1),
     /topic again is left out: it is being restored.*^Backup /ms,
   );
   const to = firstPartition('again');

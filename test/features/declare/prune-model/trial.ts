@@ -54,7 +54,9 @@ export class PruneTrials {
     this.client = client;
     this.registry = new Registry(registry);
     const login = join(this.home, 'client.properties');
-    this.flags = ['--server', bootstrap, '--command-config', login, '--registry', registry, '--secrets', this.home];
+    // Arguments must not have passwords.
+    process.env.MILLRACE_REGISTRY = registry;
+    this.flags = ['--server', bootstrap, '--command-config', login, '--secrets', this.home];
     mkdirSync(join(this.home, 'ann'));
     writeFileSync(join(this.home, 'ann/password'), password);
     writeFileSync(join(this.home, 'order.avsc'), schema);

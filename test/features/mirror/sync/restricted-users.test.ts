@@ -35,13 +35,15 @@ test('a restricted user', async (t) => {
     assert.notEqual(await west.client.admin.findTopic('__table'), null);
   });
 
-  await t.test('is warned that ACLs may hide topics, and must waive a hidden topic to promote', async () => {
+  await t.test('must waive what ACLs may hide, to verify or promote', async () => {
     const gap = /ACLs may hide topics/;
     assert.match(await west.run(`mirror check ${east.asSource} --topics open|secret`), gap);
-    assert.match(await west.run(`mirror verify old --source-config ${config}`), gap);
+    assert.match(await west.run(`mirror verify old --source-config ${config}`, 1), /incomplete.*--waive-hidden/);
+    assert.match(await west.run(`mirror verify old --source-config ${config} --waive-hidden`), gap);
     for (const line of ['mirror status old', 'mirror promote old --quiet-period 0s --timeout 0s'])
       await west.untilPrints(line, /Topic secret is not mirrored/, 1);
-    assert.match(await west.promote('old --waive-topics secret'), gap);
+    assert.match(await west.run('mirror promote old --waive-topics secret', 1), /is unchanged.*--waive-hidden/s);
+    assert.match(await west.promote('old --waive-topics secret --waive-hidden'), gap);
   });
 
   await t.test('is warned of unauthorized groups when offsets are lowered after a truncation', async () => {

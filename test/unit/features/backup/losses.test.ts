@@ -46,7 +46,15 @@ test('prune keeps the last backup of a lost cluster even if its replacement has 
   const kept = async (...backups: (readonly [topicIds: string[], internalTopicIds?: string[]])[]) => {
     const manifests = backups.map(([ids, internalTopicIds], index) => {
       const topics = ids.map((id) => ({ id }));
-      return { id: `${index}`, clusterId: 'same', selection: null, takenAtMs: index, topics, internalTopicIds };
+      return {
+        id: `${index}`,
+        clusterId: 'same',
+        selection: null,
+        takenAtMs: index,
+        topics,
+        internalTopicIds,
+        warnings: [],
+      };
     });
     const all = await summariesOf(Object.keys(manifests), async (id) => manifests[Number(id)] as unknown as Manifest);
     return [...keptBy({ keepDaily: 30 }, all, nowMs)].join();

@@ -20,6 +20,7 @@ test('prune retains backups by count, age and day, and keeps the newest of each 
     clusterId: 'a',
     selection: null,
     generation: '1',
+    isComplete: true,
     takenAtMs: hour * hourMs,
   }));
   const others = [

@@ -16,6 +16,7 @@ interface Backup extends NamedBackup {
   readonly topics: number;
   readonly sizeBytes: number;
   readonly addedBytes: number;
+  readonly isComplete: boolean;
   readonly warningCount: number;
   readonly warnings: readonly string[];
 }
@@ -74,7 +75,7 @@ const ageOf = ({ takenAtMs }: NamedBackup, nowMs: number): string => timeSpan(Ma
 function NewestBackup({ clusterId, nowMs, destinations }: Backups) {
   const own = destinations
     .flatMap(({ backups = [] }) => backups)
-    .filter((each) => each.clusterId === clusterId)
+    .filter((each) => each.clusterId === clusterId && each.isComplete)
     .sort((a, b) => b.takenAtMs - a.takenAtMs);
   const isAllRead = destinations.every((each) => each.backups !== undefined && each.backups.length === each.count);
   const [encrypted] = destinations.flatMap((each) => each.encrypted ?? []).sort((a, b) => b.takenAtMs - a.takenAtMs);
@@ -119,7 +120,7 @@ function DestinationCard({ destination, all }: { readonly destination: Destinati
     ) : (
       <details>
         <summary>
-          <Tag kind="warn">{pluralize(backup.warningCount, 'warning')}</Tag>
+          <Tag kind="warn">{backup.isComplete ? pluralize(backup.warningCount, 'warning') : 'incomplete'}</Tag>
         </summary>
         {backup.warnings.map((text) => (
           <p key={text} class="name">

@@ -13,10 +13,11 @@ import {
 import { copiesConfig } from '#engine/base/mirror-selection.ts';
 import { restoreKey } from '#engine/base/restore.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import { copiedConfigs } from '#features/common/copied-configs.ts';
 import { Findings } from '#features/mirror/sync/findings.ts';
 import { groupSelection, topicSelection } from '#features/mirror/sync/selection.ts';
 import { isOriginal } from '#features/mirror/sync/source-topics.ts';
-import { configChanges, copiedConfigs } from '#features/mirror/sync/topic-configs.ts';
+import { configChanges } from '#features/mirror/sync/topic-configs.ts';
 import { type PlanningMirror, planTopic, type TopicWithConfigs } from '#features/mirror/sync/topic-plan.ts';
 import { AbsentTopics } from '#features/mirror/sync/unfollowed-topics.ts';
 

@@ -1,5 +1,7 @@
 import { fields, finite, readShape, ShapeError } from '../base/json-shapes.ts';
 import { listAll, type ObjectStore, readAll, type StopSignal, StoreError } from '../base/object-store.ts';
+import { decodeUtf8 } from '../protocol/utf8.ts';
+import { utf8 } from '../protocol/utf8-bytes.ts';
 import { randomUuid } from '../protocol/uuid.ts';
 import { SharedPrefix } from './health.ts';
 import { graceMs, intervalMs, type TierParts } from './tier-parts.ts';
@@ -90,7 +92,7 @@ export class PrefixLease {
   /** Returns whether two clusters run. */
   private async exchange(signal: StopSignal): Promise<boolean> {
     const own: Heartbeat = { count: ++this.count, expiryMs: graceMs(this.parts) };
-    await this.objects.put(this.key, new TextEncoder().encode(JSON.stringify(own)), signal);
+    await this.objects.put(this.key, utf8(JSON.stringify(own)), signal);
     const duplicates = await duplicateHeartbeats(this.objects, this.parts.store.prefix, signal);
     const observed = new Map<string, Observation>();
     let [isShared, isAmbiguous] = [false, false];
@@ -130,7 +132,7 @@ export class PrefixLease {
     const name = this.objects.address + key;
     try {
       const bytes = await readAll(this.objects.get(key, null, signal), maxHeartbeatBytes, name);
-      return readShape(heartbeatShape, JSON.parse(new TextDecoder().decode(bytes)));
+      return readShape(heartbeatShape, JSON.parse(decodeUtf8(bytes, 0, bytes.length)));
     } catch (error) {
       if (error instanceof StoreError && error.reason === 'missing') return null;
       const isDamaged = error instanceof SyntaxError || error instanceof ShapeError;

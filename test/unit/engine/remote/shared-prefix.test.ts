@@ -33,7 +33,8 @@ const problemsOf = ({ tier }: TierWorld) =>
 for (const [what, change] of Object.entries({ retention: { logStartOffset: 30 }, 'a deletion': { fate: 'deleted' } })) {
   test(`${what} in a clone deletes no segment, even after the original has stopped`, async () => {
     const world = await original();
-    const clone = Object.assign(cloneOf(world), change);
+    const clone = cloneOf(world);
+    Object.assign(clone, change);
     await runBoth(clone, world);
     assert.match(problemsOf(world).join(), /^shared: .*The other one started later/);
     await clone.run(3 * settleRounds);

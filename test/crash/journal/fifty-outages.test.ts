@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freshSeeds } from '../../support/samples/seeds.ts';
-import { Outages, outageOf } from './outages.ts';
+import { type OutageResult, Outages, outageOf } from './outages.ts';
 
 test('fifty power failures with slow disks, lost disks and late boots lose nothing', async (t) => {
   const outages = await Outages.start(t);
@@ -9,7 +9,7 @@ test('fifty power failures with slow disks, lost disks and late boots lose nothi
   for (const seed of freshSeeds(50)) {
     const outage = outageOf(seed);
     const about = `seed ${seed}: ${JSON.stringify(outage)}`;
-    const { lost, notInSegments } = await outages.run(outage).catch((cause: unknown) => {
+    const { lost, notInSegments }: OutageResult = await outages.run(outage).catch((cause: unknown) => {
       throw new Error(about, { cause });
     });
     assert.deepEqual(lost, [], about);

@@ -34,6 +34,12 @@ export interface Outage {
   readonly workCount: number;
 }
 
+/** The promised records that are lost, and those that were in no node's segments when the power returned. */
+export interface OutageResult {
+  readonly lost: string[];
+  readonly notInSegments: string[];
+}
+
 export function outageOf(seed: number): Outage {
   const random = new SeededRandom(seed);
   const slow = random.below(3);
@@ -90,8 +96,7 @@ export class Outages {
     await this.cluster.informed();
   }
 
-  /** Returns the promised records that are lost, and those that were in no node's segments when the power returned. */
-  async run(outage: Outage, isDue = () => true): Promise<{ lost: string[]; notInSegments: string[] }> {
+  async run(outage: Outage, isDue = () => true): Promise<OutageResult> {
     const { cluster, disks, load } = this;
     const switches = outage.slow === undefined ? undefined : disks[outage.slow].switches;
     switches?.turnOn('slow');

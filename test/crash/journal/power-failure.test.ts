@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freshSeed } from '../../support/samples/seeds.ts';
-import { Outages, outageOf } from './outages.ts';
+import { type OutageResult, Outages, outageOf } from './outages.ts';
 
 /** The kernel may happen to write everything back just before a power failure, which then proves nothing. */
 const maxAttempts = 3;
@@ -10,7 +10,9 @@ test('a power failure of all nodes loses no record, offset or transaction, unles
   const outages = await Outages.start(t);
   if (outages === null) return;
   for (let attempt = 1; ; attempt++) {
-    const { lost, notInSegments } = await outages.run({ workCount: 10 }, () => outages.haveJournalsWrapped());
+    const { lost, notInSegments }: OutageResult = await outages.run({ workCount: 10 }, () =>
+      outages.haveJournalsWrapped(),
+    );
     assert.deepEqual(lost, []);
     if (notInSegments.length > 0) break;
     assert.ok(attempt < maxAttempts, 'the segments never lacked an acknowledged record');

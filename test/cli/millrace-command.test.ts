@@ -9,6 +9,7 @@ import { run } from '#cli/millrace/main.ts';
 import { connect } from '#client/client.ts';
 import type { ToolResult } from '../support/apache/apache-tools.ts';
 import { runOurs } from '../support/apache/same-command.ts';
+import { RawProducer } from '../support/clients/raw-producer.ts';
 import { freePort } from '../support/nodes/free-port.ts';
 import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { makeTempDir } from '../support/nodes/temp-dir.ts';
@@ -17,7 +18,13 @@ let node: Millrace;
 const launcher = join(import.meta.dirname, '../../bin/millrace.js');
 
 before(async () => {
-  node = await startMillrace({ properties: { 'offsets.topic.replication.factor': '1' } });
+  node = await startMillrace({
+    properties: {
+      'offsets.topic.replication.factor': '1',
+      'transaction.state.log.replication.factor': '1',
+      'transaction.state.log.min.isr': '1',
+    },
+  });
 });
 after(() => node.stop());
 
@@ -92,6 +99,22 @@ test('records are written from lines and read back, with keys, headers and times
   assert.equal(unknownGroup.code, 1);
   assert.match(unknownGroup.stderr, /GROUP_ID_NOT_FOUND/);
   assert.equal(await output(['group', 'delete', 'readers']), 'deleted readers\n');
+});
+
+test('consume hides aborted records, and waits for the committed ones behind an open transaction', async () => {
+  await output(['topic', 'create', 'payouts']);
+  await using client = await connect({ bootstrap: node.bootstrap });
+  const producer = new RawProducer(client, 'shop', 'payouts');
+  const identity = await producer.init();
+  await output(['produce', 'payouts'], 'before\n');
+  await producer.write(identity, 0, 0);
+  await output(['produce', 'payouts'], 'after\n');
+  const waiting = output(['consume', 'payouts']);
+  assert.equal(await output(['consume', 'payouts', '--committed']), 'before\n');
+  assert.equal(await output(['consume', 'payouts', '--uncommitted']), 'before\na value\nafter\n');
+  await producer.end(identity, false);
+  assert.equal(await waiting, 'before\nafter\n');
+  assert.match((await millrace(['consume', 'payouts', '--committed', '--uncommitted'])).stderr, /cannot be used with/);
 });
 
 test('a topic is copied losslessly through JSON', async () => {

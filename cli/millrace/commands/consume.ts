@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { Client } from '#client/client.ts';
 import type { IsolationLevel, OffsetSpec } from '#client/list-offsets.ts';
 import type { ConsumerRecord } from '#client/read-records.ts';
@@ -17,24 +17,30 @@ interface ConsumeOptions {
   readonly group?: string;
   readonly keys?: true;
   readonly committed?: true;
+  readonly uncommitted?: true;
 }
 
 /** The poll timeout, after which the command checks whether it has reached the end. */
 const waitMs = 200;
 /** Warn after this long without an assignment: other members may own all partitions, or groups may be unavailable. */
 const slowGroupMs = 10_000;
+/** Warn after this long behind an open transaction. Most end much sooner. */
+const slowTransactionMs = 2000;
 
 export function addConsume(program: Command, context: Context): void {
   program
     .command('consume <topic>')
-    .description('print the records of a topic, one per line, up to the current log end offset')
+    .description('print the committed records of a topic, one per line, up to the current log end offset')
     .option('--from <position>', 'earliest, latest, an offset, or a time such as 2026-12-23T10:00:00Z', 'earliest')
     .option('-p, --partition <number>', 'consume only this partition', wholeNumber(0))
     .option('-n, --count <number>', 'exit after this many records', wholeNumber(1))
     .option('-f, --follow', 'keep consuming new records until Ctrl-C')
     .option('-g, --group <name>', 'join this consumer group and start from its committed offsets')
     .option('-k, --keys', 'print each key and a tab before the value')
-    .option('--committed', 'use read_committed isolation, which hides aborted and open transactions')
+    .option('--committed', 'stop at the first open transaction instead of waiting for its end')
+    .addOption(
+      new Option('--uncommitted', 'print the records of aborted and open transactions too').conflicts('committed'),
+    )
     .action(async (topic: string, options: ConsumeOptions, command: Command) => {
       await context.withClient(command, (client, common) => consume(client, topic, options, common, context));
     });
@@ -51,7 +57,11 @@ async function consume(
   using output = new ByteOutput(context.streams.stdout);
   const encode = encoder(format, options.keys === true);
   using stop = new CommandSignals(['SIGINT']);
-  const ends = options.follow === true ? null : await endOffsets(client, topic, isolationOf(options));
+  // Committed records may follow an open transaction, so an export that ended at the last stable offset would omit them.
+  const endIsolation = options.committed === true ? 'read_committed' : 'read_uncommitted';
+  const ends = options.follow === true ? null : await endOffsets(client, topic, endIsolation);
+  let transactionCheckMs =
+    endIsolation === isolationOf(options) ? Number.POSITIVE_INFINITY : performance.now() + slowTransactionMs;
   let left = options.count ?? Number.POSITIVE_INFINITY;
   const lateMs = performance.now() + slowGroupMs;
   let isTold = options.group === undefined;
@@ -62,6 +72,10 @@ async function consume(
       context.streams.stderr.write(
         `group ${options.group} has not assigned this consumer any partitions yet; still waiting\n`,
       );
+    }
+    if (ends !== null && records.length === 0 && performance.now() > transactionCheckMs) {
+      transactionCheckMs = Number.POSITIVE_INFINITY;
+      context.streams.stderr.write(await openTransactionNotice(client, topic, reader, ends));
     }
     // Records produced after the command started are left for the next run.
     const due = ends === null ? records : records.filter(({ partition, offset }) => offset < ends.get(partition)!);
@@ -99,8 +113,21 @@ export function parseStartPosition(text: string): OffsetSpec | number {
   return { timestampMs };
 }
 
-function isolationOf({ committed }: ConsumeOptions): IsolationLevel {
-  return committed === true ? 'read_committed' : 'read_uncommitted';
+function isolationOf({ uncommitted }: ConsumeOptions): IsolationLevel {
+  return uncommitted === true ? 'read_uncommitted' : 'read_committed';
+}
+
+/** Empty unless an open transaction keeps the reader from reaching `ends`. */
+async function openTransactionNotice(
+  client: Client,
+  topic: string,
+  { assigned }: RecordReader,
+  ends: ReadonlyMap<number, number>,
+): Promise<string> {
+  const stable = await endOffsets(client, topic, 'read_committed');
+  const held = assigned.find(({ partition }) => stable.get(partition)! < ends.get(partition)!);
+  if (held === undefined) return '';
+  return `waiting for an open transaction in ${topic}-${held.partition} to end; --committed stops before it\n`;
 }
 
 async function endOffsets(

@@ -66,7 +66,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace consume': [
     'millrace consume orders --follow',
     'millrace consume orders --from 2026-12-23T10:00:00Z --count 10 --format json',
-    'millrace consume orders --committed --format json > orders.json',
+    'millrace consume orders --format json > orders.json',
   ],
   'millrace group list': ['millrace group list'],
   'millrace group describe': ['millrace group describe billing'],

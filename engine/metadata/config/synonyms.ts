@@ -100,13 +100,13 @@ const groupOnlyKeys: ReadonlySet<string> = new Set([
   'millrace.share.retry.backoff.max.ms',
   'millrace.share.retry.backoff.ms',
   'share.auto.offset.reset',
-  'share.isolation.level',
   'share.renew.acknowledge.enable',
 ]);
 
 /** The broker key that gives a group key its default. */
 export function groupSynonym(name: string): string | null {
   if (groupOnlyKeys.has(name)) return null;
+  if (name === 'share.isolation.level') return 'millrace.share.isolation.level';
   if (name === 'streams.assignor.name') return 'group.streams.assignors';
   return `group.${name}`;
 }

@@ -76,7 +76,8 @@ function shareSettings(own: GroupOverrides, broker: ConfigValues, shareVersion: 
       'group.share.max.partition.max.record.locks',
     ),
     mayRenew: textOf('share.renew.acknowledge.enable')?.toLowerCase() !== 'false',
-    readsCommitted: textOf('share.isolation.level') === 'read_committed',
+    readsCommitted:
+      (textOf('share.isolation.level') ?? broker.text('millrace.share.isolation.level')) === 'read_committed',
     reset: resetOf(textOf('share.auto.offset.reset') ?? 'latest'),
     backoffMs,
     backoffMaxMs: Math.max(backoffMs, Number(own.get('millrace.share.retry.backoff.max.ms') ?? 60_000)),

@@ -15,12 +15,13 @@ export function eventRoutes(services: RestServices): Route[] {
       method: 'GET',
       path: '/topics/:topic/events',
       summary:
-        'Streams records as server-sent events; the id of an event is the position to resume from. `readable` shows decimals and times',
+        'Streams committed records as server-sent events; the id of an event is the position to resume from. `readable` shows decimals and times, and `uncommitted` adds open and aborted transactions',
       query: {
         from: 'string',
         partition: 'integer',
         filter: 'string',
         readable: 'boolean',
+        uncommitted: 'boolean',
         keyFormat: 'string',
         valueFormat: 'string',
       },
@@ -32,6 +33,7 @@ export function eventRoutes(services: RestServices): Route[] {
         const decoding = decodingOf(call);
         const places = new Map(parsePositions(call.request.headers.get('last-event-id')));
         const from = call.text('from') === 'earliest' ? 'earliest' : 'latest';
+        const isolation = call.flag('uncommitted') ? 'read_uncommitted' : 'read_committed';
         const wanted = chosenPartitions(partitions, call.count('partition')).map(({ partition }) => ({
           topic,
           partition,
@@ -39,11 +41,15 @@ export function eventRoutes(services: RestServices): Route[] {
         if (from === 'latest') {
           // Resolve every partition's position now, so that a reconnecting caller misses no records in the other
           // partitions.
-          const ends = await client.admin.offsets(wanted.map((place) => ({ ...place, at: from })));
+          const ends = await client.admin.offsets(
+            wanted.map((place) => ({ ...place, at: from })),
+            isolation,
+          );
           for (const { partition, offset } of ends) places.set(partition, places.get(partition) ?? offset);
         }
         const reader = client.reader({
           partitions: wanted.map((place) => ({ ...place, from: places.get(place.partition) ?? from })),
+          isolation,
         });
         const events = async function* (): AsyncGenerator<Uint8Array, void, void> {
           try {

@@ -151,7 +151,13 @@ test('kafka-groups and kafka-configs support share groups and streams groups', a
   }
   const settings = 'share.auto.offset.reset=earliest,streams.num.standby.replicas=1,errors.deadletterqueue.topic.name=';
   await nodes.same(tool.configs, ['--alter', '--group', 'a-share-group', '--add-config', settings]);
-  assert.match(await nodes.same(tool.configs, ['--describe', '--all', '--group', 'a-share-group']), /=earliest/);
+  // The default isolation level differs on purpose, and comes from a broker key that Apache Kafka lacks.
+  const also = [
+    ['millrace.share.isolation.level', 'share.isolation.level'],
+    ['share.isolation.level=read_committed', 'share.isolation.level=read_uncommitted'],
+  ] as const;
+  const described = await nodes.same(tool.configs, ['--describe', '--all', '--group', 'a-share-group'], { also });
+  assert.match(described, /=earliest/);
   await compare(nodes.ours.bootstrap, [
     ...['', '--streams', '--group-type share', '--protocol streams', '--consumer'].map((words) => {
       return { line: `kafka-groups --list ${words}`, anyOrder: true } as const;

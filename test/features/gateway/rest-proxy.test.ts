@@ -19,6 +19,7 @@ import { Consumers } from '#features/gateway/rest/v2/consumers.ts';
 import type { RestServices } from '#features/gateway/rest/v2/topics.ts';
 import { groupRoutes } from '#features/gateway/rest/v3/groups.ts';
 import { Payloads } from '#features/gateway/shared/payloads.ts';
+import { RawProducer } from '../../support/clients/raw-producer.ts';
 import { startGatewayBeside } from '../../support/nodes/gateway-beside.ts';
 import { eventually } from '../../support/nodes/until.ts';
 import { MemoryLogger } from '../../support/worlds/memory-logger.ts';
@@ -321,6 +322,28 @@ test('a browser gets records as they arrive, and continues after a lost connecti
     text,
     /^id: 0:50\ndata: \{"topic":"orders","partition":0,"offset":49,.*"value":"48",.*"valueType":"text"\}$/m,
   );
+});
+
+test('the event stream hides an aborted record unless it is asked for uncommitted ones', async () => {
+  await using client = await connect({ bootstrap: broker.address });
+  await client.admin.createTopic({ name: 'payouts', partitions: 1 });
+  const producer = new RawProducer(client, 'shop', 'payouts');
+  const identity = await producer.init();
+  await producer.write(identity, 0, 0);
+  await producer.end(identity, false);
+  await ask('POST', '/topics/payouts', { records: [{ value: 'last' }] });
+  const streamed = async (query: string): Promise<string> => {
+    const response = await fetch(`${root}/topics/payouts/events?from=earliest${query}`);
+    let text = '';
+    for await (const chunk of response.body!.pipeThrough(new TextDecoderStream())) {
+      text += chunk;
+      if (text.includes('last')) return text;
+    }
+    assert.fail(`the stream ended early: ${text}`);
+  };
+  assert.doesNotMatch(await streamed(''), /a value/);
+  assert.match(await streamed('&uncommitted=true'), /a value/);
+  await client.admin.deleteTopic('payouts');
 });
 
 test("a caller's client stays open until its response is sent, and is closed when idle", async () => {

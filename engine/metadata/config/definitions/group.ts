@@ -9,7 +9,7 @@ share.assignment.interval.ms | INT | 1000 | [0,...] | medium | cluster-wide | Th
 share.auto.offset.reset | STRING | latest | offset reset | medium | cluster-wide | Where a share group starts in a partition that has no state: earliest, latest, or by_duration: followed by an ISO 8601 duration.
 share.delivery.count.limit | INT | 5 | [2,...] | medium | cluster-wide | The maximum number of delivery attempts for a record in a share group.
 share.heartbeat.interval.ms | INT | 5000 | [1,...] | medium | cluster-wide | The heartbeat interval given to members of the share group.
-share.isolation.level | STRING | read_uncommitted | [read_committed, read_uncommitted] | medium | cluster-wide | Whether records of open and aborted transactions are delivered (read_uncommitted) or not (read_committed).
+share.isolation.level | STRING | read_committed | [read_committed, read_uncommitted] | medium | cluster-wide | Whether records of open and aborted transactions are delivered (read_uncommitted) or not (read_committed).
 share.partition.max.record.locks | INT | 2000 | [100,...] | medium | cluster-wide | The maximum number of in-flight records per share partition.
 share.record.lock.duration.ms | INT | 30000 | [1000,...] | medium | cluster-wide | How long an acquired record stays locked to one member of a share group.
 share.renew.acknowledge.enable | BOOLEAN | true | | medium | cluster-wide | Whether members can renew the lock on a record.

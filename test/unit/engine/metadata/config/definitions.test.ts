@@ -27,6 +27,8 @@ interface Definition {
 
 const apache = readGolden(goldenFiles.offline).filter((line) => !Array.isArray(line)) as Definition[];
 
+const saferDefaults = new Map([['share.isolation.level', { default: 'read_committed' }]]);
+
 const sets: readonly [string, ConfigKeys][] = [
   ['broker', brokerKeys],
   ['topic', new Map([...topicKeys].filter(([name]) => !schemaCheckKeys.has(name)))],
@@ -49,7 +51,7 @@ for (const [set, keys] of sets) {
     assert.ok(ours.length > 2);
     assert.deepEqual(
       ours,
-      apache.filter((one) => one.set === set),
+      apache.filter((one) => one.set === set).map((one) => ({ ...one, ...saferDefaults.get(one.name) })),
     );
   });
 

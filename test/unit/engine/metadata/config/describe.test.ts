@@ -27,7 +27,14 @@ interface Line {
   readonly synonyms: readonly (readonly [string, string | null, string])[];
 }
 
-const golden = readGolden(goldenFiles.live).filter((line) => !Array.isArray(line)) as Line[];
+/** Share groups read committed records by default, and take that from a broker key that Apache Kafka lacks. */
+const isolation = {
+  value: 'read_committed',
+  synonyms: [['millrace.share.isolation.level', 'read_committed', 'DEFAULT_CONFIG']],
+} as const;
+const golden = (readGolden(goldenFiles.live).filter((line) => !Array.isArray(line)) as Line[]).map((line) =>
+  line.name === 'share.isolation.level' ? { ...line, ...isolation } : line,
+);
 const all: DescribeOptions = { keys: null, includeSynonyms: true, includeDocumentation: false };
 
 /** The deterministic properties of the node that produced the golden file. */

@@ -10,10 +10,12 @@ import { BatchBuilder } from '#engine/protocol/records/batch-builder.ts';
 import { acknowledgeType } from '#engine/protocol/share-calls.ts';
 import { shareStateTopic } from '#engine/protocol/share-state.ts';
 import { utf8 } from '#engine/protocol/utf8-bytes.ts';
+import { Append } from '#engine/replica/appending/append.ts';
 import { checksum } from '#native/checksum.ts';
 import { recordsIn } from '../../../../support/clients/messages.ts';
 import { rangesOf } from '../../../../support/clients/share-member.ts';
 import { delayedBatch } from '../../../../support/samples/delayed-batches.ts';
+import { appendSink } from '../../../../support/worlds/append-sink.ts';
 import { testBatch } from '../../../../support/worlds/log-fixture.ts';
 import { queue, ShareWorld } from '../../../../support/worlds/share-world.ts';
 
@@ -54,6 +56,38 @@ test('a share fetch returns only batches with acquired records, and acknowledgem
     members: [{ memberId: 'a', lockedCount: 4 }],
     deadLetterProblem: null,
   });
+});
+
+test('a group gets no record of an open transaction, unless it or the broker asks for uncommitted ones', async () => {
+  const uncommitted = 'read_uncommitted';
+  const brokerConfigs = { cluster: [['millrace.share.isolation.level', uncommitted] as const], broker: [] };
+  for (const [configs, changes, expected] of [
+    [{}, {}, '0-0x1'],
+    [{ 'share.isolation.level': uncommitted }, {}, '0-1x1'],
+    [{}, { brokerConfigs }, '0-1x1'],
+    [{ 'share.isolation.level': 'read_committed' }, { brokerConfigs }, '0-0x1'],
+  ] as const) {
+    const world = await ShareWorld.start({ configs });
+    await world.apply(changes);
+    await world.produce(1);
+    const { replicas } = world.group.shards[0]!;
+    const { row, topicGeneration } = world.partition().identity;
+    const timestampMs = world.group.clock.wallMs();
+    const batch = testBatch({ timestampMs, producerId: 7n, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+    const append = new Append(
+      batch,
+      0,
+      batch.length,
+      1,
+      appendSink(() => {}),
+      0,
+    );
+    world.group.clock.advance(1);
+    append.verifiedAtMs = world.group.clock.monotonicMs();
+    replicas.append(row, topicGeneration, append);
+    await world.group.settle();
+    assert.equal(await world.member('a').take(waiting), expected);
+  }
 });
 
 test('share fetch limits apply across all shards, and records on any shard complete a waiting fetch', async () => {

@@ -70,7 +70,7 @@ function addProductionLoads(bench: Command, context: Context): void {
     .description('measure keyed records on 100 replicated partitions, at a fixed rate and at the highest rate')
     .action(async (_, command: Command) => (await actions()).keyed(context, command));
   keyed('durable')
-    .description('measure the keyed load with flush.messages=1, so that every acknowledged record is on disk')
+    .description('measure the keyed load with flush.messages=1, so that every replica flushes every write')
     .action(async (_, command: Command) => (await actions()).durable(context, command));
   withFleetOptions(withTimingOptions(secured('fleet'), fleetTiming))
     .description('measure an ordinary cluster: many topics, small keyed batches, and consumer groups')

@@ -51,7 +51,7 @@ export class Appender {
   readonly #state: LogState;
   readonly #disk: Disk;
   readonly #flusher: Flusher;
-  /** Created when the log is first used with `flush.messages=1`. */
+  /** Created when the log is first used as a durable one. */
   #committer: Committer | undefined;
   #gathering: WriteGroup | null = null;
   #inFlight: WriteGroup | null = null;

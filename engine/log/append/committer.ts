@@ -28,7 +28,7 @@ interface PendingCommit {
 }
 
 /**
- * Makes the appends of a log with `flush.messages=1` durable: by the shard's journal if possible, otherwise by an fsync.
+ * Makes the appends of a durable log reach the disk: by the shard's journal if possible, otherwise by an fsync.
  * The two finish in any order, so commits complete in that of their offsets.
  */
 export class Committer {

@@ -192,7 +192,8 @@ export class LogReader {
       if (at + size > read || lastOffset >= location.upToOffset) break;
       const baseOffset = batchBaseOffset(bytes, at);
       const failsCrc = checksCrcs && (batchMagic(bytes, at) > magicV2 || !isIntactStoredBatch(bytes, at, checksum));
-      if (failsCrc || size < minBatchBytes(bytes, at) || (at > 0 ? baseOffset : lastOffset) < nextOffset) {
+      const mayBeginEarlier = at === 0 && !(checksCrcs && beginsAtBatch(location));
+      if (failsCrc || size < minBatchBytes(bytes, at) || (mayBeginEarlier ? lastOffset : baseOffset) < nextOffset) {
         // The repair may then be done before the reader asks for this batch.
         if (failsCrc && at > 0) this.#state.suspect(nextOffset);
         // The good batches before this one are returned. The next read begins here and reports the problem.
@@ -331,6 +332,14 @@ function locationOf(range: TailRange, fetchOffset: number, maxBytes: number, upT
   const lengthBytes = isEmpty ? Math.min(maxBytes, firstBatchBytes) : range.lengthBytes;
   const endOffset = isEmpty ? -1 : range.nextOffset;
   return { status: 'found', segment, positionBytes, lengthBytes, firstBatchBytes, fetchOffset, upToOffset, endOffset };
+}
+
+/**
+ * Whether the location continues where a read or a segment has ended. Its first batch then cannot begin before the fetch
+ * offset, unless its base offset is corrupt, in which case a consumer would skip records.
+ */
+export function beginsAtBatch({ firstBatchBytes }: ReadLocation): boolean {
+  return firstBatchBytes === 0;
 }
 
 /** Whether the bytes are among the last that this process wrote to the log. The disk takes that only as a hint. */

@@ -1,7 +1,7 @@
 import { batchBaseOffset, batchLastOffset } from '../../protocol/records/batch-view.ts';
 import { type BatchVisitor, scanBatches, scanRequest } from '../segments/batch-scanner.ts';
 import type { LogState } from '../state/log-state.ts';
-import type { ReadLocation } from './reader.ts';
+import { beginsAtBatch, type ReadLocation } from './reader.ts';
 
 /** The end of a file region: its position in the segment, and the offset of the first record after it. */
 export interface RegionEnd {
@@ -20,10 +20,11 @@ let spare: Uint8Array | undefined;
  */
 export function verifyRegion(
   { trusted, disk, environment }: LogState,
-  { segment, positionBytes, fetchOffset }: ReadLocation,
+  location: ReadLocation,
   end: RegionEnd,
   done: (end: RegionEnd | null) => void,
 ) {
+  const { segment, positionBytes, fetchOffset } = location;
   const nowMs = environment.clock.wallMs();
   if (trusted.isFresh(fetchOffset, nowMs) || trusted.isVerified(segment!, positionBytes, end.endBytes, nowMs))
     return done(end);
@@ -32,6 +33,7 @@ export function verifyRegion(
   const request = {
     ...scanRequest(segment!, positionBytes, chunkBytes, environment.checksum),
     toBytes: end.endBytes,
+    fromOffset: beginsAtBatch(location) ? fetchOffset : segment!.baseOffset,
     buffer,
   };
   let nextOffset = fetchOffset;
@@ -46,8 +48,9 @@ export function verifyRegion(
   return scanBatches(disk, request, visit, (error, _endBytes, outcome) => {
     // A read that has timed out may still write into the buffer.
     if (error === null) spare = buffer;
-    // No checksum covers a base offset, so only the next batch shows that a gap is real.
-    const intact = beforeGap ?? end;
+    // No checksum covers a base offset, so only the next batch shows that a gap is real. For the same reason,
+    // `end.nextOffset` is not used: it may be from the header of a batch after the region.
+    const intact = beforeGap ?? { endBytes: end.endBytes, nextOffset };
     if (error !== null || outcome !== 'end' || segment!.isGone || intact.endBytes === positionBytes) return done(null);
     trusted.noteVerified(segment!, positionBytes, intact.endBytes, nowMs);
     return done(intact);

@@ -15,11 +15,12 @@ import { realDisk } from '../../../../support/worlds/real-disk.ts';
 
 const batchCount = 5;
 
-async function storedLog(t: TestContext) {
+async function storedLog(t: TestContext, recordCount = 2) {
   const [root, fixture] = [tempDirFor(t), logFixture()];
   const disk = realDisk(root, { policy: quickDirectory() });
   const log = await openTestLog(disk, fixture);
-  for (let count = 0; count < batchCount; count++) await appendTo(log, { valueBytes: 20_000, count: 2 });
+  const batch = { valueBytes: Math.floor(40_000 / recordCount), count: recordCount };
+  for (let count = 0; count < batchCount; count++) await appendTo(log, batch);
   const path = join(root, log.directory, '00000000000000000000.log');
   const intact = readFileSync(path);
   const flip = (bit: number) =>
@@ -67,6 +68,21 @@ test('a consumer gets the batches before a flipped bit, and never a changed one'
         const about = `byte ${at} of batch ${batch}, ${sendsFiles ? 'with' : 'without'} sendfile`;
         assert.ok(got.equals(intact.subarray(0, got.length)), about);
         if (at >= batchHeaderBytes) assert.equal(got.length, batch * batchBytes, about);
+      }
+    }
+  }
+});
+
+test('a consumer gets no batch whose base offset has dropped by less than its number of records', async (t) => {
+  const { clock, intact, batchBytes, flip, consume } = await storedLog(t, 7);
+  for (let batch = 1; batch < batchCount; batch++) {
+    for (const bit of [0, 1, 2]) {
+      flip(8 * (batch * batchBytes + 7) + bit);
+      for (const [sendsFiles, maxBytes] of [[true], [true, batchBytes], [false], [false, batchBytes]] as const) {
+        clock.advance(verifiedMs + 1);
+        const got = await consume(sendsFiles, maxBytes);
+        const about = `bit ${bit} of batch ${batch}, ${sendsFiles ? 'with' : 'without'} sendfile`;
+        assert.ok(got.equals(intact.subarray(0, got.length)), about);
       }
     }
   }

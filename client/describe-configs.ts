@@ -53,7 +53,8 @@ export async function describeConfigs(
     includeDocumentation,
   };
   const { results } = await client.call(apiKey.DescribeConfigs, request, target ?? targetOf(first));
-  for (const each of results) throwIfError(each.errorCode, `configs of ${each.resourceName}`, each.errorMessage);
+  for (const each of results)
+    throwIfError(each.errorCode, `configs of ${each.resourceName || 'all brokers'}`, each.errorMessage);
   const found = new Map(results.map((each) => [`${each.resourceType} ${each.resourceName}`, each.configs]));
   return resources.map(({ type, name }) => found.get(`${type} ${name}`) ?? []);
 }

@@ -12,7 +12,7 @@ import { unwritableDirectories } from './directories.ts';
 import { diskWarnings, unreadDisks } from './disks.ts';
 import type { HealthFacts } from './facts.ts';
 import type { HealthFinding } from './finding.ts';
-import { flushFindings } from './flushes.ts';
+import { flushLimits, unflushedReplicas } from './flushes.ts';
 import { internalReplication } from './internal-replication.ts';
 import { sharedMachines } from './machines.ts';
 import { partitionWarnings } from './partitions.ts';
@@ -186,7 +186,13 @@ export function healthChecks(schemasTopic = defaultSchemasTopic): HealthCheck[] 
     { name: 'restores', subject: 'unfinished restores', run: unfinishedRestores, namesTopics: true },
     { name: 'mirrors', subject: 'mirrors', run: mirrorWarnings, page: 'mirrors', namesTopics: true },
     { name: 'schemas', subject: 'the schema topic', run: (client) => registryWarnings(client, schemasTopic) },
-    { subject: 'the flushes', run: flushFindings, mayBeUnknown: true, onlyIn: 'status' },
+    { subject: 'the flushes', run: flushLimits, mayBeUnknown: true, onlyIn: 'status' },
+    {
+      subject: 'which replicas older brokers do not flush',
+      run: unflushedReplicas,
+      mayBeUnknown: true,
+      onlyIn: 'status',
+    },
     differencesCheck,
     { subject: 'for settings that do not apply', run: unappliedSettings, mayBeUnknown: true, onlyIn: 'status' },
   ];

@@ -14,10 +14,9 @@ import { flushWarnings } from './flush-limits.ts';
 const timeoutMs = 10_000;
 const topicsPerRequest = 500;
 
-/** Throws KafkaError and NoResponse. */
-export async function flushFindings(client: Client): Promise<Diagnostic[]> {
+async function flushReports(client: Client) {
   const nodes = (await client.admin.nodes()).toSorted((a, b) => a - b);
-  const reports = await Promise.all(
+  return Promise.all(
     nodes.map(async (node) => {
       const request = { topics: [], includeCondition: true } as const;
       const response = await client.call(apiKey.DescribeLogDirs, request, { node, timeoutMs });
@@ -25,14 +24,22 @@ export async function flushFindings(client: Client): Promise<Diagnostic[]> {
       return { node, directories: response.flushes?.directories };
     }),
   );
-  const limits = reports.flatMap(({ node, directories = [] }) =>
+}
+
+/** Throws KafkaError and NoResponse. */
+export async function flushLimits(client: Client): Promise<Diagnostic[]> {
+  return (await flushReports(client)).flatMap(({ node, directories = [] }) =>
     directories.flatMap((each) => flushWarnings(`the log directory ${printable(each.logDir)} of broker ${node}`, each)),
   );
+}
+
+/** Throws KafkaError and NoResponse. */
+export async function unflushedReplicas(client: Client): Promise<Diagnostic[]> {
+  const reports = await flushReports(client);
   // The release that reports its flushes is the first that knows millrace.write.caching.
   const older = reports.filter(({ directories }) => directories === undefined).map(({ node }) => node);
-  const current = nodes.find((node) => !older.includes(node));
-  if (older.length === 0 || current === undefined) return limits;
-  return [...limits, ...(await unflushedPartitions(client, older, current))];
+  const current = reports.find(({ directories }) => directories !== undefined)?.node;
+  return older.length === 0 || current === undefined ? [] : unflushedPartitions(client, older, current);
 }
 
 /** @param current a broker that describes `millrace.write.caching`. */

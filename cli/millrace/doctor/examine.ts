@@ -167,7 +167,13 @@ async function* examineQuorum(address: Address, broker: KnownBroker): AsyncGener
     }
   } catch (error) {
     if (!(error instanceof KafkaError) && !(error instanceof NoResponse)) throw error;
-    yield good(`the controllers cannot be examined (${error.message})`);
+    const what = `the controllers cannot be examined (${error.message})`;
+    yield {
+      isGood: true,
+      isWarning: true,
+      what,
+      advice: 'Run `millrace status` as a user who may describe the cluster.',
+    };
   }
 }
 

@@ -40,6 +40,17 @@ export class Admin {
     for (const each of response.topics) throwIfError(each.errorCode, `topic ${name}`, each.errorMessage);
   }
 
+  /** As `createTopic`, but with fewer replicas if the cluster has too few brokers, including those that are down. */
+  async createTopicToFit(topic: NewTopic & { readonly replicationFactor: number }): Promise<void> {
+    try {
+      await this.createTopic(topic);
+    } catch (error) {
+      const isTooMany = error instanceof KafkaError && error.code === errorCode.INVALID_REPLICATION_FACTOR;
+      if (!isTooMany || topic.replicationFactor <= 1) throw error;
+      await this.createTopicToFit({ ...topic, replicationFactor: topic.replicationFactor - 1 });
+    }
+  }
+
   /** Throws KafkaError. */
   async deleteTopic(name: string): Promise<void> {
     const request = { topics: [{ name }], timeoutMs: requestWaitMs };

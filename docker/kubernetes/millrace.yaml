@@ -141,8 +141,6 @@ spec:
             - name: KAFKA_MILLRACE_MACHINE
               valueFrom:
                 fieldRef: {fieldPath: spec.nodeName}
-            - name: KAFKA_DEFAULT_REPLICATION_FACTOR
-              value: "3"
             - name: KAFKA_MILLRACE_HTTP_ALLOWED_HOSTS
               value: "millrace,millrace.$(NAMESPACE),millrace.$(NAMESPACE).svc,millrace.$(NAMESPACE).svc.cluster.local"
             - name: KAFKA_MILLRACE_SAFE_SHUTDOWN_PAUSE_MS

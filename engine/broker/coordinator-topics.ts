@@ -1,4 +1,5 @@
 import type { Logger } from '../base/logger.ts';
+import { maxDefaultReplicas } from '../base/replication-factor.ts';
 import type { EffectiveBrokerConfig } from '../metadata/config/resolve.ts';
 import type { ClusterView } from '../metadata/delta.ts';
 import { errorMessage } from '../protocol/errors.ts';
@@ -28,47 +29,66 @@ export const coordinatorTopics = {
       'compression.type': 'producer',
     }),
   }),
-  transaction: ({ values }: EffectiveBrokerConfig): CoordinatorTopic => ({
-    keys: 'transaction.state.log',
-    subject: 'transactions',
-    name: transactionTopic,
-    numPartitions: values.number('transaction.state.log.num.partitions'),
-    replicationFactor: values.number('transaction.state.log.replication.factor'),
-    configs: configsOf({
-      'unclean.leader.election.enable': 'false',
-      'compression.type': 'uncompressed',
-      'cleanup.policy': 'compact',
-      'min.insync.replicas': values.number('transaction.state.log.min.isr'),
-      'segment.bytes': values.number('transaction.state.log.segment.bytes'),
-    }),
-  }),
+  transaction: (config: EffectiveBrokerConfig, cluster: ClusterView): CoordinatorTopic => {
+    const { values } = config;
+    const keys = 'transaction.state.log';
+    const replicationFactor = values.number(`${keys}.replication.factor`);
+    return {
+      keys,
+      subject: 'transactions',
+      name: transactionTopic,
+      numPartitions: values.number(`${keys}.num.partitions`),
+      replicationFactor,
+      configs: configsOf({
+        'unclean.leader.election.enable': 'false',
+        'compression.type': 'uncompressed',
+        'cleanup.policy': 'compact',
+        ...minIsrConfig(config, `${keys}.min.isr`, replicationFactor, cluster),
+        'segment.bytes': values.number(`${keys}.segment.bytes`),
+      }),
+    };
+  },
   share: shareTopic,
 };
 
 /**
  * Small clusters configured before share groups existed lower only `offsets.topic.replication.factor`. That value
- * therefore caps the share state topic's default replication factor, and its default min ISR tolerates the loss of one
- * replica.
+ * therefore caps the share state topic's default replication factor.
  */
-function shareTopic({ values, fixed }: EffectiveBrokerConfig): CoordinatorTopic {
-  const orAtMost = (key: string, max: number): number =>
-    fixed.originals.has(key) ? values.number(key) : Math.min(values.number(key), max);
-  const ofOffsets = values.number('offsets.topic.replication.factor');
-  const replicationFactor = orAtMost('share.coordinator.state.topic.replication.factor', ofOffsets);
+function shareTopic(config: EffectiveBrokerConfig, cluster: ClusterView): CoordinatorTopic {
+  const { values, fixed } = config;
+  const keys = 'share.coordinator.state.topic';
+  const factorKey = `${keys}.replication.factor`;
+  const max = fixed.originals.has(factorKey) ? Infinity : values.number('offsets.topic.replication.factor');
+  const replicationFactor = Math.min(values.number(factorKey), max);
   return {
-    keys: 'share.coordinator.state.topic',
+    keys,
     subject: 'share partitions',
     name: shareStateTopic,
-    numPartitions: values.number('share.coordinator.state.topic.num.partitions'),
+    numPartitions: values.number(`${keys}.num.partitions`),
     replicationFactor,
     configs: configsOf({
       'cleanup.policy': 'delete',
       'compression.type': 'producer',
-      'segment.bytes': values.number('share.coordinator.state.topic.segment.bytes'),
-      'min.insync.replicas': orAtMost('share.coordinator.state.topic.min.isr', Math.max(replicationFactor - 1, 1)),
+      'segment.bytes': values.number(`${keys}.segment.bytes`),
+      ...minIsrConfig(config, `${keys}.min.isr`, replicationFactor, cluster),
       'retention.ms': -1,
     }),
   };
+}
+
+/**
+ * A topic that starts with fewer than three replicas stores no minimum that nobody has set, so that the default follows
+ * its replicas. A stored 2 would stop commits while it grows, and a stored 1 would be unsafe afterwards.
+ */
+function minIsrConfig(
+  { values, fixed }: EffectiveBrokerConfig,
+  key: string,
+  replicationFactor: number,
+  { brokers }: ClusterView,
+): Record<string, number> {
+  const isStored = fixed.originals.has(key) || Math.min(replicationFactor, brokers.length) >= maxDefaultReplicas;
+  return isStored ? { 'min.insync.replicas': values.number(key) } : {};
 }
 
 function configsOf(configs: Record<string, string | number>): InternalTopic['configs'] {

@@ -29,21 +29,23 @@ export interface RequestContext {
 /** Gets the response's body, without header. Null: the request could not be read; close the connection. */
 export type RespondWithBody = (body: Uint8Array | null) => void;
 
+/** A request to decide. `send` gets null if the connection is to be closed. */
+export type AuthorizedRequest = [
+  call: ApiCall,
+  version: number,
+  request: never,
+  from: RequestContext,
+  timeoutMs: number,
+  send: (response: object | null) => void,
+];
+
 interface RequestOptions {
   readonly admission: Admission;
   readonly clientLog: Logger;
   readonly observer: ControllerObserver | undefined;
   isActive(): boolean;
   pendingRequests(): number;
-  /** Decides an authorized request. `send` gets null if the connection is to be closed. */
-  decide(
-    call: ApiCall,
-    version: number,
-    request: never,
-    from: RequestContext,
-    timeoutMs: number,
-    send: (response: object | null) => void,
-  ): void;
+  decide(...request: AuthorizedRequest): void;
 }
 
 /** Decodes and authorizes the requests to the controller, and encodes its responses. */

@@ -23,8 +23,14 @@ import { BrokerFencing } from './broker-fencing.ts';
 import { BrokerSessions } from './broker-sessions.ts';
 import type { ConfigRules } from './config-rules.ts';
 import type { ControllerObserver } from './controller-observer.ts';
-import { ControllerRequests, type RequestContext, type RespondWithBody } from './controller-requests.ts';
+import {
+  type AuthorizedRequest,
+  ControllerRequests,
+  type RequestContext,
+  type RespondWithBody,
+} from './controller-requests.ts';
 import type { ControllerSettings, Decision, DecisionContext } from './decision.ts';
+import { waitsForVoters } from './default-replicas.ts';
 import { expiredTokens, type TokenSettings } from './delegation-tokens.ts';
 import { hasStallingDisk } from './impaired-replicas.ts';
 import { LeaderMaintenance } from './leader-maintenance.ts';
@@ -34,6 +40,7 @@ import { appendError, type ControllerLog, errorCodes } from './metadata-log.ts';
 import { PartitionChanger } from './partition-changer.ts';
 import { PeriodicTask } from './periodic-task.ts';
 import { recordsAfterLoss } from './skipped-producer-ids.ts';
+import { growTopics, hasTopicsToGrow } from './topic-growth.ts';
 import { WaitingRequests } from './waiting-requests.ts';
 
 export interface ControllerOptions extends Omit<AdmissionOptions, 'image'>, BrokerProbes {
@@ -75,6 +82,7 @@ export class Controller {
   readonly #options: ControllerOptions;
   readonly #awaitingCommit: WaitingRequests;
   readonly #awaitingShards: WaitingRequests;
+  readonly #awaitingVoters: WaitingRequests;
   readonly #sessions: BrokerSessions;
   readonly #lost: LostBrokers;
   readonly #fencing: BrokerFencing;
@@ -84,6 +92,7 @@ export class Controller {
   readonly #elections: PeriodicTask;
   readonly #demotions: PeriodicTask;
   readonly #rebalance: PeriodicTask;
+  readonly #growth = new PeriodicTask(Number.POSITIVE_INFINITY, () => this.#appendChanges(growTopics));
   readonly #requests: ControllerRequests;
   /** -1 while this node does not lead. */
   #epoch: LeaderEpoch = -1;
@@ -94,6 +103,7 @@ export class Controller {
     this.#options = options;
     this.#awaitingCommit = new WaitingRequests(options.clock);
     this.#awaitingShards = new WaitingRequests(options.clock);
+    this.#awaitingVoters = new WaitingRequests(options.clock);
     this.#sessions = new BrokerSessions(options.sessionTimeoutMs);
     this.#admission = new Admission(options);
     this.#requests = new ControllerRequests({
@@ -138,6 +148,7 @@ export class Controller {
       this.#elections,
       this.#demotions,
       this.#rebalance,
+      this.#growth,
       maintenance(uncleanElectionIntervalMs, new LeaderMaintenance('unclean')),
       new PeriodicTask(options.tokens?.checkIntervalMs ?? Number.POSITIVE_INFINITY, () => this.#expireTokens()),
     ];
@@ -149,7 +160,9 @@ export class Controller {
 
   /** The number of requests that are awaiting a response. */
   get pendingRequests(): number {
-    return this.#awaitingCommit.size + this.#awaitingShards.size + this.#requests.loadingCount;
+    return (
+      this.#awaitingCommit.size + this.#awaitingShards.size + this.#awaitingVoters.size + this.#requests.loadingCount
+    );
   }
 
   /** Decides one request. `respond` is called once, in this or a later turn. */
@@ -215,7 +228,7 @@ export class Controller {
       nowMs,
     );
     for (const task of this.#tasks) task.start(nowMs);
-    this.#elections.startNow(nowMs);
+    for (const task of [this.#elections, this.#growth]) task.startNow(nowMs);
     this.#lost.activated();
     this.#scheduleTick();
   }
@@ -228,8 +241,7 @@ export class Controller {
     this.#tick = null;
     this.#options.observer?.resigned();
     this.#options.image.drop();
-    this.#awaitingCommit.resigned();
-    this.#awaitingShards.resigned();
+    for (const waiting of [this.#awaitingCommit, this.#awaitingShards, this.#awaitingVoters]) waiting.resigned();
   }
 
   get isInTransaction(): boolean {
@@ -244,8 +256,7 @@ export class Controller {
     this.#lost.close();
     this.#tick?.cancel();
     this.#tick = null;
-    this.#awaitingCommit.resigned();
-    this.#awaitingShards.resigned();
+    for (const waiting of [this.#awaitingCommit, this.#awaitingShards, this.#awaitingVoters]) waiting.resigned();
   }
 
   #imageChanged(changes: ImageChanges): void {
@@ -256,16 +267,19 @@ export class Controller {
     this.#options.committed(changes);
     this.#awaitingCommit.reached(changes.imageOffset);
     if (changes.brokersChanged) this.#lost.brokersChanged();
+    // Only the active controller has a tick.
+    if (this.#tick !== null && hasTopicsToGrow(image.written)) this.#runNow(this.#growth);
   }
 
-  #decide(
-    call: ApiCall,
-    version: number,
-    request: never,
-    from: RequestContext,
-    timeoutMs: number,
-    send: (response: object | null) => void,
-  ): void {
+  #decideLater(...[call, version, request, from, timeoutMs, send]: AuthorizedRequest): void {
+    const { voterCheckMs } = controllerLimits;
+    this.#awaitingVoters.wait(Number.POSITIVE_INFINITY, voterCheckMs, (end) => {
+      if (end === 'resigned') send(call.refuse(request, errorCode.NOT_CONTROLLER, null, version));
+      else this.#decide(call, version, request, from, timeoutMs - voterCheckMs, send);
+    });
+  }
+
+  #decide(...[call, version, request, from, timeoutMs, send]: AuthorizedRequest): void {
     const refuse = (code: number) => send(call.refuse(request, code, null, version));
     let response: object;
     let changes: ReturnType<typeof adminChangesOf>;
@@ -282,9 +296,11 @@ export class Controller {
         { ...this.#context(version, from.identity.principal), mutations, isForwarded: from.isForwarded !== false },
         request,
         from,
+        timeoutMs,
       );
-      if (decision === null) {
-        send(null);
+      if (decision === null || decision === 'later') {
+        if (decision === null) send(null);
+        else this.#decideLater(call, version, request, from, timeoutMs, send);
         return;
       }
       this.#appendDecision(decision, from.connection);
@@ -322,8 +338,16 @@ export class Controller {
   }
 
   /** Returns null if the decision throws. That changes no state, so only this request fails, not the node. */
-  #tryDecide(call: ApiCall, context: DecisionContext, request: never, from: RequestContext): Decision<object> | null {
+  #tryDecide(
+    call: ApiCall,
+    context: DecisionContext,
+    request: never,
+    from: RequestContext,
+    timeoutMs: number,
+  ): Decision<object> | 'later' | null {
     try {
+      const mayWait = call.apiKey === apiKey.CreateTopics && timeoutMs >= 2 * controllerLimits.voterCheckMs;
+      if (mayWait && waitsForVoters(context, request)) return 'later';
       return call.decide(context, request);
     } catch (error) {
       const { version } = context;

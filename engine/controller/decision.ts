@@ -57,7 +57,10 @@ export interface ControllerSettings {
   /** controller.quorum.voters */
   readonly configuredVoters: readonly NodeId[];
   readonly defaultPartitions: number;
-  readonly defaultReplicationFactor: number;
+  /** default.replication.factor, or null if nobody has set it. */
+  readonly defaultReplicationFactor: number | null;
+  /** Whether this node is a broker too. */
+  readonly isBroker?: boolean;
   readonly deleteTopicEnable: boolean;
   /** min.insync.replicas as configured: it becomes the cluster's default when ELR is turned on (KIP-966). */
   readonly minInsyncReplicas: ConfiguredMinIsr;

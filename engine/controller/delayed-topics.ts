@@ -5,7 +5,7 @@ import { isTrue, trim } from '../metadata/config/types.ts';
 import { errorCode } from '../protocol/errors.ts';
 import { type ApiError, apiError } from './api-error.ts';
 import type { DecisionContext } from './decision.ts';
-import { type Placement, placeReplicas } from './placement.ts';
+import { type Placement, placeDefaultReplicas, placeReplicas } from './placement.ts';
 
 type Configs = ReadonlyMap<string, string>;
 
@@ -27,16 +27,20 @@ export function ignoresDelays({ sessions }: DecisionContext, configs: Configs, i
   return sessions.runsApacheKafka(id) && delaysRecords(configs);
 }
 
-/** As `placeReplicas`, but only on brokers that may lead the topic. */
+/** As `placeReplicas`, but only on brokers that may lead the topic. A null `factor` follows their number. */
 export function placeTopicReplicas(
   context: DecisionContext,
   configs: Configs,
   partitions: number,
-  factor: number,
+  factor: number | null,
 ): Placement {
   const all = [...context.image.brokers()];
   const suitable = all.filter(([id]) => !ignoresDelays(context, configs, id));
-  const placed = placeReplicas({ brokers: () => suitable }, partitions, factor, context.random);
+  const image = { brokers: () => suitable };
+  const placed =
+    factor === null
+      ? placeDefaultReplicas(image, partitions, context.random)
+      : placeReplicas(image, partitions, factor, context.random);
   if (!('problem' in placed) || suitable.length === all.length) return placed;
   return { problem: `${placed.problem} A broker is not eligible if it ${reason}.` };
 }

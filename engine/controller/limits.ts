@@ -23,6 +23,12 @@ export const controllerLimits = {
   stopPermissionMs: 60_000,
   /** When a node asks to stop, another counts as down unless it has fetched within this time, which is three fetches. */
   liveVoterMs: 1500,
+  /** How long after an election the creation of a topic waits for voters to register as brokers. */
+  voterWaitMs: 25_000,
+  /** How often such a request is checked again. */
+  voterCheckMs: 50,
+  /** How long a node with both roles may take from registering as a controller to registering as a broker. */
+  brokerStartMs: 60_000,
   /** Producer ids handed to a broker at a time. */
   producerIdBlock: 1000,
 } as const;

@@ -1,5 +1,6 @@
 import type { DirectoryId, NodeId } from '../base/brands.ts';
 import type { Random } from '../base/random.ts';
+import { defaultReplicaCount } from '../base/replication-factor.ts';
 import type { WrittenView } from '../metadata/image/image-view.ts';
 import type { BrokerState } from '../metadata/image/states.ts';
 import { directoryId } from '../protocol/uuid.ts';
@@ -115,6 +116,17 @@ export function placeReplicas(
   return { assignments: Array.from({ length: partitions }, () => placeOne(racks.next(), replicationFactor)) };
 }
 
+/**
+ * As `placeReplicas`, with a replica on each broker up to three. A broker in controlled shutdown counts as fenced, or a
+ * topic that is created during a restart would keep fewer replicas.
+ */
+export function placeDefaultReplicas(image: PlaceableBrokers, partitions: number, random: Random): Placement {
+  const usable = [...image.brokers()]
+    .filter(([, broker]) => !isCordoned(broker))
+    .map(([id, broker]) => [id, { ...broker, fenced: broker.fenced || broker.inControlledShutdown }] as const);
+  return placeReplicas({ brokers: () => usable }, partitions, defaultReplicaCount(usable.length), random);
+}
+
 /** Gives the same result as `placeOne` for single replicas, but with one list for each broker, to save memory. */
 function placeSingle(racks: RoundRobin<Rack>, partitions: number): (readonly NodeId[])[] {
   const lists = new Map<NodeId, readonly NodeId[]>();
@@ -135,7 +147,7 @@ function acceptsReplicas(broker: PlaceableBroker): boolean {
 }
 
 /** Whether all of the broker's log directories are cordoned. */
-function isCordoned({ logDirs, cordonedLogDirs }: PlaceableBroker): boolean {
+export function isCordoned({ logDirs, cordonedLogDirs }: PlaceableBroker): boolean {
   const cordoned = new Set(cordonedLogDirs);
   return logDirs.length > 0 && logDirs.every((dir) => cordoned.has(dir));
 }

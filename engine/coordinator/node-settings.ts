@@ -4,6 +4,7 @@ import { digests } from '../io/digests.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { configResourceType } from '../metadata/config/codes.ts';
 import { isCordoned } from '../metadata/config/cordoned.ts';
+import { growthFeatures } from '../metadata/config/growing-topics.ts';
 import type { ConfiguredEndpoint } from '../metadata/config/listeners.ts';
 import { minIsrFeatures, staticMinIsr } from '../metadata/config/min-insync-replicas.ts';
 import { type DynamicBrokerConfigs, resolveBroker } from '../metadata/config/resolve.ts';
@@ -11,6 +12,7 @@ import type { ConfigValues } from '../metadata/config/values.ts';
 import type { CommittedView } from '../metadata/image/image-view.ts';
 import type { Endpoint, NodeProperty, SupportedRange } from '../metadata/image/states.ts';
 import {
+  brokerRoleFeature,
   features,
   flushQuorumFeature,
   latestMetadataVersion,
@@ -29,7 +31,10 @@ export function controllerSettings(
     hasAuthorizer: config.values.text('authorizer.class.name') !== '',
     configuredVoters: config.voters.map(({ nodeId }) => nodeId),
     defaultPartitions: config.values.number('num.partitions'),
-    defaultReplicationFactor: config.values.number('default.replication.factor'),
+    defaultReplicationFactor: config.originals.has('default.replication.factor')
+      ? config.values.number('default.replication.factor')
+      : null,
+    isBroker: config.isBroker,
     deleteTopicEnable: config.values.boolean('delete.topic.enable'),
     uncleanLeaderElectionEnable: config.values.boolean('unclean.leader.election.enable'),
     balanceIntervalMs: config.values.boolean('auto.leader.rebalance.enable')
@@ -55,7 +60,17 @@ export function tokenSettings(values: ConfigValues): TokenSettings | undefined {
 
 /** What a broker registers. */
 export function brokerFeatures(config: BrokerConfig): SupportedRange[] {
-  return [...supportedFeatures(), flushQuorumFeature, ...minIsrFeatures(staticMinIsr(config))];
+  return [
+    ...supportedFeatures(),
+    flushQuorumFeature,
+    ...minIsrFeatures(staticMinIsr(config)),
+    ...growthFeatures(config),
+  ];
+}
+
+/** What a controller registers. */
+export function controllerFeatures({ isBroker }: BrokerConfig): SupportedRange[] {
+  return [...supportedFeatures(), ...(isBroker ? [brokerRoleFeature] : [])];
 }
 
 export function supportedFeatures(): SupportedRange[] {

@@ -30,7 +30,7 @@ import type { MirrorThread } from './mirror-thread.ts';
 import { claimNewDirectories } from './new-directories.ts';
 import { NodeObserver } from './node-observer.ts';
 import type { NodeOptions } from './node-options.ts';
-import { registeredEndpoint, registeredProperties, supportedFeatures } from './node-settings.ts';
+import { controllerFeatures, registeredEndpoint, registeredProperties } from './node-settings.ts';
 import { evictDoubtfulPages } from './page-cache.ts';
 import { plannedShards } from './planned-shards.ts';
 import { SafeStop } from './safe-stop.ts';
@@ -336,7 +336,7 @@ export class Node {
       nodeId: config.nodeId,
       incarnationId: this.incarnationId,
       endpoints: config.advertisedControllerListeners.map(registeredEndpoint),
-      features: supportedFeatures(),
+      features: controllerFeatures(config),
       properties: registeredProperties(config),
       clock: systemClock,
       logger,

@@ -109,3 +109,6 @@ export function defaultFeatureLevel(row: FeatureRow, metadataVersion: number): n
  * never finalized, so any controller accepts and stores it.
  */
 export const flushQuorumFeature = { name: 'millrace.flush.quorum', minSupportedVersion: 0, maxSupportedVersion: 1 };
+
+/** A controller registers this feature, which is never finalized, if its node is a broker too. */
+export const brokerRoleFeature = { name: 'millrace.broker.role', minSupportedVersion: 0, maxSupportedVersion: 1 };

@@ -1,4 +1,5 @@
 /** The properties of Apache Kafka's TopicBasedRemoteLogMetadataManager, which take the prefix `rlmm.config.`. */
+import { defaultReplicaCount, maxDefaultReplicas } from '../base/replication-factor.ts';
 import type { BrokerConfig } from '../metadata/config/broker-config.ts';
 import { ConfigError } from '../metadata/config/types.ts';
 import type { TopicProperty } from '../protocol/tier-report.ts';
@@ -39,10 +40,12 @@ export function metadataSettings({ values, originals }: BrokerConfig): MetadataS
     waitMs: whole('consume.wait.ms', 0) ?? 120_000,
     retryMs: whole('initialization.retry.interval.ms', 0) ?? 100,
     shape: (brokerCount) => {
-      const replicationFactor = givenFactor ?? Math.max(1, Math.min(3, brokerCount));
+      const replicationFactor = givenFactor ?? defaultReplicaCount(brokerCount);
+      // A stored 1 would be unsafe once the topic has grown.
+      const minInSync = givenInSync ?? (replicationFactor >= maxDefaultReplicas ? 2 : undefined);
       const configs = {
         'cleanup.policy': 'delete',
-        'min.insync.replicas': String(givenInSync ?? (replicationFactor >= 3 ? 2 : 1)),
+        ...(minInSync !== undefined && { 'min.insync.replicas': String(minInSync) }),
         'remote.storage.enable': 'false',
         'retention.bytes': '-1',
         'retention.ms': '-1',

@@ -2,6 +2,7 @@
 
 import { partitionName } from '#client/call-leaders.ts';
 import { Backoff } from '#engine/base/backoff.ts';
+import { growingTopics } from '#engine/metadata/config/growing-topics.ts';
 import { CommandError } from '../common/command-error.ts';
 import { LeaseLost } from '../common/lease/lease.ts';
 import { countText } from '../common/text/count-text.ts';
@@ -16,6 +17,7 @@ import type { ClusterProgress, ReassignableCluster } from './reassignable-cluste
 
 const firstPauseMs = 100;
 const longestPauseMs = 2000;
+const growthPauseMs = 500;
 /** Polling a large cluster is costly, so the pause is this multiple of a poll's duration. */
 const pollPauseFactor = 4;
 const progressEveryMs = 10_000;
@@ -59,7 +61,7 @@ export class ReassignmentExecutor {
   async finishEarlierRun(sampleMs: number): Promise<void> {
     const { cluster } = this;
     const ours = await cluster.throttled();
-    const { moving } = await cluster.readProgress([]);
+    const moving = await this.movesAfterGrowth(ours);
     const foreign = [...moving.keys()].filter((name) => !ours.has(name));
     if (foreign.length > 0) {
       throw new CommandError(
@@ -69,6 +71,19 @@ export class ReassignmentExecutor {
     if (moving.size === 0) return cluster.throttle([], 0);
     this.settings.say(`An earlier run left ${countText(moving.size, 'move')} unfinished.`);
     await this.run([batchOf(await this.ongoingMoves(moving, sampleMs))]);
+  }
+
+  /** The controller adds replicas to internal topics when a broker joins, which must not fail the command that adds it. */
+  private async movesAfterGrowth(ours: Pick<ReadonlySet<string>, 'has'>): Promise<ClusterProgress['moving']> {
+    for (let waitedMs = 0; ; waitedMs += growthPauseMs) {
+      const { moving } = await this.cluster.readProgress([]);
+      const isGrowing = [...moving].some(
+        ([name, { topic, removing }]) => !ours.has(name) && growingTopics.includes(topic) && removing.length === 0,
+      );
+      if (!isGrowing || waitedMs >= stallMs || this.settings.signal.aborted) return moving;
+      if (waitedMs === 0) this.settings.say('Waiting for the new replicas of internal topics.');
+      await this.cluster.sleep(growthPauseMs);
+    }
   }
 
   /**

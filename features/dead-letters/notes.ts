@@ -13,6 +13,7 @@ import { KafkaError } from '#client/errors.ts';
 import { readStored } from '#client/read-stored.ts';
 import type { PartitionedRecord } from '#client/transaction-writer.ts';
 import { replaysTopic } from '#engine/base/feature-topics.ts';
+import { maxDefaultReplicas } from '#engine/base/replication-factor.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { lettersIn, type StoredLetter } from './format.ts';
 import type { LetterSources } from './sources.ts';
@@ -140,10 +141,9 @@ export function topicIdIn(key: string): string {
 
 export async function makeReplaysTopic({ admin }: Client): Promise<void> {
   if ((await admin.listTopics()).visible.some(({ name }) => name === replaysTopic)) return;
-  const replicationFactor = Math.min(3, (await admin.nodes()).length);
   try {
     const configs = { 'cleanup.policy': 'compact' };
-    await admin.createTopic({ name: replaysTopic, partitions: 1, replicationFactor, configs });
+    await admin.createTopicToFit({ name: replaysTopic, partitions: 1, replicationFactor: maxDefaultReplicas, configs });
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== errorCode.TOPIC_ALREADY_EXISTS) throw error;
   }

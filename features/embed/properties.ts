@@ -40,7 +40,6 @@ export function embeddedProperties(
   nodes: readonly NodeLayout[],
   port: number,
 ): Record<string, string> {
-  const copies = String(Math.min(nodes.length, 3));
   const voters = nodes.map(({ id, controllerPort }) => `${id}@127.0.0.1:${controllerPort}`).join(',');
   return {
     'process.roles': 'broker,controller',
@@ -49,11 +48,7 @@ export function embeddedProperties(
     'controller.listener.names': 'CONTROLLER',
     'controller.quorum.voters': voters,
     'log.dirs': place.directory,
-    'default.replication.factor': copies,
-    'offsets.topic.replication.factor': copies,
     'offsets.topic.num.partitions': '4',
-    'transaction.state.log.replication.factor': copies,
-    'transaction.state.log.min.isr': '1',
     // Test groups are small, so there is no need to wait for more members.
     'group.initial.rebalance.delay.ms': '0',
     'num.io.threads': '1',

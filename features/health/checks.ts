@@ -22,6 +22,7 @@ import { downBrokers, hiddenTopics, offlineReplicas } from './replicas.ts';
 import type { StatusCheck } from './run-checks.ts';
 import { registryWarnings } from './schemas.ts';
 import { unappliedSettings } from './settings/check.ts';
+import { singleReplicas } from './single-replicas.ts';
 import { strayLogFindings } from './stray-logs.ts';
 import { remoteMetadataReplication, tierWarnings } from './tier.ts';
 import { hangingTransactions } from './transactions.ts';
@@ -173,9 +174,10 @@ export function healthChecks(schemasTopic = defaultSchemasTopic): HealthCheck[] 
     {
       name: 'internal-replication',
       subject: 'the replication of internal topics',
-      run: (client) => internalReplication(client, schemasTopic),
+      run: (client, { server }) => internalReplication(client, schemasTopic, server),
       page: 'reassignments',
     },
+    { subject: 'for topics with one replica', run: singleReplicas, onlyIn: 'status' },
     { name: 'tier', subject: 'tiered storage', run: tierWarnings },
     {
       name: 'tier-replication',

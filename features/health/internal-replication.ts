@@ -6,16 +6,17 @@ import { describeConfigs, resourceType } from '#client/describe-configs.ts';
 import { registeredBrokers } from '#client/registered-brokers.ts';
 import { replaysTopic } from '#engine/base/feature-topics.ts';
 import { mirrorStateTopic } from '#engine/base/mirror.ts';
+import { acceptedFactorKey } from '#engine/base/replication-factor.ts';
 import type { Diagnostic } from '../common/diagnostic.ts';
 import { notChecked } from './run-checks.ts';
+import { withSingleReplicas } from './single-replicas.ts';
 
 const offsetsTopic = '__consumer_offsets';
 const factorKey = 'offsets.topic.replication.factor';
 
-export async function internalReplication(client: Client, schemasTopic: string): Promise<Diagnostic[]> {
+export async function internalReplication(client: Client, schemasTopic: string, server: string): Promise<Diagnostic[]> {
   const { brokers } = await registeredBrokers(client);
   if (brokers.length < 2) return [];
-  const wanted = Math.min(3, brokers.length);
   const contents = {
     [offsetsTopic]: 'the offsets of groups',
     __transaction_state: 'the state of transactions',
@@ -26,12 +27,12 @@ export async function internalReplication(client: Client, schemasTopic: string):
   };
   const check = async (name: string, content: string): Promise<Diagnostic[]> => {
     const topic = await client.admin.findTopic(name);
-    if (topic === null) return name === offsetsTopic ? configWarnings(client, wanted) : [];
-    if (topic.partitions.every(({ replicas }) => replicas.length > 1)) return [];
+    if (topic === null) return name === offsetsTopic ? configWarnings(client) : [];
+    if ((await withSingleReplicas(client, [topic])).length === 0) return [];
     return [
       {
         what: `${name} has partitions with one replica, so the failure of one broker can take away ${content}.`,
-        advice: `Raise its replication factor to ${wanted} with kafka-reassign-partitions.sh.`,
+        advice: `Run \`millrace topic add-replicas ${name} --server ${server}\`. To accept the risk, set ${acceptedFactorKey}=1 on the topic.`,
       },
     ];
   };
@@ -49,7 +50,7 @@ export async function internalReplication(client: Client, schemasTopic: string):
 }
 
 /** The topic is created for the first group, by whichever broker is asked. */
-async function configWarnings(client: Client, wanted: number): Promise<Diagnostic[]> {
+async function configWarnings(client: Client): Promise<Diagnostic[]> {
   const found = (await client.admin.nodes()).map(async (node) => {
     const [configs] = await describeConfigs(client, [{ type: resourceType.broker, name: String(node) }]);
     return configs!.some(({ name, value }) => name === factorKey && value === '1') ? [node] : [];
@@ -57,5 +58,5 @@ async function configWarnings(client: Client, wanted: number): Promise<Diagnosti
   const nodes = (await Promise.all(found)).flat().sort((a, b) => a - b);
   if (nodes.length === 0) return [];
   const what = `${factorKey} is 1 on broker ${nodes.join(', ')}, so ${offsetsTopic} will be created with one replica.`;
-  return [{ what, advice: `Set it to ${wanted} and restart, before the first group starts.` }];
+  return [{ what, advice: 'Delete that line from the properties files, and restart the brokers.' }];
 }

@@ -2,6 +2,7 @@ import type { Client } from '#client/client.ts';
 import { KafkaError, NoResponse } from '#client/errors.ts';
 import { remoteMetadataPartitions } from '#client/remote-metadata.ts';
 import { readTierStatus } from '#client/tier-status.ts';
+import { defaultReplicaCount } from '#engine/base/replication-factor.ts';
 import { remoteMetadataTopic } from '#engine/metadata/image/states.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { type TierProblem, type TierStatus, tierFailureMessage } from '#engine/protocol/tier-report.ts';
@@ -68,14 +69,19 @@ function warningOf(node: number, { work, reason, message, sinceMs }: TierProblem
   };
 }
 
-/** The topic keeps the replication factor that it got when the cluster was smaller. */
-export async function remoteMetadataReplication(client: Client): Promise<Diagnostic[]> {
+/** A topic whose replication factor was set keeps it when the cluster grows. */
+export async function remoteMetadataReplication(client: Client, { server }: { server: string }): Promise<Diagnostic[]> {
   if ((await remoteMetadataPartitions(client)) === 0) return [];
   const { partitions } = await client.admin.topic(remoteMetadataTopic);
   const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
   const replicaCount = Math.min(...partitions.map(({ replicas }) => replicas.length));
-  const wanted = Math.min(3, brokers.length);
+  const wanted = defaultReplicaCount(brokers.length);
   if (replicaCount >= wanted) return [];
   const what = `${remoteMetadataTopic} has a replication factor of ${replicaCount}, and tiered segments cannot be read without it.`;
-  return [{ what, advice: `Raise it to ${wanted} with kafka-reassign-partitions.sh.` }];
+  return [
+    {
+      what,
+      advice: `Raise it to ${wanted} with \`millrace topic add-replicas ${remoteMetadataTopic} --server ${server}\`.`,
+    },
+  ];
 }

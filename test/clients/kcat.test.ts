@@ -8,7 +8,8 @@ import { type Millrace, startMillrace } from '../support/nodes/millrace.ts';
 import { tempDirFor } from '../support/nodes/temp-dir.ts';
 import { until } from '../support/nodes/until.ts';
 
-const shared = kcatPath() === null ? null : await startMillrace({ properties: { 'num.partitions': '3' } }, { after });
+const sharedProperties = { 'num.partitions': '3', 'transaction.state.log.replication.factor': '3' };
+const shared = kcatPath() === null ? null : await startMillrace({ properties: sharedProperties }, { after });
 
 async function kcat(node: Millrace, args: readonly string[], input?: string): Promise<string> {
   const { code, stdout, stderr } = await runKcat(['-b', node.bootstrap, ...args], { input });

@@ -51,7 +51,6 @@ function editProperties({ nodeId, home, address, controller }: Host, hosts: read
     listeners: `PLAINTEXT://${address},CONTROLLER://${controller}`,
     'advertised.listeners': `PLAINTEXT://${address}`,
     'log.dirs': join(home, 'kraft-combined-logs'),
-    'offsets.topic.replication.factor': '3',
   };
   let text = readFileSync(file, 'utf8');
   for (const [key, value] of Object.entries(changes)) {

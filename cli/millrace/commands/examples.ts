@@ -56,6 +56,7 @@ const examples: Readonly<Record<string, readonly string[]>> = {
   'millrace topic list': ['millrace topic list --internal', 'millrace topic list --format json'],
   'millrace topic create': ['millrace topic create events --partitions 6 --config cleanup.policy=compact'],
   'millrace topic describe': ['millrace topic describe orders'],
+  'millrace topic add-replicas': ['millrace topic add-replicas orders', 'millrace topic add-replicas --all'],
   'millrace topic add-partitions': ['millrace topic add-partitions orders --partitions 12'],
   'millrace topic delete': ['millrace topic delete orders events'],
   'millrace produce': [

@@ -7,6 +7,7 @@ import { apiKey } from '#engine/protocol/api-table.ts';
 import { keyAndValue } from '#features/common/text/key-and-value.ts';
 import { deadLetterWarnings } from '#features/dead-letters/topics.ts';
 import { type Context, collect, type Row, wholeNumber } from '../context.ts';
+import { addReplicasCommand } from './add-replicas.ts';
 
 interface CreateOptions {
   readonly partitions?: number;
@@ -40,7 +41,7 @@ export function addTopic(program: Command, context: Context): void {
     .command('create <name>')
     .description('create a topic')
     .option('-p, --partitions <count>', 'the partition count (default: num.partitions)', wholeNumber(1))
-    .option('-r, --replicas <count>', 'the replication factor', wholeNumber(1, 0x7fff))
+    .option('-r, --replicas <count>', 'the replication factor (default: up to three)', wholeNumber(1, 0x7fff))
     .option('-c, --config <key=value>', 'a topic config; repeatable', collect)
     .action(async (name: string, options: CreateOptions, command: Command) => {
       const configs = Object.fromEntries((options.config ?? []).map(keyAndValue));
@@ -65,6 +66,7 @@ export function addTopic(program: Command, context: Context): void {
     });
 
   addPartitionsCommand(topic, context);
+  addReplicasCommand(topic, context);
 
   topic
     .command('delete <names...>')

@@ -1,5 +1,4 @@
-/** The roles, the quorum and the replicas of internal topics, where the variables leave them open. */
-import { isLoopback } from '#engine/base/host-address.ts';
+/** The roles and the quorum, where the variables leave them open. */
 import { CommandError } from '#features/common/command-error.ts';
 import {
   type ConfigureStep,
@@ -8,30 +7,20 @@ import {
   type Entries,
   entriesOf,
   type GivenProperties,
-  hasRole,
-  interBrokerListenerOf,
   isForBitnami,
   listenerProtocols,
   unlessGiven,
 } from './container.ts';
 import { topicsOfVariables } from './topic-list.ts';
 
-const offsetsReplicas = 'offsets.topic.replication.factor';
-const transactionReplicas = 'transaction.state.log.replication.factor';
-const replicaKeys = ['default.replication.factor', offsetsReplicas, transactionReplicas, 'min.insync.replicas'];
-const defaultReplicas = 3;
+const replicaKeys = [
+  'default.replication.factor',
+  'offsets.topic.replication.factor',
+  'transaction.state.log.replication.factor',
+  'min.insync.replicas',
+];
 
-const singleNodeDefaults: Entries = [...internalTopics(1), ['group.initial.rebalance.delay.ms', '0']];
-
-function internalTopics(replicas: number): Entries {
-  return [
-    [offsetsReplicas, String(replicas)],
-    [transactionReplicas, String(replicas)],
-    ['transaction.state.log.min.isr', '1'],
-    ['share.coordinator.state.topic.replication.factor', String(replicas)],
-    ['share.coordinator.state.topic.min.isr', '1'],
-  ];
-}
+const singleNodeDefaults: Entries = [['group.initial.rebalance.delay.ms', '0']];
 
 /** Static voters decide the kind of quorum, whatever the variables for the other kind say. */
 function checkQuorumKind(given: GivenProperties, { environment, warn }: Container): void {
@@ -106,31 +95,4 @@ function checkZooKeeperBroker(given: GivenProperties, { environment, warn }: Con
     );
   }
   warn(`Millrace does not use ZooKeeper, so this node forms a cluster of its own. To join several brokers, ${inKraft}`);
-}
-
-/**
- * Groups and transactions wait for three brokers by default. bitnami/kafka has one replica instead, which is adopted
- * unless there are three combined nodes. For other images, it is only if no other broker could reach this one.
- */
-export const internalTopicReplicas: ConfigureStep = (given, { environment, warn }) => {
-  if (!hasRole(given, 'broker')) return [];
-  const knownBrokers = hasRole(given, 'controller') ? controllersOf(given).length : 1;
-  const configured = given.get(offsetsReplicas);
-  const replicas = configured === undefined ? knownBrokers : Number(configured);
-  if (!(replicas >= 1 && replicas < defaultReplicas)) return [];
-  const isAlone = hasRole(given, 'controller') && knownBrokers === 1;
-  const variable = 'KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR';
-  if (isForBitnami(environment) || (configured === undefined && isAlone && isUnreachable(given))) {
-    if (configured === undefined) warn(`internal topics get ${replicas} replica(s): for more brokers, set ${variable}`);
-    return unlessGiven(given, internalTopics(replicas));
-  }
-  if (configured === undefined && isAlone) warn(`groups need three brokers: for a single node, set ${variable}=1`);
-  return [];
-};
-
-function isUnreachable(given: GivenProperties): boolean {
-  const prefix = `${interBrokerListenerOf(given)}://`;
-  const advertised = entriesOf(given.get('advertised.listeners')).find((listener) => listener.startsWith(prefix));
-  const addresses = [controllersOf(given)[0], advertised?.slice(prefix.length) ?? ''];
-  return addresses.some((address) => isLoopback(address.replace(/^\[|\]?:\d+$/g, '')));
 }

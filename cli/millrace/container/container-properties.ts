@@ -5,7 +5,7 @@
 import { parseProperties } from '#engine/metadata/config/properties.ts';
 import { bitnamiPaths } from './bitnami-files.ts';
 import { bitnamiSasl } from './bitnami-sasl.ts';
-import { internalTopicReplicas, quorumDefaults } from './cluster-shape.ts';
+import { quorumDefaults } from './cluster-shape.ts';
 import { type ConfigureStep, type Container, unlessGiven } from './container.ts';
 import { dataDirectory } from './data-directory.ts';
 import { bitnamiCertificates, secretsFolder } from './tls-variables.ts';
@@ -19,7 +19,6 @@ const steps: readonly ConfigureStep[] = [
   dataDirectory,
   openGateway,
   quorumDefaults,
-  internalTopicReplicas,
   secretsFolder,
   bitnamiCertificates,
   bitnamiSasl,

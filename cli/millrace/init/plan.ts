@@ -36,6 +36,7 @@ export interface ClusterPlan {
   readonly settings: Readonly<Record<string, string>>;
   /** Negative for no limit. */
   readonly retentionMs: number;
+  /** That of new topics when the cluster was created. */
   readonly replicationFactor: number;
   /** For clients. Controllers use the next port, and replication the one after it. */
   readonly port: number;

@@ -32,10 +32,6 @@ function notes({ plan, nodes, notes: own }: WrittenNodes): string[] {
       controllers.length === 2,
       'two controllers stop when either fails, so `millrace status --check` fails until --add gives them a third.',
     ],
-    [
-      plan.replicationFactor < Math.min(plan.nodes.length, 3),
-      `the replication factor stays ${plan.replicationFactor}. Raise it in each server.properties, and for existing topics.`,
-    ],
     [controllers.length === 1 && plan.nodes.length > 1, `${controllers[0]?.host} remains the only controller.`],
   ];
   return [...own, ...cases.filter(([applies]) => applies).map(([, text]) => text)].map((text) => `Note: ${text}`);

@@ -153,22 +153,6 @@ function storage({ logDirs, retentionMs, replicationFactor: replicas }: ClusterP
     'Set the retention to what the disks can hold, alike on all nodes and in the folders of `millrace init`.',
     { 'log.dirs': logDirs, [`log.retention.${unit}`]: retention, 'auto.create.topics.enable': 'false' },
   ];
-  if (replicas >= 3) {
-    const properties = { 'default.replication.factor': 3, 'min.insync.replicas': 2 };
-    return [logs, ['A write with acks=all is on at least two of three replicas.', properties]];
-  }
-  return [
-    logs,
-    [
-      'With fewer than three hosts, every host has a replica.',
-      {
-        'default.replication.factor': replicas,
-        'offsets.topic.replication.factor': replicas,
-        'transaction.state.log.replication.factor': replicas,
-        'transaction.state.log.min.isr': 1,
-        'share.coordinator.state.topic.replication.factor': replicas,
-        'share.coordinator.state.topic.min.isr': 1,
-      },
-    ],
-  ];
+  if (replicas < 3) return [logs];
+  return [logs, ['A write with acks=all is on at least two of three replicas.', { 'min.insync.replicas': 2 }]];
 }

@@ -33,7 +33,7 @@ export const handleFindCoordinator: HandlerOf<'FindCoordinator'> = (request, con
     reply();
     return;
   }
-  const topic = topicOfType[type]!(services.config());
+  const topic = topicOfType[type]!(services.config(), services.cluster());
   services.createInternalTopic(topic, context, (code) => {
     if (code !== 0) warnTopicCreationFailed(services.logger, topic, code, services.cluster(), context.identity.host);
     try {

@@ -2,6 +2,7 @@ import type { NodeId } from '../../base/brands.ts';
 import { limits, messageLimits } from '../../base/limits.ts';
 import type { LogLevels } from '../../base/log-levels.ts';
 import type { ReplicaSets } from '../../base/min-isr.ts';
+import { defaultReplicaCount } from '../../base/replication-factor.ts';
 import { configResourceType } from '../../metadata/config/codes.ts';
 import {
   brokerKeys,
@@ -20,6 +21,7 @@ import {
   describeTopic,
 } from '../../metadata/config/describe.ts';
 import type { EffectiveBrokerConfig } from '../../metadata/config/resolve.ts';
+import type { ClusterView } from '../../metadata/delta.ts';
 import { topicNameProblem } from '../../metadata/topic-names.ts';
 import { errorCode, errorMessage } from '../../protocol/errors.ts';
 import type {
@@ -52,6 +54,8 @@ export interface ConfigSources {
   readonly nodeId: NodeId;
   readonly logLevels: LogLevels;
   config(): EffectiveBrokerConfig;
+  /** Absent on a controller. */
+  cluster?(): Pick<ClusterView, 'brokers'>;
   /** Undefined: the topic does not exist. */
   topicOverrides(name: string): ReadonlyMap<string, string> | undefined;
   firstPartition(topic: string): ReplicaSets | undefined;
@@ -145,7 +149,7 @@ function describe(
       return describeTopicNamed(name, services, options);
     case configResourceType.broker: {
       if (name === '') return describeBrokerDefault(services.config(), options);
-      return brokerProblem(name, services, ' or empty string,') ?? describeBroker(services.config(), options);
+      return brokerProblem(name, services, ' or empty string,') ?? describeOwnBroker(services, options);
     }
     case configResourceType.brokerLogger:
       return (
@@ -165,6 +169,17 @@ function describe(
     default:
       return invalid(errorMessage(errorCode.INVALID_REQUEST));
   }
+}
+
+/** Tools create and judge topics by `default.replication.factor`, so its default is the number that a topic would get. */
+function describeOwnBroker(services: ConfigSources, options: DescribeOptions): readonly DescribedConfig[] {
+  const config = services.config();
+  const brokers = services.cluster?.().brokers;
+  return describeBroker(config, options).map((each) => {
+    if (each.name !== 'default.replication.factor' || config.fixed.originals.has(each.name) || !brokers) return each;
+    const value = String(defaultReplicaCount(brokers.length));
+    return { ...each, value, synonyms: each.synonyms.map((synonym) => ({ ...synonym, value })) };
+  });
 }
 
 function describeTopicNamed(

@@ -1,4 +1,5 @@
 import { type DirectoryId, type NodeId, type TopicId, zeroUuid } from '../../base/brands.ts';
+import { defaultReplicaCount } from '../../base/replication-factor.ts';
 import { configOperation, configResourceType } from '../../metadata/config/codes.ts';
 import { collisionKey } from '../../metadata/image/image-state.ts';
 import { partitionRecordVersion } from '../../metadata/record-versions.ts';
@@ -13,6 +14,7 @@ import { randomUuid } from '../../protocol/uuid.ts';
 import { type ApiError, apiError, isError } from '../api-error.ts';
 import { changeConfigs } from '../config-changes.ts';
 import { brokerLayers, type Decision, type DecisionContext, decide, respond } from '../decision.ts';
+import { awaitedVoters, growsWithCluster, hasDefaultReplicas } from '../default-replicas.ts';
 import { placeTopicReplicas, preferredLeaderProblem } from '../delayed-topics.ts';
 import { controllerLimits } from '../limits.ts';
 import { defaultDirectory, isActive, manualAssignmentProblem } from '../placement.ts';
@@ -213,11 +215,21 @@ function automaticAssignment(
     const message = 'Number of partitions was set to an invalid non-positive value.';
     return apiError(errorCode.INVALID_PARTITIONS, message);
   }
-  const factor = replicationFactor === -1 ? context.settings.defaultReplicationFactor : replicationFactor;
+  const given = replicationFactor === -1 ? context.settings.defaultReplicationFactor : replicationFactor;
+  const factor = hasDefaultReplicas(context, topic) ? null : given;
+  // An internal topic gains the missing replicas later, but any other would keep too few.
+  const awaited = factor === null && !growsWithCluster(context.image, topic.name) ? awaitedVoters(context) : [];
+  if (awaited.length > 0) {
+    const message =
+      `The topic would get too few replicas, because node ${awaited.join(', ')} of the quorum has not registered ` +
+      'as a broker yet. Start it, or specify a replication factor.';
+    return apiError(errorCode.INVALID_REPLICATION_FACTOR, message);
+  }
   const count = numPartitions === -1 ? context.settings.defaultPartitions : numPartitions;
   const placed = placeTopicReplicas(context, configsOf(topic), count, factor);
+  const times = factor ?? defaultReplicaCount([...context.image.brokers()].length);
   const refuse = (problem: string) =>
-    apiError(errorCode.INVALID_REPLICATION_FACTOR, `Unable to replicate the partition ${factor} time(s): ${problem}`);
+    apiError(errorCode.INVALID_REPLICATION_FACTOR, `Unable to replicate the partition ${times} time(s): ${problem}`);
   if ('problem' in placed) return refuse(placed.problem);
   const leaderless = [...new Set(placed.assignments)].some(
     (ids) => !ids.some((id) => isActive(context.image.broker(id))),

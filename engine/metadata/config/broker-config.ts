@@ -243,11 +243,6 @@ export function builtInProperties(): Map<string, string> {
     ['listener.security.protocol.map', 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT'],
     ['controller.quorum.bootstrap.servers', '127.0.0.1:9093'],
     ['log.dirs', './data'],
-    ['offsets.topic.replication.factor', '1'],
-    ['transaction.state.log.replication.factor', '1'],
-    ['transaction.state.log.min.isr', '1'],
-    ['share.coordinator.state.topic.replication.factor', '1'],
-    ['share.coordinator.state.topic.min.isr', '1'],
     ['group.initial.rebalance.delay.ms', '0'],
   ]);
 }

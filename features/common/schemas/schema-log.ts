@@ -205,14 +205,9 @@ export class KafkaSchemaLog implements SchemaLog, AsyncDisposable {
 
   async #createTopic(client: Client, endMs: number): Promise<void> {
     const { name, replicationFactor } = this.#options.topic;
-    const brokers = await client.admin.nodes();
     try {
-      await client.admin.createTopic({
-        name,
-        partitions: 1,
-        replicationFactor: Math.min(replicationFactor, brokers.length),
-        configs: { 'cleanup.policy': 'compact' },
-      });
+      const configs = { 'cleanup.policy': 'compact' };
+      await client.admin.createTopicToFit({ name, partitions: 1, replicationFactor, configs });
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       if (isDenied.has(error.code))

@@ -1,8 +1,9 @@
 /** Changes the replication factor of existing topics. */
 import { partitionName } from '#client/call-leaders.ts';
 import type { Client } from '#client/client.ts';
-import type { KnownPartition, KnownTopic } from '#client/cluster.ts';
+import type { KnownTopic } from '#client/cluster.ts';
 import { alterReassignments, listReassignments } from '#client/reassignments.ts';
+import { type PlacementState, resizeReplicas } from '#engine/base/resize-replicas.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { readDisks } from '../../balance/survey.ts';
 import { CommandError } from '../../common/command-error.ts';
@@ -20,43 +21,6 @@ export async function withTargetReplicas(client: Client, topics: readonly KnownT
       return move ? { ...each, replicas: move.replicas.filter((id) => !move.removing.includes(id)) } : each;
     }),
   }));
-}
-
-export interface PlacementState {
-  /** The racks of the live, uncordoned brokers. */
-  readonly racks: ReadonlyMap<number, string | null>;
-  /** The replicas of the topic on each broker; `resizeReplicas` keeps it up to date. */
-  readonly loads: Map<number, number>;
-}
-
-/**
- * Grows or shrinks a partition's replica list. Prefers to keep the leader and ISR, and to add unused racks and lightly
- * loaded brokers.
- */
-export function resizeReplicas(
-  { replicas, leader, inSyncReplicas }: KnownPartition,
-  count: number,
-  placing: PlacementState,
-): number[] {
-  const { racks, loads } = placing;
-  const isGrowing = count > replicas.length;
-  const candidates = isGrowing ? [...racks.keys()] : replicas;
-  const chosen = isGrowing ? [...replicas] : replicas.filter((id) => id === leader);
-  for (const id of replicas) loads.set(id, (loads.get(id) ?? 0) - 1);
-  while (chosen.length < count) {
-    const behind = (id: number): number => Number(!inSyncReplicas.includes(id));
-    const sameRack = (id: number): number => chosen.filter((other) => racks.get(other) === racks.get(id)).length;
-    const load = (id: number): number => loads.get(id) ?? 0;
-    const order = (a: number, b: number) =>
-      behind(a) - behind(b) ||
-      Number(racks.has(b)) - Number(racks.has(a)) ||
-      sameRack(a) - sameRack(b) ||
-      load(a) - load(b) ||
-      a - b;
-    chosen.push(candidates.filter((id) => !chosen.includes(id)).sort(order)[0]!);
-  }
-  for (const id of chosen) loads.set(id, (loads.get(id) ?? 0) + 1);
-  return isGrowing ? chosen : replicas.filter((id) => chosen.includes(id));
 }
 
 export async function replicationSteps(
@@ -99,7 +63,7 @@ interface Brokers extends Pick<PlacementState, 'racks'> {
   readonly cordoned: readonly number[];
 }
 
-async function readBrokers(client: Client): Promise<Brokers> {
+export async function readBrokers(client: Client): Promise<Brokers> {
   const { brokers } = await client.call(apiKey.Metadata, { topics: [] });
   const disks = await Promise.all(brokers.map(({ nodeId }) => readDisks(client, nodeId, [])));
   const open = brokers.filter((_, at) => !disks[at].isCordoned);
@@ -110,7 +74,7 @@ async function readBrokers(client: Client): Promise<Brokers> {
 }
 
 /** Throws CommandError for moves that the controller would reject, because reassignments have no validate-only mode. */
-function movesOf({ name, partitions }: KnownTopic, count: number, { racks, cordoned }: Brokers) {
+export function movesOf({ name, partitions }: KnownTopic, count: number, { racks, cordoned }: Brokers) {
   if (count > racks.size && partitions.some(({ replicas }) => replicas.length < count)) {
     const open = `${racks.size} brokers are running${cordoned.length > 0 ? ' that are not cordoned' : ''}`;
     throw new CommandError(`topic ${name} cannot get ${count} replicas, because ${open}`);

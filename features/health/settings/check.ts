@@ -59,7 +59,14 @@ async function readTier(client: Client, node: number): Promise<BrokerSettings[]>
   if (properties === undefined) return [];
   const inFile = { configSource: configSource.file, isSensitive: false, synonyms: [] };
   const settings = properties.map(({ name, value }) => ({ ...inFile, name, value: String(value) }));
-  return [{ node, settings, isMillrace: true }];
+  // The first setting with a name counts, so this one does only if the file has none.
+  const minIsr = {
+    ...inFile,
+    configSource: configSource.default,
+    name: 'remote.log.metadata.topic.min.isr',
+    value: '2',
+  };
+  return [{ node, settings: [...settings, minIsr], isMillrace: true }];
 }
 
 async function readTopic(client: Client, name: string): Promise<CreatedTopic[]> {

@@ -40,7 +40,7 @@ export function fixedAtCreation(broker: BrokerSettings, topic: CreatedTopic, ser
     const [advice, ...commands] = remedy(wanted);
     const source = isDefault ? 'the default ' : '';
     const what = `${source}${setting.name}=${wanted} does not apply, because ${topic.name} already exists with ${has}`;
-    found.push({ node, what, advice, commands });
+    found.push({ node, what, advice, commands, ...(isDefault && { isUnsafe: true }) });
   };
   compare('num.partitions', topic.partitionCount, `a partition count of ${topic.partitionCount}`, () => [
     `Set it back to ${topic.partitionCount}. Do not add partitions, because the stored keys would no longer be found.`,

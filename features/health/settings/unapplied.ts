@@ -21,6 +21,8 @@ export interface UnappliedSetting {
   readonly what: string;
   readonly advice: string;
   readonly commands: readonly string[];
+  /** The stored value can lose records, and no file asks for it. */
+  readonly isUnsafe?: boolean;
 }
 
 /** @param entity a broker's ID, `default` for all brokers, or a topic. */
@@ -30,7 +32,7 @@ export function alterCommand(server: string, entity: number | 'default' | { topi
   return `kafka-configs.sh --bootstrap-server ${server} --alter --entity-type ${named} ${change}`;
 }
 
-/** One warning for all nodes with the same problem. An override may be deliberate, so it changes no exit code. */
+/** One warning for all nodes with the same problem. An override may be deliberate, so only an unsafe one changes the exit code. */
 export function warningsOf(found: readonly UnappliedSetting[]): Diagnostic[] {
   return Array.from(
     Map.groupBy(found, ({ what }) => what),
@@ -40,7 +42,7 @@ export function warningsOf(found: readonly UnappliedSetting[]): Diagnostic[] {
       return {
         what: printable(`On node ${abbreviateList(nodes.map(String))}, ${what}.`),
         advice: [same[0].advice, ...commands].map(printable).join('\n  '),
-        isAdvanceNotice: true,
+        isAdvanceNotice: !same[0].isUnsafe,
       };
     },
   );

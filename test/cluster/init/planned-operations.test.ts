@@ -25,13 +25,18 @@ async function reassign(site: Site, replicas: readonly number[]): Promise<void> 
 }
 
 async function firstStart(site: Site): Promise<void> {
-  await site.run('millrace init host1 host2');
+  // The third node leaves again, so no topic may have three replicas.
+  const factors = ['default', 'offsets.topic', 'transaction.state.log', 'share.coordinator.state.topic'];
+  await site.run(
+    `millrace init host1 host2 ${factors.map((key) => `--override ${key}.replication.factor=2`).join(' ')}`,
+  );
   for (const number of [1, 2]) await site.deploy(number);
   for (const number of [1, 2]) await site.logs(number, /serving on/);
   await site.run(block('getting-started/connect.md', 'app'));
   const partitions = [{ topic: 'emptied', partition: 0, offset: 3 }];
   writeFileSync(join(site.home, 'deletion.json'), JSON.stringify({ version: 1, partitions }));
-  await site.admin(`millrace topic create single --partitions 1 --replicas 1 --config min.insync.replicas=1
+  await site.admin(`millrace topic create single --partitions 1 --replicas 1 --config min.insync.replicas=1 \\
+      --config millrace.accepted.replication.factor=1
     for topic in emptied unwritten; do millrace topic create $topic --partitions 1; done
     for topic in emptied single; do seq 3 | millrace produce $topic; done
     millrace group reset readers --topic emptied --to latest

@@ -13,6 +13,13 @@ const [transactionsTopic, group, memberId, transactionalId] = ['payments', 'bill
 const partitions = [...Array(48).keys()];
 const textOf = (value: Uint8Array | null) => Buffer.from(value!).toString();
 
+/** Returns the member's epoch. */
+async function joinGroup(client: Client): Promise<number> {
+  const member = await ConsumerMember.join(client, { group, memberId, topics: [topic] });
+  member.stop();
+  return member.epoch;
+}
+
 export class OutageLoad {
   /** The records that a producer had acknowledged or a consumer has read. */
   readonly promised = new Set<string>();
@@ -20,19 +27,22 @@ export class OutageLoad {
   transactionCount = 0;
   private round = 0;
   private isPowerOff = false;
-  private readonly memberEpoch: number;
+  private memberEpoch: number;
 
   private constructor(memberEpoch: number) {
     this.memberEpoch = memberEpoch;
   }
 
   /** The member joins only once, so its later commits also show that the group has survived. */
-  static async create(client: Client): Promise<OutageLoad> {
-    await client.admin.createTopic({ name: topic, partitions: partitions.length, replicationFactor: 3 });
-    await client.admin.createTopic({ name: transactionsTopic, partitions: 1, replicationFactor: 3 });
-    const member = await ConsumerMember.join(client, { group, memberId, topics: [topic] });
-    member.stop();
-    return new OutageLoad(member.epoch);
+  static async create(client: Client, replicationFactor = 3): Promise<OutageLoad> {
+    await client.admin.createTopic({ name: topic, partitions: partitions.length, replicationFactor });
+    await client.admin.createTopic({ name: transactionsTopic, partitions: 1, replicationFactor });
+    return new OutageLoad(await joinGroup(client));
+  }
+
+  /** The member sends no heartbeats, so it expires between two runs unless the brokers have a long session timeout. */
+  async rejoin(client: Client): Promise<void> {
+    this.memberEpoch = await joinGroup(client);
   }
 
   /** Calls `fail` once every kind of work has been done `count` times and `isDue`. It closes the client. */

@@ -22,6 +22,15 @@ import type { NodeClock } from '../world/node-clock.ts';
 import { clusterId } from './setup.ts';
 import type { ShardEnvironment } from './shard-part.ts';
 
+/** Internal topics have one replica, unless the setup says otherwise. */
+const singleReplicas = [
+  'offsets.topic.replication.factor',
+  'transaction.state.log.replication.factor',
+  'transaction.state.log.min.isr',
+  'share.coordinator.state.topic.replication.factor',
+  'share.coordinator.state.topic.min.isr',
+].map((key) => [key, '1'] as const);
+
 /** Every turn advances simulated time a little. */
 const turnMs = 0.02;
 export const tickMs = 500;
@@ -87,7 +96,7 @@ export class ShardFactory {
     this.counters = sharedByShards(count);
     const defer = (run: () => void): void => void clock.schedule(turnMs, run);
     this.coordinatorEnd = startCoordinatorEnd(this.memory, { defer, forward, failed });
-    this.#properties = new Map([...builtInProperties(), ['node.id', String(nodeId)], ...properties]);
+    this.#properties = new Map([...builtInProperties(), ...singleReplicas, ['node.id', String(nodeId)], ...properties]);
     this.#tier = tier && startTier(tier, coordinator.environment, this.#properties, count);
   }
 

@@ -8,7 +8,7 @@ import { type ApacheKafka, startApacheKafka } from '../apache/apache-broker.ts';
 import type { KafkaRelease } from '../apache/apache-kafka.ts';
 import { informed } from '../clients/quorum-calls.ts';
 import { freePorts } from './free-port.ts';
-import { Millrace, propertiesText } from './millrace.ts';
+import { Millrace, propertiesText, plainProperties as singleNodeProperties } from './millrace.ts';
 import { makeTempDir, removeTempDir } from './temp-dir.ts';
 import { eventually } from './until.ts';
 
@@ -35,6 +35,8 @@ export interface NodeOptions {
   /** Whether the voter set is stored in the log rather than configured. */
   readonly hasVotersInLog?: boolean;
   readonly properties?: Properties;
+  /** Millrace only: the node's properties apart from `log.dirs`, in place of the usual ones for tests. */
+  readonly wholeFile?: Properties;
   /** The Apache Kafka release. Defaults to the newest. */
   readonly release?: KafkaRelease;
   /** Millrace only: a program to run instead of `bin/millrace.js`. */
@@ -77,6 +79,8 @@ function plainProperties(
     'num.io.threads': id % 2 === 0 ? '2' : '1',
     // Other nodes can be slow to start when they all start at once.
     'initial.broker.registration.timeout.ms': '600000',
+    // With these, both implementations place topics alike, and no topic grows by itself.
+    'default.replication.factor': '1',
     'offsets.topic.replication.factor': '1',
     ...(of === 'apache'
       ? {}
@@ -105,7 +109,9 @@ export class ClusterNode {
     mkdirSync(directory);
     this.place = place;
     this.options = options;
-    this.properties = { ...plainProperties(place, voters, directory, options), ...options.properties };
+    this.properties = options.wholeFile
+      ? { ...options.wholeFile, 'log.dirs': directory }
+      : { ...plainProperties(place, voters, directory, options), ...options.properties };
     writeFileSync(this.file, propertiesText(this.properties));
   }
 
@@ -159,8 +165,11 @@ export class ClusterNode {
     const { port, controllerPort } = this.place;
     const { program, behind = [] } = this.options;
     const { properties } = this;
-    // Omit the single-node default, which would list only this node as a bootstrap server.
-    const without = 'controller.quorum.bootstrap.servers' in properties ? [] : ['controller.quorum.bootstrap.servers'];
+    // Omit the single-node defaults, which would list only this node as a bootstrap server.
+    const omitted = this.options.wholeFile
+      ? Object.keys(singleNodeProperties(port, controllerPort, this.directory))
+      : ['controller.quorum.bootstrap.servers'];
+    const without = omitted.filter((key) => !(key in properties));
     const options = { properties, without, behind, ...(program === undefined ? {} : { program }) };
     this.ours = new Millrace(options, [port, controllerPort], this.home);
     return this.ours;

@@ -81,14 +81,10 @@ KAFKA_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
 
 {{/* The variables for the chart's default properties and the user's, which override them. */}}
 {{- define "millrace.properties" -}}
-{{- $replicas := min 3 .Values.brokers.count }}
-{{- $all := dict "default.replication.factor" $replicas }}
-{{- if lt $replicas 3 }}
-  {{- $_ := set $all "offsets.topic.replication.factor" $replicas }}
-  {{- range list "transaction.state.log" "share.coordinator.state.topic" }}
-    {{- $_ := set $all (print . ".replication.factor") $replicas }}
-    {{- $_ := set $all (print . ".min.isr") 1 }}
-  {{- end }}
+{{- $all := dict }}
+{{- /* Controllers wait only for brokers that are voters, so a topic could be created before the others have registered. */}}
+{{- if and (ge (int .Values.brokers.count) 3) (or .Values.controllers.dedicated (lt (int .Values.controllers.count) 3)) }}
+  {{- $_ := set $all "default.replication.factor" 3 }}
 {{- end }}
 {{- $hosts := "%[1]s,%[1]s.$(NAMESPACE),%[1]s.$(NAMESPACE).svc,%[1]s.$(NAMESPACE).svc.cluster.local" }}
 {{- $_ := set $all "millrace.http.allowed.hosts" (printf $hosts (include "millrace.name" .)) }}

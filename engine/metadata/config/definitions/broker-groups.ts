@@ -67,16 +67,16 @@ offsets.retention.check.interval.ms | LONG | 600000 | [1,...] | high | read-only
 offsets.retention.minutes | INT | 10080 | [1,...] | high | read-only | How long offsets are retained after a group becomes empty or unsubscribes from their topic.
 offsets.topic.compression.codec | INT | 0 | | high | read-only | The compression codec of the offsets topic, by number: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.
 offsets.topic.num.partitions | INT | 50 | [1,...] | high | read-only | The partition count of the offsets topic. It must not change once the topic exists.
-offsets.topic.replication.factor | SHORT | 3 | [1,...] | high | read-only | The replication factor of the offsets topic. The topic is not created until that many brokers are available.
+offsets.topic.replication.factor | SHORT | 3 | [1,...] | high | read-only | The replication factor of the offsets topic, which is not created until that many brokers are registered. If it is not set, the topic has a replica on each broker up to three, and gains replicas as the cluster grows.
 offsets.topic.segment.bytes | INT | 104857600 | [1,...] | high | read-only | The segment size of the offsets topic; small segments load and compact faster.
 share.coordinator.append.linger.ms | INT | -1 | [-1,...] | medium | read-only, no effect | How long the share coordinator batches records before writing them; -1 is adaptive, and 0 writes immediately.
 share.coordinator.cached.buffer.max.bytes | INT | 1048588 | [524288,...] | medium | cluster-wide, no effect | The largest append buffer that the coordinator keeps for reuse.
 share.coordinator.load.buffer.size | INT | 5242880 | [1,...] | high | read-only | The read size, in bytes, for loading a partition of the share state topic.
 share.coordinator.snapshot.update.records.per.snapshot | INT | 500 | [0,...,500] | medium | read-only | The number of updates between snapshots of a share partition's state.
 share.coordinator.state.topic.compression.codec | INT | 0 | | high | read-only | The compression codec of the share state topic, by number.
-share.coordinator.state.topic.min.isr | SHORT | 2 | [1,...] | high | read-only | min.insync.replicas of the share state topic.
+share.coordinator.state.topic.min.isr | SHORT | 2 | [1,...] | high | read-only | min.insync.replicas of the share state topic. If it is not set, a topic that is created with fewer than three replicas follows min.insync.replicas.
 share.coordinator.state.topic.num.partitions | INT | 50 | [1,...] | high | read-only | The partition count of the share state topic. It must not change once the topic exists.
-share.coordinator.state.topic.replication.factor | SHORT | 3 | [1,...] | high | read-only | The replication factor of the share state topic.
+share.coordinator.state.topic.replication.factor | SHORT | 3 | [1,...] | high | read-only | The replication factor of the share state topic. If it is not set, the topic has a replica on each broker up to three, and gains replicas as the cluster grows. A lower offsets.topic.replication.factor then applies to it too.
 share.coordinator.state.topic.segment.bytes | INT | 104857600 | [1,...] | high | read-only | The segment size of the share state topic.
 share.coordinator.threads | INT | 1 | [1,...] | medium | read-only, no effect | The number of coordinator threads in Apache Kafka. Millrace runs this coordinator on the shards.
 share.coordinator.write.timeout.ms | INT | 5000 | [1,...] | high | read-only | How long a share state write waits for replication.

@@ -2,7 +2,7 @@
 export const brokerReplicationTable = `
 alter.log.dirs.replication.quota.window.num | INT | 11 | [1,...] | low | read-only, no effect | The number of samples for the throttle on moves between log directories.
 alter.log.dirs.replication.quota.window.size.seconds | INT | 1 | [1,...] | low | read-only, no effect | The duration of each sample.
-default.replication.factor | INT | 1 | | medium | read-only | The replication factor of topics that are auto-created or created with a factor of -1.
+default.replication.factor | INT | 1 | | medium | read-only | The replication factor of topics that are auto-created or created with a factor of -1. If it is not set, they get a replica on each registered broker, up to three. If it is set to 1, millrace status accepts topics with one replica.
 min.insync.replicas | INT | 1 | [1,...] | high | cluster-wide | The minimum ISR size, including the leader, for a write with acks=all to succeed. If it is not set, it is 2 for partitions with three or more replicas, and otherwise 1.
 num.replica.alter.log.dirs.threads | INT | null | | high | read-only | Threads that move replicas between log directories.
 num.replica.fetchers | INT | 1 | [1,...] | high | cluster-wide | The number of replica fetchers per source broker.

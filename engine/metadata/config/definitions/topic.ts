@@ -3,6 +3,7 @@ export const schemaCheckTable = `
 confluent.key.schema.validation | BOOLEAN | false | | medium | cluster-wide | Whether non-null keys must reference a schema of the subject TOPIC-key.
 confluent.value.schema.validation | BOOLEAN | false | | medium | cluster-wide | Whether non-null values must reference a schema of the subject TOPIC-value.
 errors.deadletterqueue.topic.name | STRING | | | medium | cluster-wide | Makes this a retry topic, whose records go to the named dead-letter topic after the last backoff in millrace.retry.pauses.ms. Without backoffs, every record of the topic becomes a dead letter. If empty, the last backoff repeats.
+millrace.accepted.replication.factor | INT | 3 | [1,...] | low | cluster-wide | The number of replicas that is enough for this topic. With 1, millrace status accepts a single replica. An internal topic does not grow beyond it.
 millrace.delayed.delivery | BOOLEAN | false | | medium | cluster-wide | Whether the millrace.deliver-at and millrace.deliver-after headers delay records. This is always enabled on retry topics.
 millrace.delayed.max.ms | LONG | 604800000 | [0,...,3153600000000] | medium | cluster-wide | The maximum delay that a record can request. Retention and compaction stop at the oldest pending record.
 millrace.delayed.max.records | INT | 1000000 | [0,...,10000000] | medium | cluster-wide | The maximum number of pending records per partition; more are rejected. Each uses up to 80 bytes of memory on every replica.

@@ -112,7 +112,7 @@ export class ShardShareState {
     const { clock, config, logger } = machines;
     if (clock.monotonicMs() < this.createsFromMs) return;
     this.createsFromMs = Number.POSITIVE_INFINITY;
-    const topic = coordinatorTopics.share(config.effective);
+    const topic = coordinatorTopics.share(config.effective, cluster());
     createInternalTopic(topic, forwarder())
       .then((code) => {
         if (code !== 0) warnTopicCreationFailed(logger, topic, code, cluster());

@@ -4,6 +4,7 @@ import { loadCall } from '#engine/controller/api-calls.ts';
 import { rulesOfDefinitions } from '#engine/controller/config-definitions.ts';
 import { Controller } from '#engine/controller/controller.ts';
 import type { RequestContext } from '#engine/controller/controller-requests.ts';
+import type { ControllerSettings } from '#engine/controller/decision.ts';
 import { digests } from '#engine/io/digests.ts';
 import { parseBrokerConfig } from '#engine/metadata/config/broker-config.ts';
 import { MetadataImage } from '#engine/metadata/image/metadata-image.ts';
@@ -39,13 +40,13 @@ class Fixture {
   autoPublish = true;
   from: RequestContext = from;
 
-  constructor(maxIdleIntervalMs = 0) {
+  constructor(maxIdleIntervalMs = 0, changed: Partial<ControllerSettings> = {}) {
     const { log, image, clock, logger } = this;
     this.controller = new Controller({
       digests,
       log,
       image,
-      settings,
+      settings: { ...settings, ...changed },
       configs: rulesOfDefinitions(parseBrokerConfig(serverProperties)),
       bootstrap: bootstrapLevels,
       clock,
@@ -104,8 +105,8 @@ class Fixture {
     });
   }
 
-  createTopic(name: string, timeoutMs = 1000, numPartitions = 2): Promise<{ response?: never }> {
-    const topic = { name, numPartitions, replicationFactor: 1, assignments: [], configs: [] };
+  createTopic(name: string, timeoutMs = 1000, numPartitions = 2, replicationFactor = 1): Promise<{ response?: never }> {
+    const topic = { name, numPartitions, replicationFactor, assignments: [], configs: [] };
     return this.send(19, 7, { topics: [topic], timeoutMs, validateOnly: false });
   }
 
@@ -315,6 +316,22 @@ describe('controller', () => {
     });
     assert.deepEqual(leaderless, [0, 0, 0]);
     assert.deepEqual(codes(await fixture.createTopic('d')), [errorCode.REQUEST_TIMED_OUT]);
+  });
+
+  it('holds a topic without a replication factor while a voter is awaited, until its timeout or a resignation', async () => {
+    const fixture = await new Fixture(0, { defaultReplicationFactor: null, isBroker: true }).started();
+    let voters = [{ id: 1 }, { id: 2 }];
+    Object.assign(fixture.log, { describeQuorum: () => ({ voters }) });
+    const [short, long] = [await fixture.createTopic('a', 500, 1, -1), await fixture.createTopic('b', 5000, 1, -1)];
+    fixture.clock.advance(600);
+    assert.deepEqual([codes(short), codes(long)], [[errorCode.INVALID_REPLICATION_FACTOR], undefined]);
+    voters = [{ id: 1 }];
+    fixture.clock.advance(100);
+    assert.deepEqual(codes(long), [0]);
+    voters = [{ id: 1 }, { id: 2 }];
+    const last = await fixture.createTopic('c', 5000, 1, -1);
+    fixture.controller.resigned(1);
+    assert.deepEqual(codes(last), [errorCode.NOT_CONTROLLER]);
   });
 
   it('shuts down and readmits a broker without changing its single-replica partitions', async () => {

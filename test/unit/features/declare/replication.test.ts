@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { resizeReplicas } from '#features/declare/kinds/replication.ts';
+import { resizeReplicas } from '#engine/base/resize-replicas.ts';
 
 const racks = new Map([1, 2, 3, 4].map((id) => [id, id < 3 ? 'cellar' : 'attic']));
 

@@ -60,6 +60,7 @@ test('the manifest changes nothing that must stay when it is applied over that o
     const released = new Map(propertiesOf([...releasedObjects, idMap], ordinal));
     // The cluster has stored this value, and a new one gets it by default.
     released.delete('min.insync.replicas');
+    released.delete('default.replication.factor');
     assert.deepEqual(propertiesOf([...objects, idMap], ordinal), released);
   }
   const [{ readinessProbe }] = only<StatefulSet>(objects, 'StatefulSet').spec.template.spec.containers;
@@ -137,17 +138,13 @@ test('a new installation over kept volumes cannot change the voters', async (t) 
   await assert.rejects(install('--set=fullnameOverride=kafka'), /as kafka it would start on empty volumes/);
 });
 
-test('a single node has one replica of everything, and a node port for its ID', (t) => {
+test('a single node has no number of replicas that would stay when it grows, and a node port for its ID', (t) => {
   if (!requireHelm(t)) return;
   const external = { type: 'NodePort', host: '192.0.2.1', allowAnonymous: true };
   const objects = renderChart({ brokers: { count: 1 }, controllers: { count: 1 }, external }, 'no');
   const found = propertiesOf(objects, 0);
   const replicas = [...found].filter(([key]) => /replication\.factor|min\.isr|min\.insync/.test(key));
-  assert.deepEqual(
-    replicas.map(([, value]) => value),
-    Array(6).fill('1'),
-  );
-  assert.ok(!found.has('min.insync.replicas'), 'a stored minimum of 1 would stay when the cluster grows');
+  assert.deepEqual(replicas, []);
   assert.equal(found.get('controller.quorum.voters'), '0@no-0.no-nodes.streams.svc:9093');
   assert.equal(only<Service>(objects, 'Service', 'no-0-external').spec.ports[0].nodePort, 30_090);
   const added = propertiesOf(objects, 2);

@@ -58,7 +58,8 @@ test('every public compose file is refused with a solution, or has valid propert
       continue;
     }
     for (const config of Object.keys(file.services).map(configOfService)) {
-      assert.equal(config.values.number('offsets.topic.replication.factor'), 1, file.name);
+      // One broker is enough for groups.
+      assert.equal(config.originals.get('offsets.topic.replication.factor') ?? '1', '1', file.name);
       for (const { listener } of config.listeners.filter(({ securityProtocol }) => securityProtocol.endsWith('SSL'))) {
         const { key, trusted } = await listenerMaterial(resolveBroker(config, noDynamicConfigs), listener);
         assert.deepEqual([key !== null, trusted], [true, [certificates.authority.certificate]], file.name);
@@ -78,16 +79,13 @@ test('a broker for ZooKeeper warns that it is alone, and is refused if it asks f
   assert.equal(configure({}).warnings, '');
 });
 
-test('internal topics keep three replicas wherever three brokers may exist, except as bitnami/kafka has it', () => {
-  const replicasOf = (variables: Environment) => configure(variables).get('offsets.topic.replication.factor');
-  assert.equal(replicasOf(bitnami), '1');
-  assert.equal(replicasOf({ ...bitnami, ...threeVoters }), undefined);
-  assert.match(configure({ ...bitnami, KAFKA_CFG_PROCESS_ROLES: 'broker' }).warnings, /internal topics get 1 replica/);
-  const two = configure({ ...bitnami, KAFKA_CFG_OFFSETS_TOPIC_REPLICATION_FACTOR: '2' });
-  assert.equal(two.get('transaction.state.log.replication.factor'), '2');
+test('no image sets a number of replicas that nobody gave, or warns of it', () => {
   const apache = Object.fromEntries(Object.entries(bitnami).map(([name, value]) => [name.replace('_CFG', ''), value]));
-  assert.equal(replicasOf(apache), undefined);
-  assert.match(configure(apache).warnings, /groups need three brokers/);
+  for (const variables of [{}, apache, bitnami, { ...bitnami, ...threeVoters }]) {
+    const { properties, warnings } = configure(variables);
+    assert.doesNotMatch([...properties.keys()].join(), /replication\.factor|min\.isr/);
+    assert.doesNotMatch(warnings, /replica|three brokers/);
+  }
 });
 
 test('the defaults of older and newer releases of bitnami/kafka complete the quorum', () => {

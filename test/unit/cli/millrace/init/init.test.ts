@@ -36,12 +36,12 @@ test('each host gets a folder that only the owner reads, and the first three are
   }
 });
 
-test('one or two hosts each have a replica, and no two clusters share a secret', async (t) => {
+test('one or two hosts get no number of replicas that would stay when they grow, and no two clusters share a secret', async (t) => {
   const logins = new Set<string | undefined>();
   for (const hosts of [['a'], ['a', 'b']]) {
     const directory = await initialized(t, ...hosts);
     const properties = propertiesOf(directory, 'a');
-    assert.equal(properties.get('offsets.topic.replication.factor'), String(hosts.length));
+    assert.doesNotMatch([...properties.keys()].join(), /replication\.factor|min\.isr|min\.insync/);
     logins.add(properties.get('listener.name.nodes.plain.sasl.jaas.config'));
     logins.add(readPropertiesFile(join(directory, 'admin/admin.properties')).get('sasl.jaas.config'));
   }
@@ -166,9 +166,9 @@ test('init names the limits of small clusters, and the directories that the unit
   const home = tempDirFor(t);
   const init = (name: string, ...words: string[]) => notesOf('init', ...words, '-d', join(home, name));
   assert.equal(await init('one', 'a'), '');
-  assert.match(await init('one', '--add', 'b', 'c'), /factor stays 1\..*\n.* a remains the only controller\.$/);
+  assert.match(await init('one', '--add', 'b', 'c'), /^Note: a remains the only controller\.$/);
   assert.match(await init('two', 'a', 'b'), /^Note: two controllers .*--check` fails[^\n]*$/);
-  assert.match(await init('two', '--add', 'c'), /^Note: the replication factor stays 2\.[^\n]*$/);
+  assert.equal(await init('two', '--add', 'c'), '');
   assert.equal(await init('three', 'a', 'b', 'c'), '');
   assert.equal(await init('three', '--add', 'd'), '');
   const disks = ['a', '--log-dirs', '/var/lib/millrace, /mnt/disk 1,/var/lib/millrace2'];

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { builtInProperties } from '#engine/metadata/config/broker-config.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { apiKey } from '#engine/protocol/generated/api-rows.js';
 import type { FindCoordinatorResponse } from '#engine/protocol/generated/find-coordinator-response.js';
@@ -11,6 +10,7 @@ async function find(broker: FakeBroker, version: number, message: object): Promi
   return (await broker.call(apiKey.FindCoordinator, version, message)) as FindCoordinatorResponse;
 }
 
+const threeBrokers = [brokerView(1), brokerView(2), brokerView(3, { fenced: true })];
 const nobody = { nodeId: -1, host: '', port: -1 };
 
 test('the first coordinator lookup creates the offsets topic as configured, and waits for it', async () => {
@@ -63,8 +63,19 @@ test('a failure to create the offsets topic is logged and returns COORDINATOR_NO
   );
 });
 
-test('the built-in configuration sets offsets.topic.replication.factor to 1', () => {
-  assert.equal(builtInProperties().get('offsets.topic.replication.factor'), '1');
+test('a coordinator topic stores no default minimum ISR while there are fewer than three brokers', async () => {
+  for (const [properties, stored] of [
+    [{}, undefined],
+    [{ 'transaction.state.log.min.isr': '2' }, '2'],
+  ] as const) {
+    const broker = new FakeBroker({ properties, brokers: [brokerView(1), brokerView(2)] });
+    await find(broker, 6, { keyType: 1, coordinatorKeys: ['x'] });
+    const { replicationFactor, configs } = broker.internalTopics[0]!;
+    assert.deepEqual(
+      [replicationFactor, configs.find(({ name }) => name === 'min.insync.replicas')?.value],
+      [3, stored],
+    );
+  }
 });
 
 test('no coordinator is available if the leader of the offsets partition is unreachable', async () => {
@@ -83,11 +94,11 @@ test('no coordinator is available if the leader of the offsets partition is unre
 test("the share state topic's default replication factor is capped by that of the offsets topic", async () => {
   const key = 'a:b:AAAAAAAAAAAAAAAAAAAAAg:3';
   for (const [properties, replicas, inSync] of [
-    [{ 'offsets.topic.replication.factor': '1' }, 1, '1'],
+    [{ 'offsets.topic.replication.factor': '1' }, 1, undefined],
     [{ 'offsets.topic.replication.factor': '5' }, 3, '2'],
     [{ 'offsets.topic.replication.factor': '1', 'share.coordinator.state.topic.replication.factor': '3' }, 3, '2'],
   ] as const) {
-    const broker = new FakeBroker({ properties });
+    const broker = new FakeBroker({ properties, brokers: threeBrokers });
     broker.onCreateInternal = ({ name, numPartitions }) => {
       broker.addTopic(name, { partitions: numPartitions, isInternal: true });
       return 0;
@@ -116,7 +127,7 @@ test('a malformed share partition key or an unknown key type creates no topic', 
 });
 
 test('the transaction coordinator is the leader of the state partition, whose topic is created on demand', async () => {
-  const broker = new FakeBroker({ brokers: [brokerView(1), brokerView(2)] });
+  const broker = new FakeBroker({ brokers: threeBrokers });
   broker.onCreateInternal = ({ name, numPartitions }) => {
     broker.addTopic(name, { partitions: numPartitions, isInternal: true, state: { leader: 2 } });
     return 0;

@@ -25,6 +25,10 @@ test('the files for nodes bind to loopback, and keep no data in /tmp', () => {
   }
 });
 
+test('the files for nodes set no number of replicas, which would be unsafe once there are three nodes', () => {
+  for (const path of nodeFiles) assert.doesNotMatch(readSource(path), /replication\.factor|min\.isr/, path);
+});
+
 test("the table of safer defaults has the settings of Apache Kafka's defaults, in the same order", () => {
   const [section] = /^## Safer defaults\n.*?^## /ms.exec(readSource('docs/reference/compatibility.md'))!;
   const lastCells = section.match(/[^|]*\|$/gm)!.join();

@@ -42,6 +42,14 @@ export const groupLimits = {
   /** How many offsets and groups one expiration pass checks, and the pause between passes. */
   offsetsPerExpiry: 10_000,
   expiryPauseMs: 5,
+  /**
+   * The memory per partition for offsets that stay beyond the default retention (engine/groups/kept-offsets.ts), and
+   * the estimates for a group, each of its topics and each offset, without their strings.
+   */
+  keptBytesPerPartition: 2 * mib,
+  keptGroupBytes: 2 * kib,
+  keptTopicBytes: 300,
+  keptOffsetBytes: 200,
   /** The shortest time between two evaluations of a group's regular expressions, as in Apache Kafka. */
   minPatternRefreshMs: 10_000,
   /** Rebalance history (engine/groups/rebalances.ts): entries per group, and memory per partition. */

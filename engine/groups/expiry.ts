@@ -4,6 +4,7 @@ import type { DeletedTopic } from '../metadata/delta.ts';
 import { deleteGroup } from './administration.ts';
 import { ClassicGroup } from './classic-group.ts';
 import type { RecordedOffset } from './group-records.ts';
+import type { KeptOffsets } from './kept-offsets.ts';
 import type { RecordedGroup } from './recorded-group.ts';
 import { appendInBatches, offsetTombstones } from './tombstones.ts';
 import type { GroupContext } from './types.ts';
@@ -11,9 +12,11 @@ import type { GroupContext } from './types.ts';
 /**
  * Expires offsets after `offsets.retention.minutes`, counted from when the group became empty. For unsubscribed topics
  * and standalone consumers, it counts from the commit. A group with neither members nor offsets is deleted too
- * (KIP-211). Pops groups from `groupIds` until the turn's budget is used up.
+ * (KIP-211). If nobody has set a retention, `kept` decides about the offsets that are older than the default. Pops groups
+ * from `groupIds` until the turn's budget is used up.
  */
-export function expireOffsets(context: GroupContext, groupIds: string[]): void {
+export function expireOffsets(context: GroupContext, groupIds: string[], kept: KeptOffsets): void {
+  const { keepsOffsetsWithRecords } = context.config();
   let left: number = groupLimits.offsetsPerExpiry;
   let offsets = 0;
   let groups = 0;
@@ -25,8 +28,11 @@ export function expireOffsets(context: GroupContext, groupIds: string[]): void {
     if (group === undefined || group.state === 'Dead') continue;
     const written = context.offsets.written(id);
     left -= written.length;
-    const expired = written.filter(([topic, partition, value]) => isExpired(context, group, topic, partition, value));
-    const records = offsetTombstones(id, expired);
+    const { expired = [], overdue = [] } = Object.groupBy(
+      written.filter(([topic, partition, value]) => isPastRetention(context, group, topic, partition, value)),
+      ([, , { expireTimestampMs }]) => (keepsOffsetsWithRecords && expireTimestampMs < 0 ? 'overdue' : 'expired'),
+    );
+    const records = offsetTombstones(id, expired.concat(kept.expiredOf(context, id, overdue)));
     offsets += records.length;
     const done = (code: number): void => {
       if (code === 0) context.count('expiredOffsets', records.length);
@@ -45,7 +51,7 @@ function logFailure(context: GroupContext, code: number): void {
   context.logger.warn({ code }, 'expired offsets could not be removed');
 }
 
-function isExpired(
+function isPastRetention(
   context: GroupContext,
   group: ClassicGroup | RecordedGroup,
   topic: string,

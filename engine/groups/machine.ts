@@ -21,6 +21,7 @@ import { holdDecisions } from './decisions.ts';
 import { expireOffsets, forgetTopics } from './expiry.ts';
 import type { GroupRecord } from './group-records.ts';
 import { joinGroup, rejectAll } from './join.ts';
+import { KeptOffsets } from './kept-offsets.ts';
 import { groupKinds } from './kinds.ts';
 import { forgetBatched, replayBatched } from './loading.ts';
 import { groupOfType } from './lookup.ts';
@@ -97,6 +98,7 @@ export class GroupMachine
   readonly #appendDeadline = new Deadline(() => this.#failTimedOutAppends());
   /** Groups that the current search for expired offsets has not reached yet. */
   #toExpire: string[] = [];
+  readonly #kept = new KeptOffsets();
   readonly #expiry = new Deadline(() => this.#expire());
 
   constructor(options: GroupMachineOptions) {
@@ -224,6 +226,8 @@ export class GroupMachine
         return patternsResolved(this, call);
       case 'targetsFound':
         return targetsFound(this, call);
+      case 'logStartsFound':
+        return this.#kept.found(call);
       case 'joinGroup':
         return joinGroup(this, call.request, call.caller, waiter);
       case 'syncGroup':
@@ -353,8 +357,9 @@ export class GroupMachine
   /** Checks a limited number of offsets at a time, so that it does not block other work. */
   #expire(): void {
     if (this.#toExpire.length === 0) this.#toExpire = [...this.groups.keys(), ...this.batched.keys()];
-    expireOffsets(this, this.#toExpire);
+    expireOffsets(this, this.#toExpire, this.#kept);
     const isDone = this.#toExpire.length === 0;
+    if (isDone) this.#kept.searchEnded(this);
     const delayMs = isDone ? this.config().retentionCheckIntervalMs : groupLimits.expiryPauseMs;
     this.deadlines.set(this.#expiry, this.now.monotonicMs + delayMs);
   }

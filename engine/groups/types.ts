@@ -8,6 +8,7 @@ import type { ClassicGroup, GroupUsage } from './classic-group.ts';
 import type { AssignedPartitions, AssignmentTask } from './consumer/assign/types.ts';
 import type { GroupTopics } from './consumer/group-topics.ts';
 import type { GroupRecord } from './group-records.ts';
+import type { FindLogStarts, LogStartsFound } from './kept-offsets.ts';
 import type { OffsetStore } from './offset-store.ts';
 import type { Rebalances } from './rebalances.ts';
 import type { StateJob, StateJobDone } from './share/state-jobs.ts';
@@ -29,6 +30,8 @@ export interface GroupConfig {
   readonly commitTimeoutMs: number;
   /** offsets.retention.minutes, in milliseconds. */
   readonly offsetsRetentionMs: number;
+  /** offsets.retention.minutes is not set, so older offsets stay while their records do. */
+  readonly keepsOffsetsWithRecords: boolean;
   /** offsets.retention.check.interval.ms */
   readonly retentionCheckIntervalMs: number;
 }
@@ -64,6 +67,7 @@ export interface GroupConfigSources {
 export type GroupMessage =
   | StateJob
   | AssignTasks
+  | FindLogStarts
   | {
       readonly kind: 'resolvePatterns';
       readonly groupId: string;
@@ -84,7 +88,7 @@ export interface AssignmentJob {
 export type GroupEffect = MachineEffect<GroupReplies[GroupApi], GroupRecord, GroupMessage>;
 
 /** The result of a message. No client waits for it. */
-export type GroupResult = StateJobDone | PatternsResolved | TargetsFound | TasksAssigned;
+export type GroupResult = StateJobDone | PatternsResolved | TargetsFound | TasksAssigned | LogStartsFound;
 
 export interface TargetsFound {
   readonly api: 'targetsFound';

@@ -7,6 +7,7 @@ import type { ClusterView } from '../metadata/delta.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { Forwarder } from './controller/forwarder.ts';
 import { createGroupMachines, type GroupMachines } from './groups/group-machines.ts';
+import { findLogStarts } from './groups/log-starts.ts';
 import type { Shard } from './shard.ts';
 import type { ShardEnvironment, ShardStart } from './shard-start.ts';
 import { ShardShareState } from './share/state/shard-share-state.ts';
@@ -24,7 +25,7 @@ export interface CoordinatorParts {
 }
 
 export function createGroups(parts: CoordinatorParts): GroupMachines {
-  const { shard, environment, metrics } = parts;
+  const { shard, start, environment, metrics } = parts;
   return createGroupMachines({
     ...machinesOptions(parts, 'org.apache.kafka.coordinator.group'),
     environment,
@@ -33,6 +34,8 @@ export function createGroups(parts: CoordinatorParts): GroupMachines {
     configsOf: (groupId) => shard.resourceConfigs.ofType(configResourceType.group).get(groupId),
     count: (event, times) => metrics.add(event, times),
     shareState: () => shard.shareState.client,
+    findLogStarts: (partitions) =>
+      findLogStarts({ nodeId: start.nodeId, metadata: shard.metadata, calls: shard.monitoring.calls }, partitions),
   });
 }
 

@@ -19,7 +19,7 @@ import type { BrokerServices } from '../services.ts';
  *
  * Followers get the end of the log, consumers the end of what is committed. While a new leader does not know that yet,
  * the error is OFFSET_NOT_AVAILABLE (LEADER_NOT_AVAILABLE before version 5). Replica id -2, of a tool that compares
- * replicas, gets the end of the log from any of them.
+ * replicas, gets the end of the log from any of them, and its start without a leader epoch.
  *
  * A consumer's earliest and latest offsets are read in place while the owner lists them (`ListedOffsets`).
  *

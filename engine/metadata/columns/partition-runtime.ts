@@ -54,6 +54,11 @@ export class PartitionRuntime {
     return this.table.readInt64(row, runtimeColumn.logStartOffset);
   }
 
+  /** Null if there is no log yet, or if it has no summary and was not opened since the node started. */
+  knownLogStartOffset(row: PartitionRow): Offset | null {
+    return this.logDirectory(row) >= 0 && this.sizeBytes(row) !== unknownSize ? this.logStartOffset(row) : null;
+  }
+
   logEndOffset(row: PartitionRow): Offset {
     return this.table.readInt64(row, runtimeColumn.logEndOffset);
   }

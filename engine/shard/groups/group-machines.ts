@@ -1,6 +1,7 @@
 import type { CompressionCodec } from '../../base/codec.ts';
 import { offsetsTopic } from '../../broker/group-requests.ts';
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '../../groups/group-records.ts';
+import type { FindLogStarts, LogStarts } from '../../groups/kept-offsets.ts';
 import { GroupMachine } from '../../groups/machine.ts';
 import { memberUuid } from '../../groups/member-uuids.ts';
 import type { GroupConfig, GroupEvent, GroupMessage, GroupResult } from '../../groups/types.ts';
@@ -34,6 +35,7 @@ export interface GroupMachinesOptions extends TopicMachinesOptions {
   /** Counts recorded events, for metrics. */
   readonly count: (event: GroupEvent, times: number) => void;
   readonly shareState: () => ShareStateClient;
+  readonly findLogStarts: (partitions: FindLogStarts['partitions']) => Promise<LogStarts>;
   readonly authorizer?: Authorizer | undefined;
 }
 
@@ -64,6 +66,8 @@ export function createGroupMachines(options: GroupMachinesOptions): GroupMachine
       loadBufferBytes: () => config.number('offsets.load.buffer.size'),
       send: (message, source) => {
         if (message.kind === 'shareState') doStateJob(options.shareState(), message, logger, source.call);
+        else if (message.kind === 'findLogStarts')
+          options.findLogStarts(message.partitions).then((starts) => source.call({ api: 'logStartsFound', starts }));
         else work(message).then((result) => source.call(result));
       },
       sizeOf: ({ groups, batched }) => groups.size + batched.size,
@@ -124,6 +128,7 @@ function groupConfig(config: ShardConfig): GroupConfig {
     offsetMetadataMaxLength: config.number('offset.metadata.max.bytes'),
     commitTimeoutMs: config.number('offsets.commit.timeout.ms'),
     offsetsRetentionMs: config.number('offsets.retention.minutes') * minuteMs,
+    keepsOffsetsWithRecords: !config.fixed.originals.has('offsets.retention.minutes'),
     retentionCheckIntervalMs: config.number('offsets.retention.check.interval.ms'),
   };
 }

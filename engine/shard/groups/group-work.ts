@@ -18,7 +18,7 @@ export function groupWork(
   topics: ShardTopics,
   logger: Logger,
   authorizer: Authorizer | undefined,
-): (message: Exclude<GroupMessage, { readonly kind: 'shareState' }>) => Promise<GroupResult> {
+): (message: Exclude<GroupMessage, { readonly kind: 'shareState' | 'findLogStarts' }>) => Promise<GroupResult> {
   const { patterns = noPatterns } = environment;
   const assign = environment.assignPartitions ?? (async (assignor, task) => assignPartitions(assignor, task));
   return async (message) => {

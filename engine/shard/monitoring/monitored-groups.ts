@@ -9,8 +9,14 @@ export function* monitoredGroups(
   shares: ShardShareState,
   topics: TopicDirectory,
 ): Iterable<MonitoredGroup> {
-  yield* coordinatedGroups(groups);
+  // Stopped groups keep their offsets for long, so they come last, and cannot use up the room of running ones.
+  const stopped: MonitoredGroup[] = [];
+  for (const group of coordinatedGroups(groups)) {
+    if (group.members === 0 && !group.isShare) stopped.push(group);
+    else yield group;
+  }
   yield* sharePartitions(shares, topics);
+  yield* stopped;
 }
 
 /** The groups that a shard coordinates, with their committed offsets. Share groups have none. */

@@ -64,7 +64,7 @@ export class ShardMonitor implements MonitoringServices {
   private readonly start: ShardStart;
   private readonly environment: ShardEnvironment;
   /** Dedicated connections, so that transaction markers never wait for another broker's disk. */
-  private readonly calls: BrokerCalls | undefined;
+  readonly calls: BrokerCalls | undefined;
   private baseline: LoadBaseline | undefined;
   private countingTimer: Timer | undefined;
 

@@ -53,7 +53,7 @@ export function respondToPartitionRequest(
         respond,
         (partition, item, done) => lookUpOffset(partition, item, request, done),
         request.replicaId !== readerId.comparer,
-        (item) => latestOfIdle(replicas, item, request),
+        (item) => latestOfIdle(replicas, item, request) ?? earliestOfIdle(replicas, item, request.replicaId),
       );
       break;
     case 'epochEnds':
@@ -227,6 +227,24 @@ function latestOfIdle(
     result = found;
   });
   return result;
+}
+
+/**
+ * Group coordinators ask for log start offsets at every search for expired offsets, as comparers. That must neither open
+ * an idle log nor keep it open. Undefined: the lookup counts as a use.
+ */
+function earliestOfIdle(
+  replicas: ShardReplicas,
+  item: ListOffsetsItem,
+  replicaId: number,
+): ListOffsetsResult | undefined {
+  const { row, topicGeneration, timestampMs, currentLeaderEpoch } = item;
+  if (replicaId !== readerId.comparer || timestampMs !== lookupTimestamp.earliest || currentLeaderEpoch !== -1)
+    return undefined;
+  const { partitions, runtime } = replicas.metadata;
+  if (partitions.topicGeneration(row) !== topicGeneration || !replicas.table.serves(row)) return undefined;
+  const offset = runtime.logDirectory(row) < 0 ? 0 : runtime.knownLogStartOffset(row);
+  return offset === null ? undefined : { errorCode: 0, offset, timestampMs: -1, leaderEpoch: -1 };
 }
 
 function lookUpOffset(

@@ -135,6 +135,7 @@ export class ScenarioNode {
       topics: this.#columns.groupTopics,
       configsOf: () => undefined,
       shareState: () => noShareState,
+      findLogStarts: async () => new Map(),
       count: () => {},
     });
     const call = callBroker(this.life);

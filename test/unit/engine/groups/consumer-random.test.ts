@@ -25,6 +25,7 @@ const config: GroupConfig = {
   offsetMetadataMaxLength: 10,
   commitTimeoutMs: 300,
   offsetsRetentionMs: 1_000_000,
+  keepsOffsetsWithRecords: false,
   retentionCheckIntervalMs: 1_000_000,
 };
 const noTags = { unknownTaggedFields: [] };

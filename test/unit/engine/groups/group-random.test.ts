@@ -23,6 +23,7 @@ const config: GroupConfig = {
   offsetMetadataMaxLength: 10,
   commitTimeoutMs: 300,
   offsetsRetentionMs: 20_000,
+  keepsOffsetsWithRecords: false,
   retentionCheckIntervalMs: 5_000,
 };
 const noTags = { unknownTaggedFields: [] };

@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { assignPartitions } from '#engine/groups/consumer/assign/assignors.ts';
 import { type GroupRecord, isKindRecord } from '#engine/groups/group-records.ts';
+import type { LogStarts } from '#engine/groups/kept-offsets.ts';
 import type { GroupMachine } from '#engine/groups/machine.ts';
 import type { GroupConfig, GroupEffect, GroupEvent, GroupMessage } from '#engine/groups/types.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
@@ -48,6 +49,7 @@ export class GroupScenario extends MachineRun {
     offsetMetadataMaxLength: 10,
     commitTimeoutMs: 5000,
     offsetsRetentionMs: 100_000,
+    keepsOffsetsWithRecords: false,
     retentionCheckIntervalMs: 50_000,
   };
   consumerConfig = consumerConfig;
@@ -55,6 +57,9 @@ export class GroupScenario extends MachineRun {
   readonly epochs = new Map<string, number>();
   machine: GroupMachine;
   holds = false;
+  /** What the leaders respond, and how often they were asked. */
+  logStarts: LogStarts = new Map();
+  logStartLookups = 0;
   private readonly held: Extract<GroupEffect, { kind: 'append' }>[] = [];
   private readonly jobs: Extract<GroupMessage, { kind: 'assign' }>[] = [];
   private readonly asked: SentCall[] = [];
@@ -132,6 +137,11 @@ export class GroupScenario extends MachineRun {
   }
 
   private sent(message: GroupMessage): void {
+    if (message.kind === 'findLogStarts') {
+      this.logStartLookups += 1;
+      this.machine.call({ api: 'logStartsFound', starts: this.logStarts }, -1, this.now);
+      return;
+    }
     const { groupId } = message;
     if (message.kind === 'assign') {
       this.say(`${groupId} wants targets of ${message.job.epoch}`);

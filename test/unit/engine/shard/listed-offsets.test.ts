@@ -6,10 +6,13 @@ import type { ListOffsetsResult } from '#engine/broker/partition-requests.ts';
 import { encodeTopicConfig } from '#engine/metadata/topic-config-bytes.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
+import type { ListOffsetsRequest } from '#engine/protocol/generated/list-offsets-request.js';
 import type { ListOffsetsResponse } from '#engine/protocol/generated/list-offsets-response.js';
 import { Append } from '#engine/replica/appending/append.ts';
 import { deleteRecordsBefore } from '#engine/replica/partition/delete-records.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
+import type { BrokerCalls } from '#engine/shard/broker-calls.ts';
+import { findLogStarts } from '#engine/shard/groups/log-starts.ts';
 import { shardDelta } from '../../../support/nodes/configure-shard.ts';
 import { pick, SeededRandom } from '../../../support/samples/seeded-random.ts';
 import { freshSeeds } from '../../../support/samples/seeds.ts';
@@ -244,4 +247,30 @@ test('a partition whose offsets are polled stays open, and a closed one is left 
   assert.deepEqual(await world.list(), { isInPlace: false, result: [0, 6, 0] });
   await world.pass(310_000);
   assert.equal(replicas.table.liveCount, 0);
+});
+
+test('group coordinators learn the log start offset, here or on another broker, without using the log', async () => {
+  const world = new World();
+  const { metadata, replicas } = world.owner;
+  world.owner.recover();
+  await world.group.settle();
+  const calls = {
+    call: async (_node: number, _codecs: unknown, request: ListOffsetsRequest, done: (response: object) => void) => {
+      world.client.send(await frame(apiKey.ListOffsets, 9, request));
+      await world.group.settle();
+      done((await responseOf<ListOffsetsResponse>(world.client, apiKey.ListOffsets, 9))!);
+    },
+  } as unknown as BrokerCalls;
+  const startFrom = async (nodeId: number) =>
+    (await findLogStarts({ nodeId, metadata, calls }, new Map([['t', new Set([0])]]))).get('t')!.get(0);
+  assert.deepEqual([await startFrom(2), replicas.table.liveCount], [0, 0]);
+  for (let count = 0; count < 6; count++) await world.append();
+  for (let count = 0; count < 30; count++) {
+    await world.pass(30_000);
+    assert.equal(await startFrom(2), await startFrom(1));
+  }
+  const start = await startFrom(2);
+  assert.equal(replicas.table.liveCount, 0);
+  assert.ok(start! > 0);
+  assert.equal(start, (await world.list({ timestampMs: earliest })).result![1]);
 });

@@ -16,6 +16,7 @@ const config = {
   offsetMetadataMaxLength: 10,
   commitTimeoutMs: 5000,
   offsetsRetentionMs: 60_000,
+  keepsOffsetsWithRecords: false,
   retentionCheckIntervalMs: 60_000,
 };
 

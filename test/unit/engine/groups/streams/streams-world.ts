@@ -41,6 +41,7 @@ const groupConfig = {
   offsetMetadataMaxLength: 10,
   commitTimeoutMs: 5000,
   offsetsRetentionMs: dayMs,
+  keepsOffsetsWithRecords: false,
   retentionCheckIntervalMs: dayMs,
 };
 const broker = parseValues(

@@ -64,7 +64,7 @@ offset.metadata.max.bytes | INT | 4096 | | high | read-only | The maximum size o
 offsets.commit.timeout.ms | INT | 5000 | [1,...] | high | read-only | How long an offset commit waits for replication.
 offsets.load.buffer.size | INT | 5242880 | [1,...] | high | read-only | The read size, in bytes, for loading a partition of the offsets topic.
 offsets.retention.check.interval.ms | LONG | 600000 | [1,...] | high | read-only | The interval between checks for expired offsets.
-offsets.retention.minutes | INT | 10080 | [1,...] | high | read-only | How long offsets are retained after a group becomes empty or unsubscribes from their topic.
+offsets.retention.minutes | INT | 10080 | [1,...] | high | read-only | How long offsets are retained after a group becomes empty or unsubscribes from their topic. If it is not set, an older offset stays until the log start offset has passed it, within 2 MiB of such offsets per partition of the offsets topic.
 offsets.topic.compression.codec | INT | 0 | | high | read-only | The compression codec of the offsets topic, by number: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.
 offsets.topic.num.partitions | INT | 50 | [1,...] | high | read-only | The partition count of the offsets topic. It must not change once the topic exists.
 offsets.topic.replication.factor | SHORT | 3 | [1,...] | high | read-only | The replication factor of the offsets topic, which is not created until that many brokers are registered. If it is not set, the topic has a replica on each broker up to three, and gains replicas as the cluster grows.

@@ -345,6 +345,7 @@ class Run extends MachineRun {
 
   private resolve(): void {
     for (const message of this.wanted.splice(0)) {
+      assert.ok(message.kind !== 'findLogStarts');
       const { groupId } = message;
       assert.ok(message.kind === 'resolvePatterns');
       const found = topicsOfPatterns(message.patterns, this.topics);

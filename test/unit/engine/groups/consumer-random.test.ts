@@ -345,9 +345,8 @@ class Run extends MachineRun {
 
   private resolve(): void {
     for (const message of this.wanted.splice(0)) {
-      assert.ok(message.kind !== 'findLogStarts');
-      const { groupId } = message;
       assert.ok(message.kind === 'resolvePatterns');
+      const { groupId } = message;
       const found = topicsOfPatterns(message.patterns, this.topics);
       this.machine.call({ api: 'patternsResolved', groupId, version: this.topics.version, found }, -1, this.now);
       this.settle();

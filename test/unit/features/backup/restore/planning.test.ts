@@ -113,7 +113,7 @@ test('a wildcard matches the topics of that time, or deleted topics if there are
 
 test("the backup of a rebuilt cluster with the same ID is not mistaken for the lost cluster's", async () => {
   const differences = async (topics: TopicEntry[], offsetsTopicId: string, leaderEpoch = 0) => {
-    const same = { clusterId: 'same', selection: null };
+    const same = { clusterId: 'same', selection: null, warnings: [] };
     const manifests = [
       {
         ...same,

@@ -121,16 +121,17 @@ async function versionsOf(registry: Registry, name: string): Promise<SchemaVersi
   return versions;
 }
 
-/** A registry creates its topic before it has a schema. If the topic is hidden, the export of the topics reports that. */
-async function hasSchemas(client: Client): Promise<boolean> {
-  if (!(await client.admin.topics()).includes(schemasTopic)) return false;
+/** A registry creates its topic before it has a schema. A topic that ACLs may hide counts as having one. */
+async function mayHaveSchemas(client: Client): Promise<boolean> {
+  const { visible, gaps } = await client.admin.listTopics();
+  if (!visible.some(({ name }) => name === schemasTopic)) return (await gaps()).length > 0;
   const [end] = await client.admin.offsets([{ topic: schemasTopic, partition: 0, at: 'latest' }]);
   return end!.offset > 0;
 }
 
 export async function exportSchemas({ client, registry, omitted }: ExportSources): Promise<object | undefined> {
   if (registry === undefined) {
-    if (await hasSchemas(client)) omitted('schemas are left out; --registry URL adds them');
+    if (await mayHaveSchemas(client)) omitted('schemas are left out; --registry URL adds them');
     return undefined;
   }
   const subjects = new Map<string, object>();

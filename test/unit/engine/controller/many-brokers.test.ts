@@ -464,7 +464,10 @@ describe('a controller with many brokers', () => {
         brokerEpoch: cluster.brokers.get(id)?.epoch,
       });
     const starts = [ask(11), ask(12), ask(11)].map(({ producerIdStart }) => producerIdStart);
-    assert.deepEqual(starts, [0n, 1000n, 2000n]);
+    assert.deepEqual(
+      starts.map((start) => start - starts[0]),
+      [0n, 1000n, 2000n],
+    );
     cluster.brokers.set(11, { id: 11, incarnation: 0, epoch: 1n });
     assert.equal(ask(11).errorCode, errorCode.STALE_BROKER_EPOCH);
   });

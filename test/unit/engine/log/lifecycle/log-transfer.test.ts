@@ -11,7 +11,7 @@ import { SimulatedDisk } from '../../../../support/worlds/simulated-disk.ts';
 
 const leftOutOfLog = {
   'given by the new thread': ['environment', 'topic', 'partition', 'config'],
-  caches: ['positions', 'tail', 'loadedIndexes'],
+  caches: ['positions', 'tail', 'loadedIndexes', 'trusted'],
   'unused while the log is idle, and not under repair': ['maintenance', 'heldStableOffset', 'writes', 'flushes'],
   'only a usable log is exported': ['phase', 'failure'],
   'read only when the log is opened': ['delayFile'],

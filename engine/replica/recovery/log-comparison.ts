@@ -141,9 +141,12 @@ export class LogComparison implements ComparedLog {
     return false;
   }
 
-  /** No log changes in this epoch before its leader serves, so one response is enough unless files are restored. */
+  /**
+   * No log changes in this epoch before its leader serves, so one end is enough unless files are restored. An offline
+   * replica has reported none, and returns when it is replicated again or its directory is back.
+   */
   private ask(node: NodeId): Promise<void> | undefined {
-    if (this.asking.has(node) || (this.ends.has(node) && this.missing === null)) return undefined;
+    if (this.asking.has(node) || (this.ends.get(node) != null && this.missing === null)) return undefined;
     const { peers, isUnclean } = this.options;
     const own = { offset: this.partition.log.logEndOffset, epoch: this.ownEpoch };
     const asking = peers.endOf(node, this, own, isUnclean || this.doubtsOwnLog ? 0 : own.offset).then((end) => {

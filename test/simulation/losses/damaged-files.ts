@@ -46,6 +46,10 @@ export class DamagedFiles {
     return this.#paths.get(node)?.some((path) => path.includes(text)) === true;
   }
 
+  hasAny(node: SimulatedNode): boolean {
+    return this.#paths.has(node);
+  }
+
   hasMetadata(node: SimulatedNode): boolean {
     return this.has(node, metadataLogDirectory);
   }

@@ -4,6 +4,7 @@
  * invariant.
  */
 import { flushCheckpointFileName } from '#engine/quorum/flush-checkpoint.ts';
+import { metaPropertiesFileName } from '#engine/quorum/meta-properties.ts';
 import { metadataLogDirectory } from '#engine/quorum/raft-startup.ts';
 import { pick, pickWeighted, type SeededRandom } from '../../support/samples/seeded-random.ts';
 import { parentOf } from '../../support/worlds/simulated-files.ts';
@@ -281,8 +282,37 @@ export class LossSimulation {
       !this.#damaged.isEmpty &&
       scheduler.nowMs > endMs &&
       workload.partitionStates.some((state) => state?.leader === -1 && state.elr.includes(absent.id));
-    await workload.until('two nodes become writable', () => isWritable() || isExcused(), true);
-    coverage.count(`two nodes ${isWritable() ? 'are writable' : 'wait for an eligible leader'} after ${ending}`);
+    const isRestWritable = workload.isWritableFromNow(
+      (name) => scheduler.nowMs > endMs && this.#lacksIntactMajority(name, absent, ending),
+    );
+    await workload.until('two nodes become writable', () => isRestWritable() || isExcused(), true);
+    const wait = isRestWritable() ? 'wait for a second intact replica' : 'wait for an eligible leader';
+    coverage.count(`two nodes ${isWritable() ? 'are writable' : wait} after ${ending}`);
+  }
+
+  /**
+   * A durable record may have been flushed only by the absent replica and by one that has since lost flushed records. An
+   * elected replica whose machine has crashed must then wait, and name the absent broker. A restored meta.properties
+   * looks like such a crash.
+   */
+  #lacksIntactMajority(name: string, absent: SimulatedNode, ending: Ending): boolean {
+    const damaged = this.#damaged;
+    const replicas = this.#cluster.nodes.flatMap((node) =>
+      (node.data?.threads.shards ?? []).flatMap(({ replicas: { table, uncleanRecovery } }) =>
+        [...table.live()]
+          .filter((replica) => replica.name === name && replica.isOnline)
+          .map((replica) => ({ node, replica, recovery: uncleanRecovery! })),
+      ),
+    );
+    const isWaiting = replicas.some(
+      ({ node, replica, recovery }) =>
+        (ending === 'a power failure' || damaged.has(node, metaPropertiesFileName)) &&
+        recovery.comparisonOf(replica)?.absent.join() === String(absent.id),
+    );
+    const isOneDamaged = replicas.some(
+      ({ node, replica, recovery }) => damaged.hasAny(node) && recovery.hasLostFlushedRecords(replica),
+    );
+    return this.#cluster.setup.isDurable === true && isWaiting && isOneDamaged;
   }
 
   #audit(): void {

@@ -77,10 +77,11 @@ export class LossWorkload {
     return this.#run(ms);
   }
 
-  /** Returns a test for whether every partition has acknowledged a batch that was sent after this call. */
-  isWritableFromNow(): () => boolean {
+  /** Returns a test for whether every partition has acknowledged a batch that was sent after this call, or is exempt. */
+  isWritableFromNow(isExempt = (_name: string) => false): () => boolean {
     const before = this.clients.map(({ sent }) => sent);
-    return () => this.clients.every(({ acknowledged }, at) => acknowledged > before[at]!);
+    return () =>
+      this.clients.every(({ acknowledged, model }, at) => acknowledged > before[at]! || isExempt(model.name));
   }
 
   untilWritable(what: string): Promise<void> {

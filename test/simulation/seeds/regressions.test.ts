@@ -134,6 +134,12 @@ const cachingCases: readonly Case[] = [
 
 const cases: readonly Case[] = [
   ...cachingCases.map(([kind, ...rest]): Case => [{ ...kind, withCaching: true }, ...rest]),
+  [{ withLosses: true }, [300_006, 300_167], 'an elected replica asks a damaged one again once that is back online'],
+  [
+    { withLosses: true },
+    [300_026, 300_195, 300_222, 300_244],
+    'the model allows a wait for the third replica if one of two has lost flushed records in a crash',
+  ],
 ];
 
 for (const [kind, seeds, title] of cases) {

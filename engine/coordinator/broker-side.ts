@@ -26,6 +26,7 @@ import { randomUuid } from '../protocol/uuid.ts';
 import { Publisher } from '../publisher/publisher.ts';
 import { foreignSnapshotText, OwnRegistrations } from '../quorum/own-registrations.ts';
 import { type BrokerLoss, isOutdated } from '../replica/common/broker-restart.ts';
+import { crashOf } from '../replica/common/log-directory.ts';
 import { CoordinatorThread } from './coordinator-thread.ts';
 import type { DirectoryJournals } from './directory-journals.ts';
 import { DirectoryMonitor } from './directory-monitor.ts';
@@ -119,6 +120,7 @@ export class BrokerSide {
         isOutdated: isOutdated(previousBrokerEpoch(options.directories), this.registrations.formerEpoch),
         loss: this.loss,
         lossEnded: this.lossEnded,
+        wasKilled: options.directories.some((directory) => crashOf(directory) === 'process'),
         journalLosses: this.journals.reduce((sum, { lossCount }) => sum + lossCount, 0),
       }),
       writeCheckpoints: async (which) => this.checkpoints?.write(which === 'all' ? undefined : ['logStartOffset']),

@@ -14,6 +14,8 @@ export interface LastStop {
   readonly metadataOffset: number;
   /** The log directories are not as that process left them, so they may lack records without showing it. */
   readonly isOutdated: boolean;
+  /** Only the process has died, so the checkpoints may not know of its newest logs. */
+  readonly wasKilled?: boolean;
   readonly loss?: BrokerLoss | undefined;
   /** A word in shared memory, which becomes 1 when the broker has made up for that loss. */
   readonly lossEnded?: Int32Array;
@@ -31,7 +33,7 @@ export function isOutdated(epochOfDirectories: number, registeredEpoch: number |
 
 /**
  * Without eligible leader replicas, the last member of an ISR stays in it whatever it has lost, and its election counts as
- * clean. A partition in its first epoch has had no election.
+ * clean. So does that of an eligible leader replica after a kill. A partition in its first epoch has had no election.
  */
 export function mayLeadAsLastMember({ isr, leaderEpoch }: { isr: readonly NodeId[]; leaderEpoch: number }): boolean {
   return isr.length === 1 && leaderEpoch > 0;
@@ -51,6 +53,8 @@ export class BrokerRestart {
   private readonly timeoutMs: () => number;
   private crashRecoveredMs = Number.NEGATIVE_INFINITY;
   private outdatedSinceMs = Number.NEGATIVE_INFINITY;
+  /** When the broker started, if its last process was killed. */
+  startedAfterKillMs = Number.NEGATIVE_INFINITY;
 
   /** @param timeoutMs millrace.unclean.recovery.timeout.ms */
   constructor(clock: Clock, timeoutMs: () => number) {
@@ -61,6 +65,7 @@ export class BrokerRestart {
   started(lastStop: LastStop): void {
     this.lastStop = lastStop;
     if (lastStop.isOutdated) this.outdatedSinceMs = this.clock.monotonicMs();
+    if (lastStop.wasKilled === true) this.startedAfterKillMs = this.clock.monotonicMs();
   }
 
   /** Undefined again once all replicas have been in sync. */
@@ -77,6 +82,11 @@ export class BrokerRestart {
   /** Whether only other replicas may have flushed what such a topic has committed, and it must not lose that. */
   needsQuorum(settings: CommitSettings): boolean {
     return this.loss !== undefined && keepsCommits(settings);
+  }
+
+  /** Whether a replica of such a topic that has no files may have had committed records, which no checkpoint shows. */
+  mayHaveLostLog(settings: CommitSettings): boolean {
+    return this.needsQuorum(settings) || (this.lastStop?.wasKilled === true && keepsCommits(settings));
   }
 
   /** Whether a broker has been running since before this node stopped. Its epoch is the offset of its registration. */

@@ -144,7 +144,8 @@ export class UncleanRecovery implements PartitionRecovery {
     // A substitute may have been out of sync, so it counts no more than an emptied replica does.
     const isSubstitute = replacedLeader !== undefined && keepsCommits(settings);
     const needsQuorum = isSubstitute || (mayLackCommits && this.restart.needsQuorum(settings));
-    const mayBeUnclean = isRecovering === true || (needsQuorum && mayLeadAsLastMember(assignment));
+    const mayHaveLostLog = log.logEndOffset === 0 && this.restart.mayHaveLostLog(settings);
+    const mayBeUnclean = isRecovering === true || ((needsQuorum || mayHaveLostLog) && mayLeadAsLastMember(assignment));
     const isInDoubt = log.evidence.expectedEnd !== null || (mayBeUnclean && log.epochs.latest < leaderEpoch);
     if (!isInDoubt || !partition.isOnline || this.comparedEpochs.get(partition) === leaderEpoch) return false;
     const timeoutMs = this.options.timeoutMs();
@@ -158,7 +159,12 @@ export class UncleanRecovery implements PartitionRecovery {
     // The comparison may be interrupted when it has copied some records, and the next one needs the quorum too.
     if (needsQuorum) log.evidence.doubtEnd();
     const others = replicas.filter((id) => id !== host.replication.nodeId && id !== replacedLeader);
-    const absentUntilMs = this.absentUntilMs(partition, timeoutMs);
+    const graceMs = timeoutMs * processCrashShare;
+    const restartMs = log.evidence.expectedEnd === null ? 0 : graceMs;
+    // An empty log may be opened long after the kill, and then waits for no broker that could have been back by now.
+    const afterKillMs = mayHaveLostLog ? this.restart.startedAfterKillMs + graceMs : Number.NEGATIVE_INFINITY;
+    const absentUntilMs = Math.max(this.absentUntilMs(partition, timeoutMs), afterKillMs);
+    if (mayHaveLostLog) log.evidence.doubtEnd();
     const comparison = new LogComparison({
       partition,
       leaderEpoch,
@@ -171,7 +177,7 @@ export class UncleanRecovery implements PartitionRecovery {
       peers: this.peers,
       timeoutMs,
       absentUntilMs,
-      restartMs: log.evidence.expectedEnd === null ? 0 : timeoutMs * processCrashShare,
+      restartMs,
       hasOnlyCrashed: () => this.hasOnlyCrashed(partition, isRecovering === true),
       noteUncompared,
     });

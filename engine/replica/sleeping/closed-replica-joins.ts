@@ -61,7 +61,7 @@ export class ClosedReplicaJoins {
     this.check(row);
     if (term.leader !== nodeId || term.leaderEpoch !== leaderEpoch || this.joining.has(row)) return;
     const mayLackRecords =
-      term.isRecovering || (offsets === noLog && mayLeadAsLastMember(term) && this.needsQuorum(row));
+      term.isRecovering || (offsets === noLog && mayLeadAsLastMember(term) && this.mayHaveLostLog(row));
     if (mayLackRecords && !this.areAllEmpty(row, term, follower)) return;
     // The number is limited, because other ISR changes queue behind these at the controller.
     if (this.joining.size >= sleepLimits.joinsAtOnce) return;
@@ -93,13 +93,17 @@ export class ClosedReplicaJoins {
     this.knownEmpty.set(row, empty);
     const restart = this.host.uncleanRecovery?.restart;
     const hasQuorum = restart?.loss !== 'flushed' && meetsEveryMajority(quorumSetsOf(assigned), empty);
-    const awaitsAbsent = restart?.awaitsAbsentBrokers === true || (!hasQuorum && this.needsQuorum(row));
+    const awaitsAbsent =
+      restart?.awaitsAbsentBrokers === true || (!hasQuorum && restart?.needsQuorum(this.settingsOf(row)) === true);
     return assigned.replicas.every((id) => empty.includes(id) || !(awaitsAbsent || brokers.isAlive(id)));
   }
 
-  private needsQuorum(row: PartitionRow): boolean {
-    const settings = this.host.settingsOf(this.metadata.partitions.topicRow(row));
-    return this.host.uncleanRecovery?.restart.needsQuorum(settings) === true;
+  private mayHaveLostLog(row: PartitionRow): boolean {
+    return this.host.uncleanRecovery?.restart.mayHaveLostLog(this.settingsOf(row)) === true;
+  }
+
+  private settingsOf(row: PartitionRow) {
+    return this.host.settingsOf(this.metadata.partitions.topicRow(row));
   }
 
   /** The partition's leader or ISR has changed. */

@@ -19,6 +19,7 @@ import type { ImageChanges } from '#engine/metadata/image/states.ts';
 import { Publisher } from '#engine/publisher/publisher.ts';
 import type { OwnRegistrations } from '#engine/quorum/own-registrations.ts';
 import { isOutdated } from '#engine/replica/common/broker-restart.ts';
+import { crashOf } from '#engine/replica/common/log-directory.ts';
 import type { Partition } from '#engine/replica/partition/partition.ts';
 import type { ForwardMessage } from '#engine/threads/forwarding.ts';
 import { checksum } from '#native/checksum.ts';
@@ -136,6 +137,7 @@ export class ShardPart {
     const lastStop = {
       metadataOffset: this.#environment.quorum.driver.inheritedEndOffset,
       isOutdated: isOld,
+      wasKilled: directory !== undefined && crashOf(directory) === 'process',
       loss,
       lossEnded,
     };

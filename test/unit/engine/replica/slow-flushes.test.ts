@@ -284,6 +284,36 @@ for (const losses of [
   });
 }
 
+test('an offline replica is asked again, so the wait for it ends when it is back', async (t) => {
+  const { cluster, boot, ledEnd, recovery } = await afterPowerFailure();
+  for (const id of [2, 3]) await boot(id);
+  const peer = cluster.nodes.get(3)!.partition(clusterTopic, 0);
+  const offline = t.mock.method(peer, 'readError', () => errorCode.KAFKA_STORAGE_ERROR).mock;
+  await boot(1, 'flushed');
+  assert.equal(await ledEnd(), null);
+  assert.deepEqual(recovery().waits().brokers, [3]);
+  offline.restore();
+  assert.equal(await ledEnd(), 2);
+});
+
+test('after a kill, the last member of an ISR compares if its log has vanished before a checkpoint', async () => {
+  const { cluster, replica, produce } = await durableCluster();
+  for (const id of [3, 2, 1]) {
+    cluster.kill(id);
+    cluster.controller.fence(id);
+  }
+  empty(cluster, 1);
+  cluster.lastCrash = 'process';
+  for (const id of [2, 1]) {
+    cluster.controller.register(id);
+    await cluster.startNode(id, undefined, { metadataOffset: 0, isOutdated: false, wasKilled: true });
+    cluster.controller.unfence(id);
+  }
+  cluster.publish();
+  await cluster.until(() => cluster.state(0).isr.length === 2, 'node 2 is in sync');
+  assert.deepEqual([cluster.state(0).leader, await produce(), replica(1).log.logEndOffset], [1, 0, 2]);
+});
+
 test('an operator ends the wait for a quorum', async () => {
   const { boot, ledEnd, recovery } = await afterPowerFailure();
   await boot(1);

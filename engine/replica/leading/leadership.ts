@@ -379,7 +379,7 @@ export class Leadership {
     if (this.proposed !== null || endOffset < log.highWatermark || !this.isEligible(follower)) return null;
     // After a system crash, this replica may be the only one that a new leader asks for the commits of a small ISR.
     if (!hasFlushedToJoin(follower) || flushedOffset < this.minorityOffset) return null;
-    if (this.removalWith([...this.isr, id], log) === 'early') return null;
+    if (this.awaitsTargetFor(id, log)) return null;
     return this.proposeExpansion({ brokerId: id, brokerEpoch: this.knownEpoch(id) ?? -1 });
   }
 
@@ -395,6 +395,11 @@ export class Leadership {
       this.flushedOffsets(target, log, ({ id }) => isr.includes(id)),
     );
     return Math.max(flushed, 0) >= Math.min(this.reassignedOffset, log.highWatermark) ? 'safe' : 'early';
+  }
+
+  /** Whether this follower would complete a reassignment by joining, but too few replicas have reported their flushes. */
+  awaitsTargetFor(id: NodeId, log: LeaderOffsets): boolean {
+    return this.quorumSets.length > 1 && !this.isr.includes(id) && this.removalWith([...this.isr, id], log) === 'early';
   }
 
   /** Repeats the ISR, once, if a reassignment waits for no replica but only for this leader's word. */

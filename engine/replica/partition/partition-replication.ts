@@ -220,6 +220,8 @@ export class PartitionReplication {
     // stop all commits, so it joins only if there are none without it.
     const mayJoin = !isPaused || followers.isr.length < followers.effectiveMinIsr(this.partition.minInsyncReplicas);
     if (mayJoin && followers.expansion(id, log) !== null) this.submitAlterPartition();
+    // Sleeping followers report no flushes, so the reassignment would never end.
+    if (followers.awaitsTargetFor(id, log)) this.partition.sleepState.wake();
     if (isPaused) followers.paused(id);
     this.advanceHighWatermark(null);
     this.waitingDeletions.check();

@@ -73,6 +73,8 @@ export class ClosedLeaders {
     const own = replicas.summaries.usable(row);
     if (own === null) return replicas.isBeingClosed(row) ? later : differs;
     if (!hasAllOf(theirs, own)) return differs;
+    // A join may complete a reassignment, and only an open leader learns whether the remaining replicas have flushed.
+    if (!term.isr.includes(follower) && replicas.metadata.partitions.removingReplicas(row).length > 0) return differs;
     if (!this.endsDoubt(row, term.replicas, follower)) return later;
     if (!term.isr.includes(follower)) this.joins.join(row, leaderEpoch, follower, brokerEpoch, own);
     return same;

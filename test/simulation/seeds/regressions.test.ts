@@ -135,6 +135,7 @@ const cachingCases: readonly Case[] = [
 const cases: readonly Case[] = [
   ...cachingCases.map(([kind, ...rest]): Case => [{ ...kind, withCaching: true }, ...rest]),
   [{ ...data, withDamage: true }, [300_100], 'a killed replica without files compares before it leads alone'],
+  [{ ...data, withMirror: true }, [300_086], 'a reassignment ends although the remaining replicas are asleep'],
   [{ withLosses: true }, [300_006, 300_167], 'an elected replica asks a damaged one again once that is back online'],
   [
     { withLosses: true },

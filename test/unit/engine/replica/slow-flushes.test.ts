@@ -13,10 +13,11 @@ import { SimulatedDisk } from '../../../support/worlds/simulated-disk.ts';
 const timeoutMs = 200;
 
 /** Node 1 leads, and all nodes have flushed one record. */
-async function durableCluster(configs: Record<string, string> = {}, idleMs = 60_000) {
+async function durableCluster(configs: Record<string, string> = {}, idleMs = 60_000, keepsSummaries = false) {
   const cluster = await ReplicaCluster.start({
     partitions: 1,
     shards: 1,
+    keepsSummaries,
     topicConfigs: new Map(Object.entries({ 'millrace.write.caching': 'false', ...configs })),
     properties: new Map([
       ['millrace.unclean.recovery.timeout.ms', String(timeoutMs)],
@@ -114,6 +115,20 @@ for (const state of ['open', 'closed']) {
     assert.equal(requests.length, 0);
     release();
     await cluster.until(() => requests.length > 0, 'the leader asks the controller');
+  });
+}
+
+for (const keepsSummaries of [false, true]) {
+  test(`the last new replica joins while the others sleep (summaries: ${keepsSummaries})`, async () => {
+    const { cluster } = await durableCluster({}, 100, keepsSummaries);
+    const { controller } = cluster;
+    const areClosed = () => [...cluster.nodes.values()].every(({ shards }) => shards[0].replicas.table.liveCount === 0);
+    await cluster.until(areClosed, 'the logs are closed');
+    const { partitionEpoch } = cluster.state(0);
+    const moving = { isr: [1, 2], addingReplicas: [3], removingReplicas: [1], partitionEpoch: partitionEpoch + 1 };
+    controller.topics[0].partitions[0] = { ...cluster.state(0), ...moving };
+    cluster.publish();
+    await cluster.until(() => cluster.state(0).isr.includes(3), 'node 3 is in sync');
   });
 }
 

@@ -2,7 +2,7 @@
 import { assert } from '../base/assert.ts';
 import { zeroUuid } from '../base/brands.ts';
 import type { Follower, RaftCore } from './core.ts';
-import type { RaftLeadership } from './leadership.ts';
+import type { RaftLeadership, ReplicaProgress } from './leadership.ts';
 import { leaderError, respondToParked } from './requests.ts';
 import type {
   AddVoterRequest,
@@ -14,7 +14,7 @@ import type {
   UpdateVoterRequest,
   Voter,
 } from './types.ts';
-import type { VoterSet } from './voter-set.ts';
+import { sameReplica, type VoterSet } from './voter-set.ts';
 
 /** An observer must have been caught up within this time to become a voter. */
 const caughtUpMs = 3_600_000;
@@ -82,10 +82,24 @@ function changedVoters(core: RaftCore, leadership: RaftLeadership, request: Chan
     case 'add-voter':
       return withAddedVoter(core, leadership, request);
     case 'remove-voter':
+      if (hasLiveDuplicate(core, leadership, request.voter)) return 'busy';
       return core.voters.latest.removed(request.voter) ?? 'voter-not-found';
     case 'update-voter':
       return core.voters.latest.updated(request.voter) ?? 'voter-not-found';
   }
+}
+
+/**
+ * Whether the voter and an observer with its node ID are both running. The observer then has a duplicate ID, and not a
+ * new disk, so its request to take the voter's place must not remove a working voter.
+ */
+function hasLiveDuplicate(core: RaftCore, leadership: RaftLeadership, voter: ReplicaKey): boolean {
+  const isLive = ({ lastFetchMs }: ReplicaProgress): boolean =>
+    lastFetchMs >= 0 && core.nowMs - lastFetchMs < core.options.fetchTimeoutMs;
+  return (
+    leadership.voters.some((each) => sameReplica(each.key, voter) && isLive(each)) &&
+    leadership.observers(core.nowMs).some((each) => each.key.id === voter.id && isLive(each))
+  );
 }
 
 function withAddedVoter(core: RaftCore, leadership: RaftLeadership, { voter }: AddVoterRequest): VoterSet | RaftError {

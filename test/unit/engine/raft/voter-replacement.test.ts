@@ -59,3 +59,22 @@ test('a removed controller with a new disk does not join while its log still lis
   cluster.advance(20_000);
   assert.equal(directoryOf(follower), undefined);
 });
+
+test('a controller with a duplicate node ID cannot remove a running voter', () => {
+  const { cluster, leader, directoryOf, remove, follower: victim } = started();
+  const duplicate = cluster.node(4);
+  const send = cluster.sendRequest.bind(cluster);
+  cluster.sendRequest = (from, correlation, to, request) => {
+    const isRenamed = from === duplicate && request.kind === 'fetch';
+    const replica = { id: victim.id, directoryId: duplicate.directoryId };
+    send(from, correlation, to, isRenamed ? { ...request, replica } : request);
+  };
+  cluster.advance(3000);
+  const voter = { id: victim.id, directoryId: victim.directoryId };
+  cluster.sendRequest(duplicate, -1, leader.id, { kind: 'remove-voter', voter, timeoutMs: 1000 });
+  cluster.advance(1000);
+  assert.equal(directoryOf(victim), victim.directoryId);
+  duplicate.crash();
+  cluster.advance(3000);
+  remove(victim);
+});

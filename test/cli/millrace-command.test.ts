@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PassThrough, Readable, Writable } from 'node:stream';
 import { after, before, test } from 'node:test';
 import { commandWords } from '#bin/command-words.js';
+import { runCommand } from '#cli/kit/run-command.ts';
 import { run } from '#cli/millrace/main.ts';
 import { connect } from '#client/client.ts';
 import type { ToolResult } from '../support/apache/apache-tools.ts';
@@ -115,6 +117,52 @@ test('consume hides aborted records, and waits for the committed ones behind an 
   await producer.end(identity, false);
   assert.equal(await waiting, 'before\nafter\n');
   assert.match((await millrace(['consume', 'payouts', '--committed', '--uncommitted'])).stderr, /cannot be used with/);
+});
+
+/** Runs `consume`, whose first write to standard output lasts until `meanwhile` has ended. */
+async function consumeWhile(words: readonly string[], meanwhile: () => Promise<unknown>) {
+  let text = '';
+  const stdout = new Writable({
+    write(chunk, _, done) {
+      const pause = text === '' ? meanwhile() : Promise.resolve();
+      text += chunk;
+      pause.then(() => done(), done);
+    },
+  });
+  const streams = { stdin: Readable.from([]), stdout, stderr: new PassThrough() };
+  const code = await runCommand(run, ['consume', ...words, '--server', node.bootstrap], streams);
+  return { code, lines: text.trimEnd().split('\n'), stderr: String(streams.stderr.read()) };
+}
+
+/** Creates a topic with three records, each of which needs a fetch of its own. */
+async function createLargeRecords(topic: string): Promise<void> {
+  await output(['topic', 'create', topic, '--partitions', '1']);
+  for (const letter of 'abc') await output(['produce', topic, '-z', 'none'], `${letter.repeat(700_000)}\n`);
+}
+
+test('a group leaves the records that were produced during a run for the next one', async () => {
+  await createLargeRecords('growing');
+  const words = ['growing', '--group', 'growth'];
+  const first = await consumeWhile(words, () => output(['produce', 'growing'], 'late\n'));
+  assert.deepEqual([first.code, first.lines.length], [0, 3]);
+  assert.equal(await output(['consume', ...words]), 'late\n');
+});
+
+test('consume fails if records are deleted before it reads them, but may start below the log start', async () => {
+  await createLargeRecords('expiring');
+  await using client = await connect({ bootstrap: node.bootstrap });
+  await output(['consume', 'expiring', '--group', 'slow', '--count', '1']);
+  const expire = () => client.admin.deleteRecords([{ topic: 'expiring', partition: 0, offset: 2 }]);
+  const overtaken = await consumeWhile(['expiring', '--from', '0'], expire);
+  assert.equal(overtaken.code, 1);
+  assert.match(overtaken.stderr, /records of expiring-0 from offset 1 on were deleted/);
+  for (const start of ['--from=0', '--group=slow']) {
+    const { code, stdout, stderr } = await millrace(['consume', 'expiring', start]);
+    assert.deepEqual([code, stdout.length, stdout[0]], [0, 700_001, 'c']);
+    assert.match(stderr, /reading from its earliest offset, 2/);
+  }
+  await output(['topic', 'add-partitions', 'expiring', '--partitions', '2']);
+  assert.equal((await output(['consume', 'expiring', '--from', '1'])).length, 700_001);
 });
 
 test('a topic is copied losslessly through JSON', async () => {

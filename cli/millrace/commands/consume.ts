@@ -7,6 +7,7 @@ import { CommandError } from '#features/common/command-error.ts';
 import { ByteOutput } from '../../kit/byte-output.ts';
 import { CommandSignals } from '../../kit/stop-signals.ts';
 import { type CommonOptions, type Context, wholeNumber } from '../context.ts';
+import { RangeGuard } from './consume-range.ts';
 import { recordJson } from './record-json.ts';
 
 interface ConsumeOptions {
@@ -65,8 +66,18 @@ async function consume(
   let left = options.count ?? Number.POSITIVE_INFINITY;
   const lateMs = performance.now() + slowGroupMs;
   let isTold = options.group === undefined;
+  const guard = new RangeGuard(client, reader, ends, context.streams.stderr);
+  const isStartGiven = options.group !== undefined || typeof parseStartPosition(options.from) === 'number';
+  if (isStartGiven) guard.allowEarlierStart(await client.admin.topic(topic));
+  /** By partition, the first offset that was read but not printed. */
+  const unprinted = new Map<number, number>();
+  const commit = async (): Promise<void> => {
+    if (options.group === undefined || ends === null || output.isClosed) return;
+    const { positions } = reader;
+    await reader.commit(positions.map((each) => ({ ...each, offset: unprinted.get(each.partition) ?? each.offset })));
+  };
   while (left > 0 && !stop.signal.aborted && !output.isClosed && !(ends !== null && hasReached(reader, ends))) {
-    const records = await reader.read({ maxWaitMs: waitMs, maxRecords: Math.min(left, 500) });
+    const records = await guard.read({ maxWaitMs: waitMs, maxRecords: Math.min(left, 500) });
     if (!isTold && reader.assigned.length === 0 && performance.now() > lateMs) {
       isTold = true;
       context.streams.stderr.write(
@@ -78,10 +89,16 @@ async function consume(
       context.streams.stderr.write(await openTransactionNotice(client, topic, reader, ends));
     }
     // Records produced after the command started are left for the next run.
-    const due = ends === null ? records : records.filter(({ partition, offset }) => offset < ends.get(partition)!);
+    const { due = [], later = [] } = Object.groupBy(records, ({ partition, offset }) =>
+      ends === null || offset < (ends.get(partition) ?? 0) ? 'due' : 'later',
+    );
+    for (const { partition, offset } of later) if (!unprinted.has(partition)) unprinted.set(partition, offset);
     await output.write(due.flatMap(encode));
     left -= due.length;
+    // The next read may rejoin the group, which then resumes from the committed offsets.
+    if (due.length > 0) await commit();
   }
+  await commit();
 }
 
 async function openReader(client: Client, topic: string, options: ConsumeOptions): Promise<RecordReader> {
@@ -95,11 +112,13 @@ async function openReader(client: Client, topic: string, options: ConsumeOptions
   if (group !== undefined) {
     if (typeof place === 'number')
       throw new CommandError('--group resumes from its committed offsets, so --from cannot be an offset');
-    return client.reader({ topics: [topic], group, from: place, isolation });
+    // Auto-commit would include the records beyond the end offsets, which are read but not printed.
+    const commits = options.follow === true ? {} : { autoCommitMs: null };
+    return client.reader({ topics: [topic], group, from: place, isolation, outOfRange: null, ...commits });
   }
   const own = partitions.filter((each) => partition === undefined || each.partition === partition);
   const from = own.map((each) => ({ topic, partition: each.partition, from: place }));
-  return client.reader({ partitions: from, isolation });
+  return client.reader({ partitions: from, isolation, outOfRange: null });
 }
 
 /** Throws CommandError. */

@@ -34,6 +34,13 @@ export function requestedMoves(cluster: WeighedCluster, requests: readonly Reque
     if (to.length < Math.min(of.minInSync, of.replicas.length))
       throw refusal(`it would have fewer replicas than its min.insync.replicas of ${of.minInSync}`);
     const move: PlannedReassignment = { of, to, causes: [{ kind: 'requested' }] };
+    // The minimum is capped at the number of replicas, and that includes those which are still catching up.
+    if (of.replicas.length < of.minInSync && addingBrokers(move).length > 0) {
+      const command = `millrace config topic ${of.topic} --set min.insync.replicas=${of.replicas.length}`;
+      throw refusal(
+        `its min.insync.replicas of ${of.minInSync} would stop writes with acks=all until a new replica has caught up. Run \`${command}\` first, and undo that once the new replicas are in sync`,
+      );
+    }
     for (const id of addingBrokers(move)) {
       const broker = cluster.brokers.find((each) => each.id === id);
       if (broker === undefined) throw refusal(`the cluster has no broker ${id}`);

@@ -33,6 +33,15 @@ test('an unsafe reassignment request is rejected with the reason', () => {
   for (const [requests, reason] of cases) assert.throws(() => requestedMoves(cluster, requests), reason);
 });
 
+test('no replica is added while that would raise the minimum ISR above the replicas in sync', () => {
+  const single = (minInSync: number): WeighedCluster => ({
+    ...cluster,
+    partitions: [{ ...cluster.partitions[0], replicas: [1], inSync: [1], minInSync }],
+  });
+  assert.throws(() => requestedMoves(single(2), [to(0, 1, 2, 3)]), /acks=all.*topic t --set min.insync.replicas=1/);
+  assert.equal(requestedMoves(single(1), [to(0, 1, 2, 3)]).length, 1);
+});
+
 test('a change of the replication factor is described, and an unchanged partition is left out', () => {
   assert.deepEqual(requestedMoves(cluster, [to(0, 1, 2, 3), to(1, 1, 2), to(3, 1)]).map(moveSentence), [
     't-0 (100 B) is replicated to broker 3, because an operator asked for it.',

@@ -22,7 +22,9 @@ export async function checkHealth(config: BrokerConfig, mayWait: boolean): Promi
   if (reasons.length === 0) return 'serving';
   const needsOthers = !isController || voters.length > 1 || bootstrapServers.length > 1;
   if (mayWait && needsOthers) {
-    if (reasons.every((reason) => Object.values(reasonsWithoutQuorum).includes(reason))) return 'waiting';
+    // A node that is starting or fenced although the quorum has a leader has a problem of its own.
+    const isExplained = reasons.every((reason) => Object.values(reasonsWithoutQuorum).includes(reason));
+    if (isExplained && reasons.includes(reasonsWithoutQuorum.leaderless)) return 'waiting';
     // A node opens its controller's listener before it has a quorum, and its broker's only afterwards.
     const early = listener === metricsListener ? undefined : controllerListeners.find(({ port }) => port);
     if (early !== undefined && (await reasonsAt(early, tryConnection)).length === 0) return 'waiting';
@@ -39,8 +41,11 @@ function reasonsAt({ host, port }: HostPort, ask: typeof tryConnection): Promise
 async function queryHealthz(host: string, port: number): Promise<readonly string[]> {
   const url = `http://${host.includes(':') ? `[${host}]` : host}:${port}/healthz`;
   const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs) });
-  const { reasons } = (await response.json()) as Partial<Health>;
-  return response.ok ? [] : (reasons ?? [`/healthz returns status ${response.status}`]);
+  const { reasons, metadataLog } = (await response.json()) as Partial<Health>;
+  if (response.ok) return [];
+  if (reasons === undefined) return [`/healthz returns status ${response.status}`];
+  // A restarted node reports its former leader, but has no high watermark until it has heard from one.
+  return metadataLog?.highWatermark === -1 ? [...new Set([...reasons, reasonsWithoutQuorum.leaderless])] : reasons;
 }
 
 async function tryConnection(host: string, port: number): Promise<readonly string[]> {

@@ -8,6 +8,7 @@ import { describeAcls } from '#client/acls.ts';
 import type { Client } from '#client/client.ts';
 import { KafkaError, throwIfError } from '#client/errors.ts';
 import { deniedTopics, deniedTransactionalIds } from '#client/listing.ts';
+import { registeredBrokers } from '#client/registered-brokers.ts';
 import { transactionTopic } from '#engine/broker/transaction-requests.ts';
 import { isSystemTopic } from '#engine/metadata/image/states.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
@@ -42,10 +43,10 @@ export async function findHidden(client: Client, selection: readonly string[] | 
   };
   const warnings: string[] = [];
   let topics: string[] = [];
+  const { open = [], named = [] } = Object.groupBy(selection ?? ['*'], (each) =>
+    each.includes('*') ? 'open' : 'named',
+  );
   if (acls === 'denied') {
-    const { open = [], named = [] } = Object.groupBy(selection ?? ['*'], (each) =>
-      each.includes('*') ? 'open' : 'named',
-    );
     topics = await deniedTopics(client, named);
     if (open.length > 0) {
       const reason = 'ruling out that ACLs hide some needs Describe on the cluster';
@@ -57,8 +58,13 @@ export async function findHidden(client: Client, selection: readonly string[] | 
     }
   } else if ((await deniedTopics(client, probes(aclResource.Topic))).length > 0) {
     const patterns = (selection ?? ['*']).map(topicPattern);
-    const wanted = (await hostedTopics(client)).filter((name) => patterns.some((pattern) => pattern.test(name)));
-    topics = await deniedTopics(client, wanted);
+    const { names, outage } = await hostedTopics(client);
+    const wanted = names.filter((name) => patterns.some((pattern) => pattern.test(name)));
+    topics = await deniedTopics(client, outage === null ? wanted : [...new Set([...wanted, ...named])]);
+    if (outage !== null && open.length > 0) {
+      const reason = `ACLs hide some topics from the user, and not all can be named while ${outage}`;
+      warnings.push(`topics that match ${abbreviateList(open)} may be left out: ${reason}`);
+    }
   }
   if (topics.length > 0)
     warnings.unshift(`these topics are left out, because the user may not describe them: ${abbreviateList(topics)}`);
@@ -68,15 +74,23 @@ export async function findHidden(client: Client, selection: readonly string[] | 
   return { topics, warnings };
 }
 
-/** DescribeLogDirs needs only Describe on the cluster, and names every topic. */
-async function hostedTopics(client: Client): Promise<string[]> {
+/** DescribeLogDirs needs only Describe on the cluster, and names every topic unless there is an `outage`. */
+async function hostedTopics(client: Client): Promise<{ names: string[]; outage: string | null }> {
   const names = new Set<string>();
-  for (const node of await client.admin.nodes()) {
+  let outage: string | null = null;
+  for (const { brokerId: node, isFenced } of (await registeredBrokers(client)).brokers) {
+    if (isFenced) {
+      outage ??= `broker ${node} is down`;
+      continue;
+    }
     const response = await client.call(apiKey.DescribeLogDirs, { topics: null }, { node });
     throwIfError(response.errorCode, 'DescribeLogDirs');
-    for (const { topics } of response.results) for (const { name } of topics) names.add(name);
+    for (const { topics, errorCode: code } of response.results) {
+      if (code !== errorCode.NONE) outage ??= `a log directory of broker ${node} is offline`;
+      for (const { name } of topics) names.add(name);
+    }
   }
-  return [...names].filter((name) => !isSystemTopic(name));
+  return { names: [...names].filter((name) => !isSystemTopic(name)), outage };
 }
 
 /** Any broker will do, because authorization precedes the coordinator check. */

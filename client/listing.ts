@@ -9,6 +9,7 @@ import { aclResource } from '#engine/security/acl-codes.ts';
 import { describeAcls } from './acls.ts';
 import { isError } from './call-leaders.ts';
 import type { Client } from './client.ts';
+import { KafkaError } from './errors.ts';
 import { mayDescribeCluster } from './permitted.ts';
 import { registeredBrokers } from './registered-brokers.ts';
 
@@ -47,7 +48,7 @@ export async function listingGaps(client: Client, type: ListedType): Promise<str
 
 async function authorizationGap(client: Client, type: ListedType): Promise<string | null> {
   const { plural } = types[type];
-  if (!(await mayDescribeCluster(client)))
+  if (!(await hasClusterDescribe(client)))
     return `ACLs may hide ${plural} from you; ruling that out needs Describe on the cluster.`;
   // Describe on the cluster lists all groups.
   if (type === 'Group') return null;
@@ -60,6 +61,21 @@ async function authorizationGap(client: Client, type: ListedType): Promise<strin
     return `ACLs may hide ${plural} from you, because you are not authorized to describe all of them.`;
   }
   return null;
+}
+
+/** Before Kafka 2.8 there is no DescribeCluster, but DescribeAcls needs the same permission. */
+async function hasClusterDescribe(client: Client): Promise<boolean> {
+  const hasCode = (error: unknown, code: number): boolean => error instanceof KafkaError && error.code === code;
+  try {
+    return await mayDescribeCluster(client).catch(async (error: unknown) => {
+      if (!hasCode(error, errorCode.UNSUPPORTED_VERSION)) throw error;
+      await describeAcls(client, aclResource.Cluster);
+      return true;
+    });
+  } catch (error) {
+    if (hasCode(error, errorCode.CLUSTER_AUTHORIZATION_FAILED)) return false;
+    throw error;
+  }
 }
 
 async function coordinatorGap(client: Client, type: ListedType): Promise<string | null> {

@@ -13,8 +13,11 @@ export async function sourceGaps(source: Client, includesGroups: boolean): Promi
 /** Why it cannot be proven that nothing is left out, given the result of `sourceGaps`; null if it can. */
 export async function hiddenText(source: Client, gaps: readonly string[]): Promise<string | null> {
   if (gaps.length === 0) return null;
+  // Groups without a coordinator are missing from the list whatever the user's permissions are.
+  const outage = gaps.find((gap) => gap.includes('may be missing, because'));
+  if (outage !== undefined) return `${outage} Try again when the source has recovered.`;
   try {
-    // An old source cannot tell a user's permissions, but without an authorizer it hides nothing.
+    // A check of the user's permissions may have failed, but without an authorizer the source hides nothing.
     if ((await describeAcls(source)) === null) return null;
   } catch (error) {
     if (!isError(error)) throw error;

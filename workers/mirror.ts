@@ -23,14 +23,16 @@ const task = workerData as RemoteTask;
 const report = (message: RemoteReport): void => port.postMessage(message);
 
 try {
-  const { nodeId, values } = parseBrokerConfig(task.properties);
+  const { nodeId, values, originals } = parseBrokerConfig(task.properties);
   const logger = createLogger({ thread: 'mirror', level: task.logLevels });
   const mirrors = new Mirrors({
     nodeId,
     local: brokerConnection({ ...task, materials: nodeMaterials(task.properties) }, `millrace-mirror-${nodeId}`),
     clock: systemClock,
     maxRequestBytes: values.number('socket.request.max.bytes'),
-    defaultReplicationFactor: values.number('default.replication.factor'),
+    defaultReplicationFactor: originals.has('default.replication.factor')
+      ? values.number('default.replication.factor')
+      : null,
     stateReplicationFactor: values.number('offsets.topic.replication.factor'),
     logger,
   });

@@ -27,7 +27,8 @@ export interface MirrorHost {
   readonly logger: Logger;
   /** `socket.request.max.bytes` and `default.replication.factor` of this broker. */
   readonly maxRequestBytes: number;
-  readonly defaultReplicationFactor: number;
+  /** Null if nobody has set it. */
+  readonly defaultReplicationFactor: number | null;
   readonly storeOf: (mirror: string) => MirrorStore;
   /** The mirrored topics of all mirrors. */
   readonly topics: ReadonlyMap<string, MirroredTopic>;

@@ -1,7 +1,9 @@
 /** Compares the leader epochs and replicas of a mirror's topics with the source's. */
 import { alterConfigs } from '#client/alter-configs.ts';
 import { resourceType } from '#client/describe-configs.ts';
+import { registeredBrokers } from '#client/registered-brokers.ts';
 import { mirrorEpochLead, sourceEpochKey } from '#engine/base/mirror.ts';
+import { defaultReplicaCount } from '#engine/base/replication-factor.ts';
 import { errorCode } from '#engine/protocol/errors.ts';
 import { namesText } from '../../common/text/names-text.ts';
 import { type ListedTopic, listTopics } from './described-topics.ts';
@@ -20,7 +22,7 @@ export async function checkPartitions(
   findings: Findings,
 ): Promise<void> {
   const own = context.ownTopics();
-  const usualFactor = context.definition.replicationFactor === null ? context.options.defaultReplicationFactor : 1;
+  const usualFactor = context.definition.replicationFactor === null ? await defaultFactor(context) : 1;
   const suspects = listed.filter(
     ({ name, maxLeaderEpoch, replicationFactor }) =>
       own.has(name) && (maxLeaderEpoch > epochTolerance || replicationFactor < usualFactor),
@@ -47,4 +49,9 @@ export async function checkPartitions(
   findings.skip(
     `These topics have the source's replication factor, which is below this cluster's default of ${usualFactor}: ${namesText(fragile)}.`,
   );
+}
+
+/** The number of replicas that a new topic of this cluster gets. */
+async function defaultFactor({ options, local }: SyncContext): Promise<number> {
+  return options.defaultReplicationFactor ?? defaultReplicaCount((await registeredBrokers(local)).brokers.length);
 }

@@ -20,7 +20,7 @@ export interface SyncOptions {
   readonly topics: () => ReadonlyMap<string, MirroredTopic>;
   readonly logger: Logger;
   readonly store: MirrorStore;
-  readonly defaultReplicationFactor: number;
+  readonly defaultReplicationFactor: number | null;
 }
 
 /** A failure that needs operator intervention. */

@@ -23,6 +23,7 @@ import { GroupConfigs } from './group-configs.ts';
 import { type SourceGroup, watchGroup } from './group-watch.ts';
 import { OffsetActivity } from './offset-activity.ts';
 import { OffsetBarrier } from './offset-barrier.ts';
+import { OffsetDelay } from './offset-delay.ts';
 import { CopiedOffsets, clamped, type LogBounds, type WriteRule } from './offset-plan.ts';
 import type { PromotionScope } from './promotion-scope.ts';
 import { awaitRecords } from './record-arrival.ts';
@@ -30,7 +31,7 @@ import { rewrittenOffsets } from './rewritten-offsets.ts';
 import { groupSelection } from './selection.ts';
 import { listSource, withOriginals } from './source-topics.ts';
 import type { SyncContext } from './sync-context.ts';
-import type { RunKind } from './sync-runner.ts';
+import type { CopiedMoment, RunKind } from './sync-runner.ts';
 
 /** Far below the default of `offsets.retention.minutes`, which is a week. */
 const renewalIntervalMs = 3_600_000;
@@ -52,6 +53,7 @@ export class GroupSync {
   readonly copied: CopiedOffsets;
   private readonly activity = new OffsetActivity();
   private readonly barrier = new OffsetBarrier();
+  private readonly delay = new OffsetDelay();
   private readonly context: SyncContext;
   private readonly configs: GroupConfigs;
   private renewedAtMs = performance.now();
@@ -62,7 +64,7 @@ export class GroupSync {
     this.configs = new GroupConfigs(context);
   }
 
-  async run(findings: Findings, kind: RunKind, scope?: PromotionScope): Promise<void> {
+  async run(findings: Findings, kind: RunKind, scope?: PromotionScope): Promise<CopiedMoment> {
     const { context } = this;
     const { topics } = await listSource(context, [offsetsTopic]);
     if (topics.get(offsetsTopic)?.hasOfflinePartitions) {
@@ -102,11 +104,14 @@ export class GroupSync {
       }
     }
     // The last run of a promotion follows the proof that its topics are complete.
-    await this.holdBack(positions, { lowered, absent }, kind === 'final' ? scope?.includes : undefined, findings);
+    const isComplete = kind === 'final' ? scope?.includes : undefined;
+    const moment = await this.holdBack(positions, { lowered, absent }, isComplete, kind, findings);
+    if (moment === undefined) this.delay.clear();
     if (lowered.size > 0) await this.omitRewritten(positions, lowered, findings);
     await this.write(await this.clamp(positions, lowered, own, findings), here, rule, findings);
     if (isRenewal) this.renewedAtMs = performance.now();
     await this.configs.copy([...groups.values()], findings);
+    return moment;
   }
 
   /**
@@ -241,17 +246,24 @@ export class GroupSync {
     byGroup: PositionsByGroup,
     { lowered, absent }: Counterparts,
     isComplete: Selection | undefined,
+    kind: RunKind,
     findings: Findings,
-  ): Promise<void> {
+  ): Promise<CopiedMoment> {
     const lastOffset = (group: string, each: PartitionPosition) => this.copied.lastCopy(group, each).offset;
     const mustWait = (group: string, each: PartitionPosition) =>
       each.offset > lastOffset(group, each) && isComplete?.(each.topic) !== true;
     const read = [...byGroup].map(([{ groupId }, all]) => [groupId, all] as const);
-    if (!read.some(([group, all]) => all.some((each) => mustWait(group, each)))) return this.barrier.clear();
+    if (!read.some(([group, all]) => all.some((each) => mustWait(group, each)))) {
+      this.barrier.clear();
+      return;
+    }
     const { arrived, awaited } = await awaitRecords(this.context, this.barrier, read, await this.readTopicReports());
     if (awaited.length === 0) return;
     findings.isEarly = true;
-    findings.skip(heldBackText);
+    const failure = this.delay.heldBack(awaited, arrived?.atMs, performance.now());
+    // A promotion checks the lag of its own topics, and must not wait for that of the others.
+    if (failure !== null && kind === 'periodic') findings.block(failure);
+    else findings.skip(heldBackText);
     for (const [group, all] of byGroup) {
       const passed = all.flatMap((each) => {
         if (!mustWait(group.groupId, each)) return each;
@@ -265,6 +277,7 @@ export class GroupSync {
       });
       byGroup.set(group, passed);
     }
+    return arrived === null ? 'unchanged' : Math.floor(Date.now() - (performance.now() - arrived.atMs));
   }
 
   /** After a failover, these groups must read the records that have replaced those which they had consumed. */

@@ -17,8 +17,18 @@ import { FatalSyncError, type SyncContext } from './sync-context.ts';
 /** A `check` run finds a promotion's blockers. The `final` run precedes the promotion once there are none. */
 export type RunKind = 'periodic' | 'check' | 'final';
 
+/**
+ * When the source had the state that a run has copied, if that was before the run began. It is 'unchanged' if the run
+ * could copy nothing newer than earlier runs.
+ */
+export type CopiedMoment = number | 'unchanged' | undefined;
+
 /** A periodic run has no scope. */
-export type TaskWork = (findings: Findings, kind: RunKind, scope?: PromotionScope) => Promise<void>;
+export type TaskWork = (
+  findings: Findings,
+  kind: RunKind,
+  scope?: PromotionScope,
+) => Promise<void> | Promise<CopiedMoment>;
 
 const firstEarlyPauseMs = 100;
 
@@ -94,8 +104,11 @@ export class SyncRunner {
       const [findings, startMs] = [new Findings(), Date.now()];
       try {
         await this.context.readStore(findings);
-        await this.work(findings, kind, scope);
-        this.recordSuccess(findings, startMs);
+        const moment = await this.work(findings, kind, scope);
+        // A failover reports this time as that of the offsets, so it must not advance while they are held back.
+        const earlierMs = this.last.succeededAtMs ?? this.successes.get(this.last.task)?.atMs ?? startMs;
+        const atMs = moment === 'unchanged' ? earlierMs : startMs;
+        this.recordSuccess(findings, typeof moment === 'number' ? moment : atMs);
       } catch (error) {
         addFailure(findings, `The mirror cannot copy ${this.last.task}`, error);
         if (!this.context.signal.aborted) this.recordFailure((error as Error).message);
@@ -105,10 +118,7 @@ export class SyncRunner {
     });
   }
 
-  private recordSuccess(
-    { count, missingCount, skipped, failures: blockers, activity }: Findings,
-    startMs: number,
-  ): void {
+  private recordSuccess({ count, missingCount, skipped, failures: blockers, activity }: Findings, atMs: number): void {
     const { name: mirror, logger } = this.context.options;
     const { task, error, skipped: before } = this.last;
     if (error !== null) logger.info({ mirror, task }, 'a mirror task has recovered');
@@ -116,7 +126,7 @@ export class SyncRunner {
     if (added.length > 0) logger.info({ mirror, task, skipped: added }, 'a mirror task skipped some items');
     this.last = {
       task,
-      succeededAtMs: startMs,
+      succeededAtMs: atMs,
       count,
       missingCount,
       error: null,
@@ -124,7 +134,7 @@ export class SyncRunner {
       blockers,
       ...(activity.length > 0 && { activity }),
     };
-    this.successes.set(task, { atMs: startMs, blockers, missingCount, activity: this.last.activity });
+    this.successes.set(task, { atMs, blockers, missingCount, activity: this.last.activity });
   }
 
   private recordFailure(error: string): void {

@@ -83,8 +83,9 @@ KAFKA_{{ . | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
 {{- define "millrace.properties" -}}
 {{- $all := dict }}
 {{- /* Controllers wait only for brokers that are voters, so a topic could be created before the others have registered. */}}
-{{- if and (ge (int .Values.brokers.count) 3) (or .Values.controllers.dedicated (lt (int .Values.controllers.count) 3)) }}
-  {{- $_ := set $all "default.replication.factor" 3 }}
+{{- $replicas := min 3 .Values.brokers.count }}
+{{- if and (gt $replicas 1) (or .Values.controllers.dedicated (lt (int .Values.controllers.count) $replicas)) }}
+  {{- $_ := set $all "default.replication.factor" $replicas }}
 {{- end }}
 {{- $hosts := "%[1]s,%[1]s.$(NAMESPACE),%[1]s.$(NAMESPACE).svc,%[1]s.$(NAMESPACE).svc.cluster.local" }}
 {{- $_ := set $all "millrace.http.allowed.hosts" (printf $hosts (include "millrace.name" .)) }}

@@ -152,6 +152,22 @@ test('a single node has no number of replicas that would stay when it grows, and
   assert.match(added.get('advertised.listeners')!, /,EXTERNAL:\/\/192\.0\.2\.1:30092$/);
 });
 
+test('the chart sets the replication factor if the controllers cannot know how many brokers will come', (t) => {
+  if (!requireHelm(t)) return;
+  const variable = 'KAFKA_DEFAULT_REPLICATION_FACTOR';
+  const factor = (count: number, controllers: object) =>
+    [
+      ...new Set(
+        ofKind<StatefulSet>(renderChart({ brokers: { count }, controllers }), 'StatefulSet').map(
+          ({ spec }) => spec.template.spec.containers[0].env.find(({ name }) => name === variable)?.value,
+        ),
+      ),
+    ].join();
+  const factors = [factor(2, { count: 1 }), factor(2, { dedicated: true }), factor(4, { count: 1 })];
+  assert.deepEqual(factors, ['2', '2', '3']);
+  assert.deepEqual([factor(1, { dedicated: true }), factor(4, { count: 3 })], ['', '']);
+});
+
 test('a scale-out adds a Service and a name in the certificate, and restarts no pod', (t) => {
   if (!requireHelm(t)) return;
   const [before, after] = [3, 4].map((count) => renderChart({ ...everything, brokers: { count } }));

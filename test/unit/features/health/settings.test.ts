@@ -34,6 +34,7 @@ const changesFor = (settings: BrokerSettings): string[] =>
 test('every property that a dynamic config can override is reported if the two differ, and only then', () => {
   const candidates = ['true', 'false', '1', '2', '2000000', '3000000', '0.25', '0.5', 'a:1', 'b:2', 'none', 'required'];
   candidates.push('compact', 'delete', 'gzip', 'lz4', 'CreateTime', 'LogAppendTime', 'A://a:1', 'B://b:1');
+  candidates.push('read_committed', 'read_uncommitted');
   const dynamic = [...nodeKeys.values()].filter(({ mode, hasEffect }) => mode !== 'read-only' && hasEffect);
   assert.ok(dynamic.length > 50);
   for (const key of dynamic) {

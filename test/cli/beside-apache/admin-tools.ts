@@ -161,7 +161,7 @@ test('LogDirsCommand reports sizes', async (t) => {
 
 test('TransactionsCommand describes producers', async (t) => {
   if (!requireApacheKafka(t)) return;
-  const ids: Substitution = [/^\d+ +\t/gm, 'PRODUCER\t'];
+  const ids: Substitution = [/^(\d+|ProducerId) *\t/gm, 'PRODUCER\t'];
   const args = ['describe-producers', '--topic', 'one', '--partition', '0'];
   assert.match(await nodes.same(tool.transactions, args, { also: [ids] }), /PRODUCER\t0 /);
 });

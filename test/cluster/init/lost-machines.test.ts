@@ -36,7 +36,7 @@ test('two new machines of three wait for the third, instead of founding a second
 test('a cluster of two hosts survives the loss of one, and gains a third controller', async (t) => {
   if (!requireSandbox(t, 'setpriv')) return;
   const site = await clusterWithRecord(t, [1, 2]);
-  assert.match(await site.admin('millrace config topic orders --all'), /^flush\.messages +1 /m);
+  assert.match(await site.run('ssh root@host1 ls /var/lib/millrace/data'), /^millrace-journal-/m, 'it is durable');
   await site.newMachine(1);
   await site.deploy(1);
   await hasRecord(site, [1]);

@@ -36,7 +36,9 @@ let admin: Client;
 let server: string;
 
 before(async () => {
-  const properties = { 'offsets.topic.num.partitions': '3' };
+  // With write caching, only the durable benchmark can be the cause of a journal.
+  const caching = { 'millrace.write.caching': 'true', 'millrace.write.caching.internal.topics': 'true' };
+  const properties = { 'offsets.topic.num.partitions': '3', ...caching };
   nodes = await LocalNodes.start({ count: 3, parent: tmpdir(), properties, securedPrefix: 'millrace-bench' });
   server = `-s ${nodes.bootstrap} --command-config ${nodes.security!.clientFile}`;
   admin = await connectTo({ bootstrap: nodes.bootstrap }, join(nodes.directory, 'broker.properties'));

@@ -6,6 +6,7 @@ import { schemasTopic } from '#engine/base/feature-topics.ts';
 import type { AclContent } from '#engine/metadata/acls.ts';
 import { cachingKey, internalCachingKey } from '#engine/metadata/write-caching.ts';
 import { aclOperation, aclPermission, aclResource, everyUser, wildcard } from '#engine/security/acl-codes.ts';
+import { defaultReplicasOf } from '../common/default-replicas.ts';
 import type { DeclaredTopic } from './desired-state.ts';
 import { deletesRecords } from './kinds/retention.ts';
 import type { BrokerDefaults, Sources } from './steps.ts';
@@ -47,9 +48,10 @@ const configRisks: readonly ConfigRisk[] = [
 /** The configs in effect on one running broker. Empty, with a note, if they cannot be read. */
 export async function brokerDefaults({ client, note }: Sources): Promise<BrokerDefaults> {
   try {
-    const [node] = await client.admin.nodes();
-    const [configs = []] = await describeConfigs(client, [{ type: resourceType.broker, name: String(node) }]);
+    const nodes = await client.admin.nodes();
+    const [configs = []] = await describeConfigs(client, [{ type: resourceType.broker, name: String(nodes[0]) }]);
     const values = new Map(configs.map(({ name, value }) => [name, value]));
+    values.set('default.replication.factor', String(defaultReplicasOf(configs, nodes.length)));
     // Brokers describe Millrace's own keys only if they are set.
     for (const key of [cachingKey, internalCachingKey]) if (!values.has(key)) values.set(key, 'false');
     const minutes = values.get('log.retention.minutes') ?? Number(values.get('log.retention.hours')) * 60;

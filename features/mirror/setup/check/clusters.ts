@@ -5,6 +5,7 @@ import { isTrue } from '#engine/metadata/config/types.ts';
 import { apiKey } from '#engine/protocol/api-table.ts';
 import type { ApiVersionsResponse } from '#engine/protocol/generated/api-versions-response.js';
 import { CommandError } from '../../../common/command-error.ts';
+import { defaultReplicasOf } from '../../../common/default-replicas.ts';
 import { countText } from '../../../common/text/count-text.ts';
 import { checkNewMirror, initialDefinition } from '../../admin/definitions.ts';
 import { configValue } from '../../sync/described-topics.ts';
@@ -72,7 +73,7 @@ export async function* checkDestination(dryRun: DryRun) {
     yield finding('blocker', '--local-retention needs tiered storage, which this cluster does not have.');
   }
   if (options.replicationFactor !== null) return;
-  const usual = Number(configValue(configs, 'default.replication.factor'));
+  const usual = defaultReplicasOf(configs, ownBrokers.length);
   const fragile = topics.filter((topic) => factorOf(topic, dryRun) < usual).map(({ name }) => name);
   yield* findingIfAny(
     fragile,

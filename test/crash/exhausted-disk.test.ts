@@ -71,7 +71,9 @@ test('a node outlives commits on a full disk, a lack of inodes, and another prog
 
   await t.test('new partitions stop before the inodes are used up', async () => {
     await client.createTopic('many', 100);
-    let count = 0;
+    // The new journal counts against a measurement of the free space that may be older than the deletion.
+    await until(() => accepts('many'));
+    let count = 1;
     while (await accepts('many', count)) count++;
     assert.ok(count > 10 && count < 100, `${count} partitions`);
     await restart();

@@ -34,8 +34,7 @@ for (const scale of [1, 10]) {
     await using stack = new AsyncDisposableStack();
     const clients: ClientConnection[] = [];
     const settings = { ...defaultSettings, clientId: 'memory', requestTimeoutMs: waitTimeoutMs };
-    while (clients.length < connections)
-      clients.push(stack.use(await ClientConnection.open({ host: '127.0.0.1', port }, settings)));
+    const open = async () => stack.use(await ClientConnection.open({ host: '127.0.0.1', port }, settings));
     const startMs = Date.now();
     for (let request = 0; request < producers * batchesEach; request++) {
       const producer = { producerId: BigInt(request % producers), producerEpoch: 0 };
@@ -47,6 +46,8 @@ for (const scale of [1, 10]) {
       const message = produceMessage(
         Array.from({ length: partitions }, (_, partition) => ({ topic: 't', partition, records })),
       );
+      // On a slow machine, a connection that was opened in advance would be closed as idle before its turn.
+      clients[request % connections] ??= await open();
       const response: ProduceResponse = await clients[request % connections].call(
         apiKey.Produce,
         versions.produce,
@@ -54,6 +55,7 @@ for (const scale of [1, 10]) {
       );
       assert.ok(response.responses[0].partitionResponses.every(({ errorCode }) => errorCode === 0));
     }
+    while (clients.length < connections) clients.push(await open());
     const entries = producers * partitions;
     await until(
       async () => (await scrape(metricsPort)).sum('millrace_producer_state_entries') === entries,
